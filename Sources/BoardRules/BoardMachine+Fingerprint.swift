@@ -175,6 +175,7 @@ extension Mixer {
         case .changed(let job, let followUps):
             combine(5 as UInt64)
             combine(job.id)
+            combine(job.position)
             combine(UInt64(job.state.rawValue))
             combine(job.fence)
             combine(job.end)
@@ -203,6 +204,7 @@ extension Mixer {
 
     private mutating func combine(_ job: RetainedOutcome.Claimed) {
         combine(job.id)
+        combine(job.position)
         combine(job.fence)
         combine(job.end)
     }

@@ -50,7 +50,8 @@ extension BoardMachine {
             case .consumed(let followUps): 1 + min(followUps, limits.postJobs)
             case .changed, .done, .bulk, .session: 1
             }
-        return idempotencyKeys.hasCapacity(jobs: jobs, at: now, limits)
+        let each = if case .claimed = request.answer { StateCost.retainedClaim } else { StateCost.retainedJob }
+        return idempotencyKeys.hasCapacity(jobs: jobs, each: each, at: now, limits)
     }
 
     /// Whether the request gets the answer of another one, in another session or with another number, that had the same key.

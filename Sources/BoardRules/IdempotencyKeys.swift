@@ -17,10 +17,10 @@ struct IdempotencyKeys: Sendable {
     subscript(name: IdempotencyKey.Name) -> SavedKey? { numbers[name].map { entries[$0] } }
 
     /// Whether the outcome of a request with this many jobs can be kept without forgetting a key too early. Looks at no more
-    /// entries than would have to be forgotten for it.
-    func hasCapacity(jobs: Int, at now: JobTimestamp, _ limits: BoardLimits) -> Bool {
+    /// entries than would have to be forgotten for it. `each`: the accounted size of a further job.
+    func hasCapacity(jobs: Int, each: Int, at now: JobTimestamp, _ limits: BoardLimits) -> Bool {
         var left = count + 1
-        var bytes = bytes + StateCost.idempotencyKey + max(0, jobs - 1) * StateCost.retainedJob
+        var bytes = bytes + StateCost.idempotencyKey + max(0, jobs - 1) * each
         var next = entries.start
         while left > limits.idempotencyKeys || bytes > limits.idempotencyBytes {
             guard next < entries.end else { return false }

@@ -24,8 +24,8 @@ public struct Job: Sendable, Equatable {
     /// Whether the board no longer knows the job, since it was purged, or consumed long ago. Only happens in answers to requests
     /// that were made before, and to posts whose key such a job holds.
     ///
-    /// Then the answer still has the job's `id` and `board`, and what the request did: the `state` in which it left the job, and
-    /// the `owner`, `fence` and end of a claim. All other fields are empty.
+    /// Then the answer still has the job's `id`, `board` and `position`, and what the request did: the `state` in which it left
+    /// the job, and the `owner`, `fence` and end of a claim. All other fields are empty.
     public package(set) var isGone = false
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp

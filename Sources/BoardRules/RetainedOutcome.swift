@@ -17,11 +17,13 @@ package enum RetainedOutcome: Sendable, Equatable {
 
     package struct Claimed: Sendable, Equatable {
         package var id: JobID
+        package var position: UInt64
         package var fence: UInt64
         package var end: ClaimEnd
 
-        package init(id: JobID, fence: UInt64, end: ClaimEnd) {
+        package init(id: JobID, position: UInt64, fence: UInt64, end: ClaimEnd) {
             self.id = id
+            self.position = position
             self.fence = fence
             self.end = end
         }
@@ -30,13 +32,15 @@ package enum RetainedOutcome: Sendable, Equatable {
     /// A job after it was changed. What ends the claim is set while it is claimed, and the fence also when it is complete.
     package struct Changed: Sendable, Equatable {
         package var id: JobID
+        package var position: UInt64
         package var fence: UInt64?
         package var end: ClaimEnd?
         /// The last field, so that it fits into the padding.
         package var state: JobState
 
-        package init(id: JobID, state: JobState, fence: UInt64?, end: ClaimEnd?) {
+        package init(id: JobID, position: UInt64, state: JobState, fence: UInt64?, end: ClaimEnd?) {
             self.id = id
+            self.position = position
             self.state = state
             self.fence = fence
             self.end = end
@@ -61,7 +65,7 @@ package enum RetainedOutcome: Sendable, Equatable {
     package var cost: Int {
         switch self {
         case .posted(_, let others): StateCost.retained + others.count * StateCost.retainedJob
-        case .claimed(_, let others): StateCost.retained + others.count * StateCost.retainedJob
+        case .claimed(_, let others): StateCost.retained + others.count * StateCost.retainedClaim
         case .changed(_, let followUps): StateCost.retained + followUps.count * StateCost.retainedJob
         case .done, .bulk: StateCost.retained
         case .refused(let error):
@@ -85,8 +89,9 @@ extension Outcome {
             guard !jobs.isEmpty else { return nil }
             return .claimed(jobs[0].claimed, jobs.count == 1 ? [] : jobs.dropFirst().map(\.claimed))
         case .changed(let job):
-            return .changed(
-                RetainedOutcome.Changed(id: job.id, state: job.state, fence: job.fence, end: job.claimEnd), job.followUps)
+            let changed = RetainedOutcome.Changed(
+                id: job.id, position: job.position, state: job.state, fence: job.fence, end: job.claimEnd)
+            return .changed(changed, job.followUps)
         case .done: return .done
         case .bulk(let operation): return .bulk(operation.id)
         case .refused(let error): return .refused(error)
@@ -102,7 +107,7 @@ extension Job {
 
     @inline(__always)
     fileprivate var claimed: RetainedOutcome.Claimed {
-        RetainedOutcome.Claimed(id: id, fence: fence ?? 0, end: claimEnd ?? .session(0))
+        RetainedOutcome.Claimed(id: id, position: position, fence: fence ?? 0, end: claimEnd ?? .session(0))
     }
 }
 
@@ -126,20 +131,20 @@ extension BoardMachine {
         }
     }
 
+    /// The job, or what is still known of it. After a purge its id can belong to another job, which has another position.
+    private func job(_ id: JobID, postedAt position: UInt64, on board: String) -> Job {
+        if let job = job(id, on: board), job.position == position { return job }
+        return Job(goneWith: id, board: board, position: position, state: .unclaimed)
+    }
+
     private func jobs(of posted: [RetainedOutcome.Posted], on board: String) -> [Job] {
-        fitting(
-            posted.map { posted in
-                guard let job = job(posted.id, on: board), job.position == posted.position else {
-                    return Job(goneWith: posted.id, board: board, position: posted.position, state: .unclaimed)
-                }
-                return job
-            })
+        fitting(posted.map { job($0.id, postedAt: $0.position, on: board) })
     }
 
     private func jobs(of claimed: [RetainedOutcome.Claimed], on board: String, by who: String?) -> [Job] {
         fitting(
             claimed.map { claimed in
-                var job = job(claimed.id, on: board) ?? Job(goneWith: claimed.id, board: board, position: 0, state: .claimed)
+                var job = job(claimed.id, postedAt: claimed.position, on: board)
                 if job.state == .complete { job.isPartial = true }
                 job.claim(as: claimed, by: who)
                 return job
@@ -164,8 +169,7 @@ extension BoardMachine {
     }
 
     private func answer(_ changed: RetainedOutcome.Changed, _ who: String?, _ board: String) -> Job {
-        var answer =
-            job(changed.id, on: board) ?? Job(goneWith: changed.id, board: board, position: 0, state: changed.state)
+        var answer = job(changed.id, postedAt: changed.position, on: board)
         answer.state = changed.state
         answer.owner = changed.fence == nil ? nil : who ?? answer.owner
         answer.fence = changed.fence
@@ -231,7 +235,7 @@ extension Outcome {
 
 extension Job {
     fileprivate func hasSameClaim(as other: Job) -> Bool {
-        id == other.id && state == other.state && owner == other.owner && fence == other.fence
+        id == other.id && position == other.position && state == other.state && owner == other.owner && fence == other.fence
             && claimEnd == other.claimEnd
     }
 }

@@ -23,8 +23,9 @@ package enum StateCost {
     static let bulkOperation = 512
     /// An outcome that a session keeps, with its first job.
     static let retained = 96
-    /// Each further job of the outcome.
+    /// Each further job of the outcome, if it was posted and if it was claimed.
     static let retainedJob = 40
+    static let retainedClaim = 48
     /// An idempotency key, with its outcome and the first job of that.
     package static let idempotencyKey = 128
     /// The fixed part of every state.

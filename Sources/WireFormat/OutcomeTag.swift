@@ -105,6 +105,7 @@ extension ByteWriter {
             u8(OutcomeTag.changed.rawValue)
             varint(flag(job.fence != nil, 0) | flag(job.end != nil, 1) | flag(!followUps.isEmpty, 2))
             jobID(job.id)
+            varint(job.position)
             u8(job.state.rawValue)
             if let fence = job.fence { varint(fence) }
             if let end = job.end { claimEnd(end) }
@@ -134,6 +135,7 @@ extension ByteWriter {
 
     private mutating func retained(_ job: RetainedOutcome.Claimed) {
         jobID(job.id)
+        varint(job.position)
         varint(job.fence)
         claimEnd(job.end)
     }
@@ -235,7 +237,7 @@ extension ByteReader {
             for _ in 0..<more { others.append(try retainedPosted()) }
             return .posted(first, others)
         case .claimed:
-            let more = try count(minimumSize: 19, maximum: AnswerBounds.jobs)
+            let more = try count(minimumSize: 20, maximum: AnswerBounds.jobs)
             let first = try retainedClaimed()
             var others: [RetainedOutcome.Claimed] = []
             others.reserveCapacity(more)
@@ -244,8 +246,8 @@ extension ByteReader {
         case .changed:
             let flags = try flags(known: 0b111)
             let job = RetainedOutcome.Changed(
-                id: try jobID(), state: try self.tag("job state"), fence: try flags.has(0) ? varint() : nil,
-                end: try flags.has(1) ? claimEnd() : nil)
+                id: try jobID(), position: try varint(), state: try self.tag("job state"),
+                fence: try flags.has(0) ? varint() : nil, end: try flags.has(1) ? claimEnd() : nil)
             return .changed(job, try flags.has(2) ? jobIDs() : [])
         case .done: return .done
         case .bulk: return .bulk(try varint())
@@ -260,7 +262,7 @@ extension ByteReader {
     }
 
     private mutating func retainedClaimed() throws(WireError) -> RetainedOutcome.Claimed {
-        RetainedOutcome.Claimed(id: try jobID(), fence: try varint(), end: try claimEnd())
+        RetainedOutcome.Claimed(id: try jobID(), position: try varint(), fence: try varint(), end: try claimEnd())
     }
 
     private mutating func claimEnd() throws(WireError) -> ClaimEnd {

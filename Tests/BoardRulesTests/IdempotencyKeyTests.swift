@@ -51,6 +51,21 @@ import Testing
         #expect(fixture.send(call) == first && events.isEmpty)
     }
 
+    @Test func `a repeated answer shows nothing of a later job with the same uuid`() {
+        var fixture = BoardFixture()
+        fixture.post(newJob(1, "first"))
+        let claim = Command.claim(job: jobID(1), who: "w", leaseMilliseconds: nil)
+        let consume = Command.consume(Holder(job: jobID(1), who: "w"), result: nil, followUps: [])
+        let answers = [fixture.run(claim, key: Self.key(1)), fixture.run(consume, key: Self.key(2))]
+        _ = fixture.run(.purge(board: "default", job: jobID(1)))
+        fixture.post(newJob(1, "second"))
+        let repeated = [fixture.run(claim, key: Self.key(1)), fixture.run(consume, key: Self.key(2))]
+        for (first, again) in zip(answers, repeated) {
+            #expect(again.isSameAnswer(as: first))
+            #expect(again.job?.isGone == true && again.job?.name == "")
+        }
+    }
+
     @Test func `a key that was used for something else is refused`() {
         var fixture = BoardFixture()
         fixture.post(newJob(1), newJob(2), newJob(3))

@@ -133,7 +133,7 @@ import Testing
     @Test func `the largest post and the largest claim fit once into what a session keeps`() {
         let limits = BoardLimits()
         #expect(StateCost.retained + (limits.postJobs - 1) * StateCost.retainedJob <= limits.sessionBytes)
-        #expect(StateCost.retained + (Int(limits.claimCount) - 1) * StateCost.retainedJob <= limits.sessionBytes)
+        #expect(StateCost.retained + (Int(limits.claimCount) - 1) * StateCost.retainedClaim <= limits.sessionBytes)
         #expect(limits.sessionWindow * StateCost.retained <= limits.sessionBytes)
         #expect(limits.sessions * 1024 <= limits.retainedBytes)
     }
