@@ -72,7 +72,7 @@ extension BoardMachine {
                 _ = carryOut(steps[index], followUps[index], on: name, [], &events)
             }
         }
-        remember(slot, job)
+        remember(slot)
         return job.consumed(with: posted)
     }
 

@@ -41,9 +41,9 @@ struct StateHash: Sendable {
     mutating func add(_ page: BoardMachine) {
         jobs &+= Self.sumOfJobs(page)
         jobCount += page.slots.count
-        for entry in page.completed.ring { completed.combine(page.slots[entry.slot].job.id) }
+        page.completed.entries.forEach { completed.combine(page.slots[$0.slot].job.id) }
         for board in page.boards.filter({ $0.completed != nil }).sorted(by: { $0.name < $1.name }) {
-            for entry in board.completed?.ring ?? [] { completed.combine(page.slots[entry.slot].job.id) }
+            board.completed?.entries.forEach { completed.combine(page.slots[$0.slot].job.id) }
         }
         for slot in page.sessions.byLastUse { sessions.combine(page.sessions[slot]) }
         for offset in 0..<page.idempotencyKeys.count { keys.combine(page.idempotencyKeys[offset]) }

@@ -41,17 +41,19 @@ extension BoardMachine {
 
     private func check(_ memory: CompletedMemory, _ hasBoard: (Int32) -> Bool) throws(BrokenInvariant) {
         var (bytes, last) = (0, Int64.min)
-        for entry in memory.ring {
+        var entries: [CompletedMemory.Entry] = []
+        memory.entries.forEach { entries.append($0) }
+        for entry in entries {
             let record = slots[entry.slot]
             try require(record.job.state == .complete, "\(record.job.id) is remembered and not complete")
             try require(hasBoard(record.board), "\(record.job.id) is in the memory of another board")
             let time = record.job.lastModified.milliseconds
-            try require(entry.time == time && time >= last, "the remembered jobs are out of order")
+            try require(entry == slots.completedEntry(entry.slot) && time >= last, "the remembered jobs are out of order")
             bytes += CompletedMemory.cost(record.job)
             last = time
         }
         try require(memory.bytes == bytes, "the bytes of the remembered jobs differ from a recount")
-        try require(Set(memory.ring.map(\.slot)).count == memory.count, "a complete job is remembered twice")
+        try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
     }
 
     private func checkJobs() throws(BrokenInvariant) {

@@ -1,26 +1,26 @@
 /// How long complete jobs are remembered, and how long trashed ones are kept.
 extension BoardMachine {
     /// Remembers a complete job, and forgets the oldest ones if there are too many.
-    mutating func remember(_ slot: Int32, _ job: Job) {
-        let board = slots[slot].board
+    mutating func remember(_ slot: Int32) {
+        let (board, entry) = (slots[slot].board, slots.completedEntry(slot))
         boards[Int(board)].remembered += 1
         if boards[Int(board)].completed != nil {
-            boards[Int(board)].completed?.append(slot, job)
+            boards[Int(board)].completed?.insert(entry)
             tendMemory(of: board)
             return
         }
-        completed.append(slot, job)
+        completed.insert(entry)
         while completed.isOver(limits.sharedMemory) { forgetComplete(completed.removeFirst()) }
     }
 
     /// Forgets a complete job out of turn.
-    mutating func forgetRemembered(_ slot: Int32) {
-        let (board, time) = (slots[slot].board, slots[slot].job.lastModified)
+    mutating func forgetRemembered(_ entry: CompletedMemory.Entry) {
+        let (slot, board) = (entry.slot, slots[entry.slot].board)
         if boards[Int(board)].completed != nil {
-            boards[Int(board)].completed?.remove(slot, consumedOn: time)
+            boards[Int(board)].completed?.remove(entry)
             armMemory(of: board)
         } else {
-            completed.remove(slot, consumedOn: time)
+            completed.remove(entry)
         }
         forgetComplete(slot)
     }
@@ -59,10 +59,11 @@ extension BoardMachine {
 
     /// When the board's oldest complete job is to be forgotten; nil if there is none, or no reason yet.
     private func endOfOldest(on board: Int32) -> Int64? {
-        guard let memory = boards[Int(board)].completed, let oldest = memory.ring.first, let policy = boards[Int(board)].policy
+        guard let memory = boards[Int(board)].completed, let oldest = memory.entries.first,
+            let policy = boards[Int(board)].policy
         else { return nil }
         if memory.isOver(limits.memory(of: policy.settings)) { return 0 }
-        return policy.settings.completeMilliseconds.map { Self.moment(oldest.time, plus: $0) }
+        return policy.settings.completeMilliseconds.map { Self.moment(slots[oldest.slot].job.lastModified.milliseconds, plus: $0) }
     }
 
     private mutating func armMemory(of board: Int32) {

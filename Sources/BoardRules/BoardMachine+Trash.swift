@@ -87,9 +87,10 @@ extension BoardMachine {
     mutating func purge(_ slot: Int32, into events: inout [JobEvent]) -> Job {
         var job = slots[slot].job.withoutBody
         (job.owner, job.fence) = (nil, nil)
+        let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
         emit(.purged, slot, into: &events)
-        if job.state == .complete {
-            forgetRemembered(slot)
+        if let remembered {
+            forgetRemembered(remembered)
         } else {
             let board = slots[slot].board
             lanes[lane(of: slot)].trash.remove(ordered(slot))

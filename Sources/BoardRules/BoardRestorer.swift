@@ -192,10 +192,13 @@ package struct BoardRestorer: Sendable {
         let board = Int(machine.slots[slot].board)
         machine.boards[board].remembered += 1
         machine.lanes[machine.lane(of: slot)].complete.insert(machine.ordered(slot))
+        let entry = machine.slots.completedEntry(slot)
+        let last = (machine.boards[board].completed ?? machine.completed).entries.last
+        try require(last.map { $0 < entry } ?? true, "the remembered jobs are out of order")
         if machine.boards[board].completed != nil {
-            machine.boards[board].completed?.append(slot, job)
+            machine.boards[board].completed?.insert(entry)
         } else {
-            machine.completed.append(slot, job)
+            machine.completed.insert(entry)
             try require(!machine.completed.isOver(machine.limits.sharedMemory), "too many complete jobs are remembered")
         }
     }

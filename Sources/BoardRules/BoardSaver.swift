@@ -19,10 +19,12 @@ package struct BoardSaver: Sendable {
     private let completed: [CompletedMemory]
     /// How many of these memories were saved.
     private var memoriesDone = 0
+    /// Where to continue in the current one; nil at its start.
+    private var completedLocation: SortedPages<CompletedMemory.Entry>.Location?
     /// Where to continue with the keys of the last board that are held until a certain time.
     private var keyLocation: SortedPages<TimedKey>.Location?
-    /// How many boards, complete jobs of the current memory, sessions and outcomes of the current session were returned.
-    private var (boardsDone, completedDone, sessionsDone, outcomesDone) = (0, 0, 0, 0)
+    /// How many boards, sessions and outcomes of the current session were returned.
+    private var (boardsDone, sessionsDone, outcomesDone) = (0, 0, 0)
     /// Where the sessions that own claims continue, the slot of the current one, and how many of its entities were returned.
     private var owningLocation = SortedPages<UInt64>.Location(page: 0, index: 0)
     private var (owningSlot, entitiesDone) = (-1 as Int32, 0)
@@ -111,11 +113,13 @@ package struct BoardSaver: Sendable {
 
     package mutating func nextCompleted() -> SavedJob? {
         while memoriesDone < completed.count {
-            if completedDone < completed[memoriesDone].count {
-                defer { completedDone += 1 }
-                return saved(completed[memoriesDone].ring[completedDone].slot)
+            var location = completedLocation ?? completed[memoriesDone].entries.start
+            if let entry = completed[memoriesDone].entries.element(from: &location) {
+                location.moveOn()
+                completedLocation = location
+                return saved(entry.slot)
             }
-            (memoriesDone, completedDone) = (memoriesDone + 1, 0)
+            (memoriesDone, completedLocation) = (memoriesDone + 1, nil)
         }
         return nil
     }
