@@ -110,6 +110,11 @@ package struct EventHistory: Sendable {
 /// Consecutive events.
 package typealias EventPage = ContiguousArray<JobEvent>
 
+extension EventPage {
+    /// The approximate size in a frame.
+    package var byteCount: Int { indices.reduce(0) { $0 + self[$1].byteCount } }
+}
+
 extension JobEvent {
     /// The approximate size in a frame.
     package var byteCount: Int {

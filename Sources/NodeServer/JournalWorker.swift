@@ -10,8 +10,6 @@ import WireFormat
 ///
 /// `@unchecked`: `service`, `reported` and `messages` are used on the queue only.
 final class JournalWorker: @unchecked Sendable {
-    /// Bad files that have a log line each.
-    private static let mostNotes = 20
     private let queue = DispatchQueue(label: "jobboard.journal", qos: .utility)
     private let service: JournalService
     /// Events that wait to be written, in bytes.
@@ -36,20 +34,8 @@ final class JournalWorker: @unchecked Sendable {
             BudgetReading(name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures))
     }
 
-    /// Tells the engine how far the journal reaches back, and the operator which of its files are not as they should be.
-    func start() {
-        queue.async { [self] in
-            for note in service.notes.prefix(Self.mostNotes) {
-                logger.warning("found a bad file of the event journal", metadata: [LogKey.reason: "\(note)"])
-            }
-            if service.notes.count > Self.mostNotes {
-                logger.warning(
-                    "found more bad files of the event journal",
-                    metadata: [LogKey.count: "\(service.notes.count - Self.mostNotes)"])
-            }
-            tell()
-        }
-    }
+    /// Tells the engine how far the journal reaches back.
+    func start() { queue.async { self.tell() } }
 
     /// Waits until all queued work is done.
     func stop() { queue.sync {} }
@@ -60,7 +46,7 @@ final class JournalWorker: @unchecked Sendable {
     func carryOut(_ work: JournalWork) {
         switch work {
         case .write(let page):
-            let bytes = page.reduce(0) { $0 + $1.byteCount }
+            let bytes = page.byteCount
             guard unwritten.take(bytes) else { return }
             queue.async { [self] in
                 service.write(page)

@@ -6,6 +6,9 @@ import NodeStorage
 
 /// Opens a node's data folder, logs what was found there, and turns errors into one line with advice.
 enum NodeOpening {
+    /// Bad files of the event journal that have a log line each.
+    private static let mostNotes = 20
+
     /// Opens the folder and locks it for this process, unless `disk` has done so. `disk` stays nil if descriptors or memory are
     /// short: the caller may try again. Throws if another process uses the folder.
     ///
@@ -29,6 +32,8 @@ enum NodeOpening {
                 try JournalService(
                     on: try PosixDisk(path: folder, access: .journal), cluster: configuration.cluster, options: $0)
             }
+            // At once: after a repair the journal is opened again, and the files that were removed now are not found then.
+            report(badFiles: journal?.notes ?? [], logger)
             let found = try NodeRecovery.open(
                 on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) },
                 settings: configuration.engineSettings(),
@@ -74,6 +79,14 @@ enum NodeOpening {
             let jobs = try? AffectedJobs(of: report, on: disk)
         else { return "" }
         return jobs.description + "; "
+    }
+
+    private static func report(badFiles notes: [String], _ logger: Logger) {
+        for note in notes.prefix(mostNotes) {
+            logger.warning("found a bad file of the event journal", metadata: [LogKey.reason: "\(note)"])
+        }
+        guard notes.count > mostNotes else { return }
+        logger.warning("found more bad files of the event journal", metadata: [LogKey.count: "\(notes.count - mostNotes)"])
     }
 
     private static func report(_ found: NodeRecovery.Found, _ folder: String, _ logger: Logger) {

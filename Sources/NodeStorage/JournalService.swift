@@ -12,11 +12,12 @@ package final class JournalService: EventRecorder {
     private static let answerBlocks = 64
     private static let answerRecords = 64 * 256
     private static let answerBytes = 256 << 10
-    /// Pages that wait while descriptors or memory are short, at most.
-    private static let waitingPages = 256
 
     let journal: EventJournal
+    /// Pages that can't be written while descriptors or memory are short.
     private var waiting: [EventPage] = []
+    private var waitingBytes = 0
+    private let mostWaitingBytes: Int
     /// The events of the last block that was read.
     private(set) var events: [JobEvent] = []
     /// The index of the last file, as far as it was made.
@@ -31,7 +32,8 @@ package final class JournalService: EventRecorder {
     private var failure: String?
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
-    package init(on disk: any Disk, cluster: String, options: JournalOptions) throws(EventLogError) {
+    package init(on disk: any Disk, cluster: String, options: JournalOptions, budgets: Budgets = Budgets()) throws(EventLogError) {
+        mostWaitingBytes = budgets[.journalQueueBytes]
         journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options)
         do throws(EventLogError) {
             notes = try journal.open()
@@ -60,16 +62,17 @@ package final class JournalService: EventRecorder {
             events = []
         }
         waiting.append(page)
+        waitingBytes += page.byteCount
         while let page = waiting.first {
             do throws(EventLogError) {
                 try journal.append(Self.block(of: page))
                 addToIndex(page)
-                waiting.removeFirst()
+                waitingBytes -= waiting.removeFirst().byteCount
             } catch {
-                // The journal would begin again after pages that were left out.
-                if error.code == .transient, waiting.count < Self.waitingPages { return }
-                waiting = []
-                return beginAgain(error)
+                if error.code == .transient, waitingBytes <= mostWaitingBytes { return }
+                (waiting, waitingBytes) = ([], 0)
+                // A shortage leaves a gap, but the files that were written are still good.
+                return error.code == .transient ? failed(error) : beginAgain(error)
             }
         }
     }

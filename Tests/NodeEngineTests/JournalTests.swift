@@ -55,6 +55,25 @@ import WireFormat
         #expect(positions(node.takeReplies(), of: other.client) == [5003])
     }
 
+    @Test func `a long shortage of descriptors costs only the events of that time`() throws {
+        let disk = SimulatedDisk()
+        var budgets = Budgets()
+        budgets[.journalQueueBytes] = 50_000
+        let journal = try JournalService(on: disk, cluster: "test", options: JournalOptions(), budgets: budgets)
+        var node = try node(journal)
+        try post(1000, to: &node)
+        disk.asksUntilScarce = 0
+        try post(1000, to: &node)
+        disk.asksUntilScarce = nil
+        try post(1000, to: &node)
+        #expect(journal.failures > 0 && journal.next > 2500)
+        guard case .events(let events, _) = journal.answer(.back(from: 1, limit: 1)) else {
+            Issue.record("the first event is gone")
+            return
+        }
+        #expect(events.map(\.position) == [1])
+    }
+
     @Test func `a few reads run at a time, and the watches take turns`() throws {
         var node = try node(journal())
         try post(5000, to: &node)

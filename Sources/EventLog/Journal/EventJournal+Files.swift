@@ -43,6 +43,7 @@ extension EventJournal {
             while !segments.isEmpty, next == 0 { if let note = try openLast() { notes.append(note) } }
             notes += findGaps(headers)
             findIndexes(names)
+            measureSnapshot()
         } catch {
             throw EventLogError(error)
         }

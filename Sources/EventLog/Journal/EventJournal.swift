@@ -26,7 +26,7 @@ package final class EventJournal {
     private var opened: [UInt64] = []
     /// The last block that was read.
     private var cached: JournalBlock?
-    /// The size of the newest snapshot when the last file was begun. The next one needs space, too.
+    /// The size of the newest snapshot when the journal was opened or its last file begun. The next one needs space, too.
     private(set) var snapshotBytes: UInt64 = 0
 
     package init(on disk: any Disk, cluster: UInt64, options: JournalOptions) {
@@ -96,8 +96,10 @@ package final class EventJournal {
         segments.append(segment)
         needsNewSegment = false
         try removeOld(at: block.time)
-        snapshotBytes = newestSnapshotBytes() ?? snapshotBytes
+        measureSnapshot()
     }
+
+    func measureSnapshot() { snapshotBytes = newestSnapshotBytes() ?? snapshotBytes }
 
     private func newestSnapshotBytes() -> UInt64? {
         guard let names = try? disk.list() else { return nil }

@@ -9,7 +9,8 @@ extension Budget {
         whenExceeded: "The oldest events are removed.")
 
     package static let journalQueueBytes = Budget(
-        "journal_queue_bytes", per: .node, 32 << 20, .bytes, meaning: "Events that wait to be written to the journal.",
+        "journal_queue_bytes", per: .node, 32 << 20, .bytes,
+        meaning: "Events that wait to be written to the journal. As many again can wait while descriptors or memory are short.",
         whenExceeded: "Events are left out, and watches can only begin after them.")
 
     package static let journalReads = Budget(
