@@ -13,7 +13,7 @@ import WireFormat
 /// One node of a cluster. It opens its data folder, repairs it if necessary, and serves until it is asked to stop or fails.
 package final class NodeServer: Service {
     /// How long a node that stops waits for its disk.
-    private static let stopTime = DispatchTimeInterval.seconds(60)
+    static let stopSeconds = 60
 
     let configuration: ClusterConfiguration
     let own: ClusterConfiguration.Node
@@ -228,7 +228,7 @@ package final class NodeServer: Service {
     /// Returns false if the disk has not finished its work in time.
     private func stop(_ node: EngineLoop, _ storage: StorageWorkers, _ group: MultiThreadedEventLoopGroup) async throws -> Bool {
         try await node.loop.submit { node.stop() }.get()
-        let isFinished = await storage.stop(within: Self.stopTime)
+        let isFinished = await storage.stop(within: .seconds(Self.stopSeconds))
         try await group.shutdownGracefully()
         return isFinished
     }

@@ -57,7 +57,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     }
 
     /// Fulfilled when nothing is missing any more, or the cluster turns out to be new. Fails if the disk does. The folder is
-    /// closed then.
+    /// closed then, unless the disk hangs while the node stops.
     var whenDone: EventLoopFuture<Void> { done.futureResult }
 
     func start(_ links: [NodeID: PeerLink]) {
@@ -80,6 +80,11 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     func stop() {
         loop.preconditionInEventLoop()
         end(.failure(CancellationError()))
+        let deadline = loop.scheduleTask(in: .seconds(Int64(NodeServer.stopSeconds))) { [done, logger] in
+            logger.warning("the disk is still busy: ending without it")
+            done.fail(CancellationError())
+        }
+        whenDone.whenComplete { _ in deadline.cancel() }
         connections.stopListening()
         for link in links.values { link.stop() }
         links = [:]
