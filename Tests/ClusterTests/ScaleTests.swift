@@ -21,6 +21,11 @@ import Testing
         #expect(output.contains("one list: all 5 pages") || output.contains("one list: all 6 pages"), "\(output)")
     }
 
+    @Test func `a bulk operation changes each job once although its leader is killed`() throws {
+        let output = try run(["bulk", "--jobs", "10000"])
+        #expect(output.contains("jobs that were restored twice"))
+    }
+
     /// More events than a node has in memory.
     @Test func `a watch reads the event journal from the beginning`() throws {
         let output = try run(["events", "--events", "111000"])

@@ -12,7 +12,8 @@ struct ScaleCommand: AsyncParsableCommand {
             Examples:
               jobboard-lab scale sessions --sessions 1000 --claims 10
               jobboard-lab scale lists --jobs 1000000
+              jobboard-lab scale bulk --jobs 1000000
               jobboard-lab scale events --events 10000000
             """,
-        subcommands: [SessionsCommand.self, ListsCommand.self, EventsCommand.self, SessionCrowdCommand.self])
+        subcommands: [SessionsCommand.self, ListsCommand.self, BulkScaleCommand.self, EventsCommand.self, SessionCrowdCommand.self])
 }
