@@ -213,7 +213,7 @@ extension BoardMachine {
     mutating func insert(_ new: NewJob, on board: Int32, events: inout [JobEvent]) -> Int32 {
         let name = boards[Int(board)].name
         let position = lastPosition + 1
-        let rare = new.hasRareFields ? RareFields(new.rareFields(at: now)) : nil
+        let rare = new.options == nil ? nil : RareFields(new.rareFields(at: now))
         let job = Job(
             id: new.id, board: name, name: new.name, details: new.details, priority: new.priority, createdOn: now,
             position: position, lastModified: now, rare: rare)
@@ -247,11 +247,6 @@ extension NewJob {
     private func keyEnd(at now: JobTimestamp) -> KeyEnd? {
         if let keyMilliseconds { return .time(now.adding(milliseconds: Int64(clamping: keyMilliseconds))) }
         return keyUntil == .ended ? nil : keyUntil
-    }
-
-    fileprivate var hasRareFields: Bool {
-        book != nil || key != nil || notBefore != nil || delayMilliseconds != nil || expiresAfterMilliseconds != nil
-            || leaseMilliseconds != nil || failureLimit != nil || lostClaimLimit != nil || !tags.isEmpty || traceparent != nil
     }
 
     fileprivate func rareFields(at now: JobTimestamp) -> RareFields.Values {

@@ -22,6 +22,10 @@ extension BoardMachine {
     private func check(_ job: NewJob) throws(JobboardError) {
         try check(job.name, "a job's name")
         try check(json: job.details, "the details")
+        if job.options != nil { try checkOptions(of: job) }
+    }
+
+    private func checkOptions(of job: NewJob) throws(JobboardError) {
         if let key = job.key { try check(key, "a key") }
         if let book = job.book, book.name.utf8.count > limits.nameBytes {
             throw JobboardError(.invalidArgument, "a book's name has at most \(limits.nameBytes) bytes")
@@ -84,7 +88,8 @@ extension BoardMachine {
 extension NewJob {
     /// The bytes that count towards the size limit of a post.
     var textBytes: Int {
-        let bytes = name.utf8.count + details.count + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0)
-        return tags.isEmpty && traceparent == nil ? bytes : bytes + tags.textBytes + (traceparent?.utf8.count ?? 0)
+        let bytes = name.utf8.count + details.count
+        guard options != nil else { return bytes }
+        return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
     }
 }

@@ -17,7 +17,14 @@ package struct BoardMachine: Sendable {
         var bulk = BulkOperations()
     }
 
-    package let limits: BoardLimits
+    /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
+    private final class SharedLimits: Sendable {
+        let values: BoardLimits
+
+        init(_ values: BoardLimits) { self.values = values }
+    }
+
+    private let sharedLimits: SharedLimits
     /// The log time: the latest timestamp of any block so far.
     package internal(set) var now = JobTimestamp(milliseconds: 0)
     /// The position of the last event; the first one has 1.
@@ -43,8 +50,10 @@ package struct BoardMachine: Sendable {
     var newlyReadySlots: [Int32] = []
 
     package init(limits: BoardLimits = BoardLimits()) {
-        self.limits = limits
+        sharedLimits = SharedLimits(limits)
     }
+
+    package var limits: BoardLimits { sharedLimits.values }
 
     /// The sessions that own claims. Their numbers are out of the same row as those of the sessions that number requests.
     var owningSessions: OwningSessions {

@@ -1,7 +1,10 @@
 /// The commands that go into the log: everything that can change a board.
 ///
 /// `Docs/Design/Commands.md` lists the places to touch for a new one.
-package enum Command: Sendable, Equatable {
+///
+/// Stored by reference, since a command is passed on about ten times between a client's frame and the rules. So a new command,
+/// however large, costs the others nothing.
+package indirect enum Command: Sendable, Equatable {
     /// Opens a session. It expires when it gets no command for `ttlMilliseconds` of log time. If a session with this key exists,
     /// that one is returned.
     case openSession(SessionKey, ttlMilliseconds: UInt32)

@@ -10,27 +10,8 @@ public struct NewJob: Sendable, Equatable {
     public var details: [UInt8]
     /// How urgent the job is.
     public var priority: JobPriority
-    /// The logbook that the job points to.
-    public var book: JobBook?
-    /// One job at a time can hold a key. A post whose key is held by another job does not add a job; `onConflict` says what it
-    /// does.
-    public var key: String?
-    /// When the key can be used for another job.
-    public var keyUntil = KeyEnd.ended
-    /// What this post does if another job holds the key.
-    public var onConflict = KeyConflict.same
-    /// The job can't be claimed before this time.
-    public var notBefore: JobTimestamp?
-    /// Words to find the job by: at most 8, each of 1 to 64 letters, digits or `. _ : = / -`.
-    public var tags: [String] = []
-    /// The trace context of the caller (W3C `traceparent`), which is handed to the worker that claims the job.
-    public var traceparent: String?
-    package var keyMilliseconds: UInt64?
-    package var delayMilliseconds: UInt64?
-    package var expiresAfterMilliseconds: UInt64?
-    package var leaseMilliseconds: UInt32?
-    package var failureLimit: UInt32?
-    package var lostClaimLimit: UInt32?
+    /// Nil if all other fields have their defaults, as in most jobs. Those are then cheap to copy, encode and check.
+    package var options: PostOptions?
 
     /// The default of `maxLostClaims`. There is a limit by default, so that a job that crashes its workers is not retried
     /// forever.
@@ -43,6 +24,75 @@ public struct NewJob: Sendable, Equatable {
         self.name = name
         self.details = details
         self.priority = priority
+    }
+}
+
+extension NewJob {
+    /// The logbook that the job points to.
+    public var book: JobBook? {
+        get { options?.values.book }
+        set { changeOptions { $0.book = newValue } }
+    }
+    /// One job at a time can hold a key. A post whose key is held by another job does not add a job; `onConflict` says what it
+    /// does.
+    public var key: String? {
+        get { options?.values.key }
+        set { changeOptions { $0.key = newValue } }
+    }
+    /// When the key can be used for another job.
+    public var keyUntil: KeyEnd {
+        get { options?.values.keyUntil ?? .ended }
+        set { changeOptions { $0.keyUntil = newValue } }
+    }
+    /// What this post does if another job holds the key.
+    public var onConflict: KeyConflict {
+        get { options?.values.onConflict ?? .same }
+        set { changeOptions { $0.onConflict = newValue } }
+    }
+    /// The job can't be claimed before this time.
+    public var notBefore: JobTimestamp? {
+        get { options?.values.notBefore }
+        set { changeOptions { $0.notBefore = newValue } }
+    }
+    /// Words to find the job by: at most 8, each of 1 to 64 letters, digits or `. _ : = / -`.
+    public var tags: [String] {
+        get { options?.values.tags ?? [] }
+        set { changeOptions { $0.tags = newValue } }
+    }
+    /// The trace context of the caller (W3C `traceparent`), which is handed to the worker that claims the job.
+    public var traceparent: String? {
+        get { options?.values.traceparent }
+        set { changeOptions { $0.traceparent = newValue } }
+    }
+    package var keyMilliseconds: UInt64? {
+        get { options?.values.keyMilliseconds }
+        set { changeOptions { $0.keyMilliseconds = newValue } }
+    }
+    package var delayMilliseconds: UInt64? {
+        get { options?.values.delayMilliseconds }
+        set { changeOptions { $0.delayMilliseconds = newValue } }
+    }
+    package var expiresAfterMilliseconds: UInt64? {
+        get { options?.values.expiresAfterMilliseconds }
+        set { changeOptions { $0.expiresAfterMilliseconds = newValue } }
+    }
+    package var leaseMilliseconds: UInt32? {
+        get { options?.values.leaseMilliseconds }
+        set { changeOptions { $0.leaseMilliseconds = newValue } }
+    }
+    package var failureLimit: UInt32? {
+        get { options?.values.failureLimit }
+        set { changeOptions { $0.failureLimit = newValue } }
+    }
+    package var lostClaimLimit: UInt32? {
+        get { options?.values.lostClaimLimit }
+        set { changeOptions { $0.lostClaimLimit = newValue } }
+    }
+
+    private mutating func changeOptions(_ change: (inout PostOptions.Values) -> Void) {
+        var values = options?.values ?? PostOptions.Values()
+        change(&values)
+        options = PostOptions(values)
     }
 }
 

@@ -44,6 +44,7 @@ package struct SplitDictionary<Key: Hashable & Sendable, Value: Sendable>: Senda
 
     /// Calls `body` with each entry, in no order.
     @inlinable package func forEach(_ body: (Key, Value) -> Void) {
+        guard length > 0 else { return }
         for part in parts { for (key, value) in part { body(key, value) } }
     }
 

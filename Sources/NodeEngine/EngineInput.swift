@@ -3,6 +3,9 @@ import BoardRules
 package import WireFormat
 
 /// An event that the engine reacts to.
+///
+/// Large cases are `indirect`, here and in effects, requests and responses: each value is as large as the largest case, and most
+/// values are small writes or their answers.
 package enum EngineInput: Sendable {
     /// Time passed; nothing else.
     case tick
@@ -14,7 +17,7 @@ package enum EngineInput: Sendable {
     case connectionBlocked(UInt64)
     /// The client reads again.
     case connectionWritable(UInt64)
-    case peer(PeerFrame, via: PeerChannel)
+    indirect case peer(PeerFrame, via: PeerChannel)
     /// A stream to or from this peer broke.
     case peerStreamLost(NodeID)
     /// Every write up to this number is on stable storage.
@@ -22,25 +25,25 @@ package enum EngineInput: Sendable {
     /// The answer to `.load`; empty if the entries are unreadable.
     case loaded(for: NodeID, entries: [Entry])
     /// Figures about the log's files, for `status`.
-    case diskReport(DiskReport)
-    case transfer(from: NodeID, Transfer)
+    indirect case diskReport(DiskReport)
+    indirect case transfer(from: NodeID, Transfer)
     /// The answer to `.takeSnapshot`: the durable snapshot, or nil if it could not be written.
-    case snapshotTaken(SnapshotReference?, storedBytes: UInt64)
+    indirect case snapshotTaken(SnapshotReference?, storedBytes: UInt64)
     /// The state up to this entry was written as a snapshot, and can't be read from it. The file was removed.
     case snapshotUnreadable(LogIndex, reason: String)
     /// The answer to `.openSnapshot`: these of its `count` chunks are missing.
-    case snapshotOpened(SnapshotReference, missing: [UInt32], count: Int)
+    indirect case snapshotOpened(SnapshotReference, missing: [UInt32], count: Int)
     /// The answer to `.storeChunk`.
-    case chunkStored(SnapshotReference, number: UInt32, isRight: Bool)
+    indirect case chunkStored(SnapshotReference, number: UInt32, isRight: Bool)
     /// The answer to `.finishSnapshot`: the snapshot is durable, and this is its state. Indirect, since every input would
     /// otherwise be as large as a state.
     indirect case snapshotReady(SnapshotReference, AppliedState, storedBytes: UInt64)
     /// The same if the state need not be read.
-    case snapshotRepaired(SnapshotReference)
+    indirect case snapshotRepaired(SnapshotReference)
     /// This node's snapshot up to this entry is corrupt. The reference is nil if it is unreadable, too.
-    case snapshotCorrupted(LogIndex, SnapshotReference?)
+    indirect case snapshotCorrupted(LogIndex, SnapshotReference?)
     /// The snapshot can't be stored, because of the disk or of the bytes received.
-    case snapshotFailed(SnapshotReference)
+    indirect case snapshotFailed(SnapshotReference)
     /// The corrupt blocks of the log: all that are missing now.
     case blocksMissing([MissingBlock])
     /// The answer to `.combine`. A block that was combined is stored in the log at once, and `blocksMissing` follows.
@@ -54,7 +57,7 @@ package enum EngineInput: Sendable {
     /// The answer to `.computeDigest`.
     case digestComputed(LogIndex, UInt64)
     /// The node's event journal has something to tell, or answers `.journal`.
-    case journal(JournalReport)
+    indirect case journal(JournalReport)
     /// The process is about to end, so a leader should transfer its leadership.
     case shutdown
 }
@@ -62,30 +65,30 @@ package enum EngineInput: Sendable {
 /// An action that the engine asks for.
 package enum EngineEffect: Sendable {
     case reply(ClientReference, Response)
-    case send(to: NodeID, PeerFrame, via: PeerChannel)
-    case persist(LogWrite)
+    indirect case send(to: NodeID, PeerFrame, via: PeerChannel)
+    indirect case persist(LogWrite)
     case load(for: NodeID, from: LogIndex, maxBytes: Int)
-    case notice(Notice)
+    indirect case notice(Notice)
     /// By stream.
-    case transfer(to: NodeID, Transfer)
+    indirect case transfer(to: NodeID, Transfer)
     /// Answer a peer's request for snapshots and blocks from the disk.
-    case answer(to: NodeID, Transfer)
+    indirect case answer(to: NodeID, Transfer)
     /// Write this state as a snapshot, off the event loop; `snapshotTaken` answers. Indirect, as `snapshotReady` is.
     indirect case takeSnapshot(AppliedState, upTo: EntrySummary)
     /// Compute the digest of this state's boards, off the event loop; `digestComputed` answers.
     indirect case computeDigest(AppliedState)
     /// Work for the node's event journal, off the event loop. Only a state that has a journal asks for it.
-    case journal(JournalWork)
+    indirect case journal(JournalWork)
     /// Prepare to store the chunks that this table lists; `snapshotOpened` or `snapshotFailed` answers.
-    case openSnapshot(SnapshotReference, table: [UInt8])
-    case storeChunk(SnapshotReference, number: UInt32, [UInt8])
+    indirect case openSnapshot(SnapshotReference, table: [UInt8])
+    indirect case storeChunk(SnapshotReference, number: UInt32, [UInt8])
     /// A peer sent this block: store it if it is missing; `blocksMissing` answers.
     case repair(block: [UInt8])
     /// No node has an intact copy of the block. Combine these corrupt copies with the log's own, on a separate thread, and
     /// store the resulting block; `blockCombined` answers.
     case combine(MissingBlock, [BlockCopy])
     /// All chunks are stored. `snapshotReady`, `snapshotRepaired` (if the state need not be read) or `snapshotFailed` answers.
-    case finishSnapshot(SnapshotReference, readingState: Bool)
+    indirect case finishSnapshot(SnapshotReference, readingState: Bool)
     /// The log up to this entry is no longer needed, nor are snapshots other than the newest two; `released` answers.
     case release(through: LogIndex)
     /// A peer's data folder has grown older: remember that, durably.

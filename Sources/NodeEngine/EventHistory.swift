@@ -48,19 +48,20 @@ package struct EventHistory: Sendable {
     }
 
     package mutating func append(_ new: [JobEvent]) {
-        for event in new { append(event) }
+        for offset in new.indices { append(new[offset]) }
         forgetOldest()
     }
 
-    private mutating func append(_ event: JobEvent) {
-        invariant(event.position == nextPosition, "event \(event.position) came in place of \(nextPosition)")
+    private mutating func append(_ event: consuming JobEvent) {
+        let position = event.position
+        invariant(position == nextPosition, "event \(position) came in place of \(nextPosition)")
+        bytes += event.byteCount
         if (nextPosition - firstPosition).isMultiple(of: Self.pageEvents) {
             pages.append([])
             pages[pages.count - 1].reserveCapacity(Int(Self.pageEvents))
         }
         pages[pages.count - 1].append(event)
         nextPosition += 1
-        bytes += event.byteCount
     }
 
     private mutating func forgetOldest() {

@@ -19,7 +19,7 @@ extension SimulatedCluster {
     /// The accounted state never exceeds the largest memory limit of any node, and a leader respects each follower's limit as
     /// soon as the follower has reported it.
     func checkMemory(_ engine: Engine, after inputs: [EngineInput], wasLeader: Bool, in term: Term) throws(Violation) {
-        guard let most = nodes.map(\.memoryBytes).max(), most > 0 else { return }
+        guard let most = nodes.indices.lazy.map({ nodes[$0].memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
         let used = machine.accountedBytes - unlimited
@@ -29,7 +29,7 @@ extension SimulatedCluster {
         guard wasLeader, engine.replica.isLeader, engine.replica.term == term else { return }
         for case .peer(let frame, _) in inputs {
             guard case .heartbeatReply(let reply) = frame.message, reply.term == term else { continue }
-            let limit = nodes.first { $0.id == frame.from }?.memoryBytes ?? 0
+            let limit = nodes[Int(frame.from.rawValue) - 1].memoryBytes
             guard (engine.replica.clusterMemory ?? .max) <= limit else {
                 throw Violation("the leader ignores the memory limit of node \(frame.from), which is \(limit)")
             }

@@ -138,7 +138,7 @@ extension SimulatedCluster {
 
     /// Plans another turn for work that the last one deferred, as the real event loop does.
     private mutating func planDeferredTurn(of node: Int) {
-        guard nodes[node].isRunning, nodes[node].engine!.hasDeferredWork, !nodes[node].isTurnPlanned else { return }
+        guard nodes[node].engine?.hasDeferredWork == true, !nodes[node].isTurnPlanned else { return }
         report.coverage.add(.workDeferred)
         nodes[node].isTurnPlanned = true
         queue.plan(.deferredTurn(node: node), at: time + 1)

@@ -5,6 +5,7 @@ extension SimulatedCluster {
     /// A leader's timestamps must not be later than most clocks, so that a single clock far ahead can't expire leases. If log
     /// time is already ahead of the clocks, it still advances, but at no more than nine tenths of the leader's monotonic clock.
     mutating func checkStamps(_ effects: [EngineEffect], of engine: Engine, at node: Int) throws(Violation) {
+        guard effects.contains(where: { if case .persist = $0 { true } else { false } }) else { return }
         let now = nodes[node].moment(time).monotonic
         // After a jump, the other nodes don't know the clock's new value yet.
         let isChecked = plan.clockJumpEvery == 0 && clocksAreKnown && engine.replica.isLeader

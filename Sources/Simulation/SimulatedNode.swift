@@ -33,7 +33,8 @@ struct SimulatedNode {
     /// Small, so that snapshots are checked in several pages.
     private static let pageBytes = 4096
 
-    var isRunning: Bool { engine != nil }
+    /// The node has a log exactly when it has an engine, which a comparison with nil would copy.
+    var isRunning: Bool { log != nil }
     /// Whether the process runs, even if only for a repair.
     var isUp: Bool { isRunning || repair != nil }
     /// Whether the node has lost data and has not recovered from that yet.

@@ -48,7 +48,15 @@ package struct ByteReader {
     }
 
     /// Accepts only the shortest form of a number, which is what `ByteWriter.varint` writes.
+    @inline(__always)
     package mutating func varint() throws(WireError) -> UInt64 {
+        guard offset < bytes.count, bytes[offset] < 0x80 else { return try anyVarint() }
+        defer { offset += 1 }
+        return UInt64(bytes[offset])
+    }
+
+    @inline(never)
+    private mutating func anyVarint() throws(WireError) -> UInt64 {
         let first = try u8()
         if first < 0x80 { return UInt64(first) }
         var value = UInt64(first & 0x7f)
@@ -82,6 +90,7 @@ package struct ByteReader {
     }
 
     /// The next `count` bytes, not copied.
+    @inline(__always)
     package mutating func view(_ count: Int) throws(WireError) -> UnsafeRawBufferPointer {
         guard count >= 0, count <= remaining else { throw endsEarly(count) }
         defer { offset += count }
@@ -174,8 +183,9 @@ package struct ByteReader {
         return tag
     }
 
+    @inline(__always)
     private func length(_ value: UInt64) throws(WireError) -> Int {
-        guard value <= UInt64(remaining) else { throw WireError("\(value) bytes announced, \(remaining) left") }
+        guard value <= UInt64(remaining) else { throw exceedsRest(value) }
         return Int(value)
     }
 
@@ -185,6 +195,12 @@ package struct ByteReader {
         return bytes.loadUnaligned(fromByteOffset: offset, as: type)
     }
 
+    // Errors are made out of line, so that the functions that rarely throw them stay small.
+
+    @inline(never)
+    private func exceedsRest(_ announced: UInt64) -> WireError { WireError("\(announced) bytes announced, \(remaining) left") }
+
+    @inline(never)
     private func endsEarly(_ needed: Int) -> WireError {
         WireError("ends early: \(needed) bytes needed, \(remaining) left")
     }

@@ -22,16 +22,23 @@ extension ByteWriter {
     }
 
     mutating func newJob(_ job: NewJob) {
-        varint(
-            flag(job.book != nil, 0) | flag(job.key != nil, 1) | flag(job.notBefore != nil, 2)
-                | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
-                | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
-                | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
-                | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12))
+        varint(job.options.map { Self.flags(of: $0.values) } ?? 0)
         u8(job.priority.rawValue)
         jobID(job.id)
         string(job.name)
         byteString(job.details)
+        if let options = job.options { postOptions(options.values) }
+    }
+
+    private static func flags(of job: PostOptions.Values) -> UInt64 {
+            flag(job.book != nil, 0) | flag(job.key != nil, 1) | flag(job.notBefore != nil, 2)
+                | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
+                | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
+                | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
+                | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12)
+    }
+
+    private mutating func postOptions(_ job: PostOptions.Values) {
         if let value = job.book { book(value) }
         if let value = job.key { string(value) }
         if let value = job.notBefore { timestamp(value) }
@@ -188,6 +195,12 @@ extension ByteReader {
         let flags = try flags(known: 0x1fff)
         let priority = try priority()
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
+        if flags != 0 { job.options = try postOptions(flags) }
+        return job
+    }
+
+    private mutating func postOptions(_ flags: UInt64) throws(WireError) -> PostOptions? {
+        var job = PostOptions.Values()
         if flags.has(0) { job.book = JobBook(uuid: try jobID(), name: try name()) }
         if flags.has(1) { job.key = try name() }
         if flags.has(2) { job.notBefore = try timestamp() }
@@ -207,7 +220,7 @@ extension ByteReader {
             job.onConflict = try tag("conflict of keys")
             guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
         }
-        return job
+        return PostOptions(job)
     }
 
     mutating func tags() throws(WireError) -> [String] {

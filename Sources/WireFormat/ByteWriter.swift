@@ -46,6 +46,11 @@ package struct ByteWriter: Sendable {
 
     /// Seven bits per byte, the lowest first. The top bit is set if more bytes follow (LEB128, as in DWARF 5, section 7.6).
     package mutating func varint(_ value: UInt64) {
+        if value < 0x80 { u8(UInt8(truncatingIfNeeded: value)) } else { longVarint(value) }
+    }
+
+    @inline(never)
+    private mutating func longVarint(_ value: UInt64) {
         var rest = value
         while rest > 0x7f {
             bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)

@@ -14,14 +14,14 @@ package enum Request: Sendable, Equatable {
     /// A command, which goes through the log. Its session is a number that was given on this connection.
     case write(SessionCommand, Sending)
     /// `fresh`: the read is linearizable; otherwise the node answers from its present state.
-    case read(Query, fresh: Bool)
+    indirect case read(Query, fresh: Bool)
     /// Waits until a claimable job is on the board. Answered with `.ready(true)`, or with `.ready(false)` when the time is up.
     case waitForClaimable(board: String, milliseconds: UInt32)
     /// Waits until the job is COMPLETE or TRASHED, or until the time is up. Answered with `.job`.
     case waitForEnd(board: String, job: JobID, milliseconds: UInt32)
     /// Sends every event after a cursor (nil: from now on) that meets the filter, of one board or of all (nil). Answered with
     /// `.watching`, then with any number of `.events` under the same request number, until `.cancel` or an error.
-    case watch(board: String?, after: JobEvent.Cursor?, filter: JobFilter = JobFilter())
+    indirect case watch(board: String?, after: JobEvent.Cursor?, filter: JobFilter = JobFilter())
     /// A sign of life of a session that owns claims. Only the leader hears it, and answers with `.alive` once it has confirmed
     /// that it leads, or with `session_expired`. Nothing is logged.
     case heartbeat(SessionToken)
@@ -83,11 +83,11 @@ package enum Response: Sendable, Equatable {
     case outcome(Outcome)
     /// The outcome of an earlier request with the same idempotency key.
     case replayed(Outcome)
-    case job(Job)
+    indirect case job(Job)
     case owner(String?)
-    case jobs(JobsPage)
+    indirect case jobs(JobsPage)
     case count(UInt64)
-    case boards(BoardsPage)
+    indirect case boards(BoardsPage)
     indirect case board(BoardStatus)
     indirect case explanation(JobExplanation)
     indirect case claimExplanation(ClaimExplanation)
@@ -95,7 +95,7 @@ package enum Response: Sendable, Equatable {
     case entities(EntitiesPage)
     /// The session lives, may be silent for this long from now on, and owns the claims with these fences.
     case alive(session: UInt64, milliseconds: UInt32, fences: [UInt64])
-    case history(HistoryPage)
+    indirect case history(HistoryPage)
     /// The newest operation first, and the position that the node had reached.
     case bulkOperations([BulkOperation], position: UInt64)
     indirect case bulkPreview(BulkPreview)
@@ -107,9 +107,9 @@ package enum Response: Sendable, Equatable {
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)
     case events(EventBatch)
-    case failed(JobboardError)
+    indirect case failed(JobboardError)
     /// This node can't do it, but others may.
-    case elsewhere(Elsewhere)
+    indirect case elsewhere(Elsewhere)
     /// This node leads in the given term, but the write was addressed to another term. This copy of it has no effect.
     case otherTerm(UInt64)
 }
