@@ -4,6 +4,24 @@ import Testing
 import WireFormat
 
 @Suite struct ClientDeadlineTests {
+    @Test func `a node that hangs is left although each call gives up earlier`() {
+        let harness = ClientHarness()
+        harness.submit(1, .read(.status, fresh: false), seconds: 1)
+        _ = harness.greet()
+        #expect(harness.wait(milliseconds: 1500).error(for: 1)?.code == .unavailable)
+        harness.submit(2, .read(.status, fresh: false), seconds: 1)
+        #expect(harness.wait(milliseconds: 500).connect != nil)
+    }
+
+    @Test func `a node that is silent for the timeout of a heartbeat is left`() {
+        let harness = ClientHarness()
+        harness.submit(1, .heartbeat(SessionToken(high: 1, low: 1)), seconds: 1)
+        _ = harness.greet()
+        let connection = harness.connection
+        #expect(harness.wait(milliseconds: 999).closes.isEmpty)
+        #expect(harness.wait(milliseconds: 1).closes == [connection])
+    }
+
     @Test func `a write that was never sent ends as unavailable and not applied`() {
         let harness = ClientHarness()
         harness.submit(1, .post("x"))

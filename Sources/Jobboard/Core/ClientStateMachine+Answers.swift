@@ -32,6 +32,7 @@ extension ClientStateMachine {
     /// requests.
     mutating func awaitAnswer(now: Moment) {
         guard case .ready(_, let health) = state else { return }
+        health.owesAnswer = promptOnWire > 0
         if promptOnWire > 0 {
             health.answerDue = now.adding(configuration.responseTimeout)
         } else if waitingOnWire > 0 {

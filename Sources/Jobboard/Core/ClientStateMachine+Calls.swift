@@ -36,6 +36,7 @@ extension ClientStateMachine {
     package mutating func unsendable(_ number: UInt64, _ error: JobboardError, actions: inout Actions<Waiter>) {
         guard calls.contains(number) else { return }
         finish(number, .failed(error), actions: &actions)
+        if case .ready(_, let health) = state, promptOnWire == 0 { health.owesAnswer = false }
     }
 
     /// Sends queued calls, as far as the node and the limits allow. Must be called after each batch of events.
@@ -54,6 +55,7 @@ extension ClientStateMachine {
         let before = (promptOnWire, waitingOnWire)
         for name in SessionLane.Name.allCases { unpark(name) }
         var early: [UInt64] = []
+        var heartbeatDue = Moment.never
         while promptOnWire < configuration.maximumOnWire, let number = queue.popFirst() {
             guard calls.contains(number), !calls[number].isOnWire else { continue }
             // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive.
@@ -62,13 +64,22 @@ extension ClientStateMachine {
                 continue
             }
             send(number, to: health.term, now: now, actions: &actions)
+            if case .heartbeat = calls[number].work { heartbeatDue = min(heartbeatDue, answerDue(toHeartbeat: number, now: now)) }
         }
         if !early.isEmpty {
             queue.prepend(contentsOf: early)
             if case .ready(let node, _) = state { attempts.trouble = "\(node) leads an earlier term" }
             hold(now: now)
         }
-        if before.0 == 0, before.1 == 0 || promptOnWire > 0 { awaitAnswer(now: now) }
+        if !health.owesAnswer, before.0 == 0, before.1 == 0 || promptOnWire > 0 { awaitAnswer(now: now) }
+        health.answerDue = health.answerDue.map { min($0, heartbeatDue) }
+    }
+
+    /// A session with a short time to live would end before `responseTimeout` is over. So a node that sends nothing for the whole
+    /// timeout of a heartbeat is left, and the next heartbeat reaches the next leader in time.
+    private func answerDue(toHeartbeat number: UInt64, now: Moment) -> Moment {
+        let timeout = calls[number].deadline.left(at: calls[number].waitUntil)
+        return now.adding(min(max(timeout, .milliseconds(250)), configuration.responseTimeout))
     }
 
     /// Adds a call to the table and the queue.

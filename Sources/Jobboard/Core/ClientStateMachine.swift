@@ -67,6 +67,9 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         var troubledSince: Moment?
         /// The time by which the node must send something; nil if it owes no answer.
         var answerDue: Moment?
+        /// The node has sent nothing since it got a request that it answers at once. That stays so when the caller gives up;
+        /// otherwise calls with short timeouts would never leave a node that hangs.
+        var owesAnswer = false
         /// The node to which the client will move: mostly the leader.
         var move: String?
         /// The term that the node leads; 0 if it leads none.
