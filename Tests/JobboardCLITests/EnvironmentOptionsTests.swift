@@ -16,6 +16,14 @@ import Testing
         #expect(try added(["board", "list", "-o", "id"], ["JOBBOARD_OUTPUT": "json"]) == ["board", "list", "-o", "id"])
     }
 
+    @Test func `any other option has a variable named after its command`() throws {
+        #expect(try added(["post", "a"], ["JOBBOARD_POST_MAX_FAILURES": "3"]) == ["post", "--max-failures=3", "a"])
+        #expect(try added(["count"], ["JOBBOARD_COUNT_STALE": "true"]) == ["count", "--stale"])
+        #expect(try added(["count"], ["JOBBOARD_COUNT_STALE": "0", "JOBBOARD_LIST_STALE": "1"]) == ["count"])
+        #expect(throws: CommandFailure.self) { try added(["count"], ["JOBBOARD_COUNT_STALE": "perhaps"]) }
+        #expect(try added(["bulk", "purge"], ["JOBBOARD_BULK_PURGE_YES": "1"]) == ["bulk", "purge"])
+    }
+
     @Test func `what belongs to the command that a worker runs is no option`() throws {
         let typed = ["work", "--who", "w", "--", "jobboard", "list", "--board", "a"]
         #expect(try added(typed, ["JOBBOARD_BOARD": "b"]) == ["work", "--board=b"] + typed.dropFirst())

@@ -2,11 +2,14 @@ package import ArgumentParser
 
 /// Takes options that are not typed from the environment.
 ///
-/// An option names its variable in its help (`ArgumentHelp.init(_:valueName:variable:)`). That is all there is to do for it.
+/// An option's variable is named after command and option, as in `JOBBOARD_POST_PRIORITY`, unless its help names another one
+/// (`ArgumentHelp.init(_:valueName:variable:)`).
 package struct EnvironmentOptions {
     /// Options that exclude each other. What is typed goes before a variable; of two variables, the
     /// option declared first wins.
     private static let exclusive: [Set<String>] = [["nodes", "config"], ["metrics", "output"]]
+    /// A forgotten variable must not answer the question before something is destroyed, nor select all jobs for it.
+    private static let onlyTyped: Set<String> = ["yes", "all", "help", "version"]
 
     /// The command line with the options that were added.
     package private(set) var arguments: [String]
@@ -24,15 +27,36 @@ package struct EnvironmentOptions {
         var given = Set(options.filter { Self.isTyped($0, in: own) }.compactMap(\.longName))
         var texts: [String] = []
         for option in options {
-            guard let name = option.longName, let variable = option.variable, let value = environment[variable], !value.isEmpty,
+            guard let name = option.longName, !Self.onlyTyped.contains(name) else { continue }
+            let variable =
+                option.variable ?? (["jobboard"] + words.words + [name]).joined(separator: "_").uppercased().replacing("-", with: "_")
+            guard let value = environment[variable], !value.isEmpty,
                 !given.contains(name), !Self.exclusive.contains(where: { $0.contains(name) && !$0.isDisjoint(with: given) })
             else { continue }
+            if let bytes = SystemText.variable(variable), String(validating: bytes, as: UTF8.self) == nil {
+                throw CommandFailure.usage("\(variable) is not UTF-8")
+            }
+            let arguments = try Self.arguments(for: option, name, value, of: variable)
+            guard !arguments.isEmpty else { continue }
             given.insert(name)
             added.append((name, variable))
-            let values = option.isRepeating ? value.split(separator: ",").map(String.init) : [value]
-            texts += values.map { "--\(name)=\($0)" }
+            texts += arguments
         }
         arguments.insert(contentsOf: texts, at: words.words.count)
+    }
+
+    private static func arguments(
+        for option: CommandDescription.Argument, _ name: String, _ value: String, of variable: String
+    ) throws(CommandFailure) -> [String] {
+        guard option.kind == "flag" else {
+            let isList = option.isRepeating && !value.hasPrefix("{")
+            return (isList ? value.split(separator: ",").map(String.init) : [value]).map { "--\(name)=\($0)" }
+        }
+        switch value {
+        case "1", "true": return ["--\(name)"]
+        case "0", "false": return []
+        default: throw .usage("\(variable) must be true, false, 1 or 0")
+        }
     }
 
     private static func isTyped(_ option: CommandDescription.Argument, in arguments: some Sequence<String>) -> Bool {

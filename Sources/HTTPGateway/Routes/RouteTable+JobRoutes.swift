@@ -1,5 +1,6 @@
 import BoardRules
 import HTTPTypes
+import Jobboard
 import WireFormat
 
 extension RouteTable {

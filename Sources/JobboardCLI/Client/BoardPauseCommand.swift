@@ -37,6 +37,7 @@ struct BoardPauseCommand: AsyncParsableCommand {
     @Option(name: .customLong("for"), help: ArgumentHelp("How long the pause lasts.", valueName: "duration"))
     var length: Duration?
 
+    @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
@@ -46,9 +47,9 @@ struct BoardPauseCommand: AsyncParsableCommand {
 
     func run() async throws {
         let flow: BoardFlow = posts ? claims ? [.posts, .claims] : .posts : .claims
-        let status = try await cluster.withClient(board: target.board) { client in
+        let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
             try await client.pause(flow, name: name, reason: reason, until: until, for: length)
-            return try await client.boardStatus()
+            return try await client.boardStatusOrEmpty()
         }
         try BoardPrinter.print(status, output.format)
     }

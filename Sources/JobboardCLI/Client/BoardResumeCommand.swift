@@ -28,14 +28,15 @@ struct BoardResumeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The name that was paused.", valueName: "name"))
     var name: String?
 
+    @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
         let flow: BoardFlow = posts == claims ? [.posts, .claims] : posts ? .posts : .claims
-        let status = try await cluster.withClient(board: target.board) { client in
+        let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
             try await client.resume(flow, name: name)
-            return try await client.boardStatus()
+            return try await client.boardStatusOrEmpty()
         }
         try BoardPrinter.print(status, output.format)
         let names = status.pauses.compactMap(\.name)

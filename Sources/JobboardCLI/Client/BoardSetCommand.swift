@@ -9,7 +9,8 @@ struct BoardSetCommand: AsyncParsableCommand {
         commandName: "set",
         abstract: "Change how long a board keeps finished jobs, and how long failed ones pause.",
         discussion: """
-            What is not given stays as it is. A board that does not exist is created, and stays while it has settings.
+            What is not given stays as it is. A board that does not exist is created, and stays while it has settings. If a \
+            lower limit may delete jobs, you are asked first.
 
             Examples:
               jobboard board set reports --keep-complete 100000 --keep-complete-for 7d
@@ -40,6 +41,8 @@ struct BoardSetCommand: AsyncParsableCommand {
     @Flag(help: "What is not given goes back to the cluster's default.")
     var reset = false
 
+    @OptionGroup var confirmation: ConfirmationOptions
+    @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
@@ -59,10 +62,30 @@ struct BoardSetCommand: AsyncParsableCommand {
         if !reset, settings == BoardSettings() { throw ValidationError("say what to set, such as --keep-complete 1000") }
     }
 
+    /// What the settings may delete for good, for the user to agree to; nil if they keep at least as much as before.
+    func deletion(on board: BoardStatus) -> String? {
+        func lowers<Limit: Comparable>(_ new: Limit?, _ old: Limit?) -> Bool {
+            guard let new else { return false }
+            return old.map { new < $0 } ?? true
+        }
+        let (old, limits) = (board.settings, BoardLimits())
+        var jobs: [String] = []
+        if board.trashed > 0, lowers(keepTrashedFor, old.keepTrashedFor) { jobs.append("trashed") }
+        let keepsFewer =
+            lowers(keepComplete ?? (reset ? limits.completedJobs : nil), old.keepComplete ?? limits.completedJobs)
+            || lowers(keepCompleteBytes, old.keepCompleteBytes) || lowers(keepCompleteFor, old.keepCompleteFor)
+        if board.complete > 0, keepsFewer { jobs.append("complete") }
+        guard !jobs.isEmpty else { return nil }
+        return "delete the \(jobs.joined(separator: " and ")) jobs of board \(board.name) that are over the new limits"
+    }
+
     func run() async throws {
-        let status = try await cluster.withClient(board: target.board) { client in
+        let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
+            let before = try await client.boardStatusOrEmpty()
+            let deed = deletion(on: before) ?? (confirmation.dryRun ? "change the settings of board \(before.name)" : nil)
+            if let deed, try !confirmation.allows(deed) { return before }
             try await client.configure(settings, resets: reset)
-            return try await client.boardStatus()
+            return try await client.boardStatusOrEmpty()
         }
         try BoardPrinter.print(status, output.format)
     }

@@ -38,17 +38,26 @@ struct ConsumeCommand: AsyncParsableCommand {
     func run() async throws {
         var json: [UInt8]?
         if let result { json = try JSONArgument.read(result, option: "--result") }
-        let followUps = try posts.map { try Self.newJob($0) }
+        let followUps = try followUps()
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
             try await $0.consume(holder.job, worker: holder.who, fence: holder.fence, resultJSON: json, followUps: followUps)
         }
         try JobPrinter.printOne(job, output.format)
     }
 
+    /// With a fence, their ids are the same each time, so that the command can be repeated.
+    func followUps() throws -> [NewJob] {
+        try posts.enumerated().map { index, argument in
+            var job = try Self.newJob(argument)
+            if let fence = holder.fence { job.deriveID(from: holder.job, fence: fence, index: index) }
+            return job
+        }
+    }
+
     private static func newJob(_ argument: String) throws -> NewJob {
         let json = try JSONArgument.read(argument, option: "--post")
         do {
-            return try NewJobJSON.read(json, otherwise: .random())
+            return try NewJobJSON.read(json)
         } catch {
             throw CommandFailure.usage("--post: \(error.message)")
         }

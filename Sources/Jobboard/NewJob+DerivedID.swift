@@ -1,4 +1,4 @@
-import BoardRules
+package import BoardRules
 import WireFormat
 
 extension NewJob {
@@ -7,7 +7,7 @@ extension NewJob {
     /// - Parameters:
     ///   - fence: of the claim that is consumed.
     ///   - index: among the follow-ups.
-    mutating func deriveID(from consumed: JobID, fence: UInt64, index: Int) {
+    package mutating func deriveID(from consumed: JobID, fence: UInt64, index: Int) {
         guard hasGeneratedID else { return }
         let post = Command.post(board: "", jobs: [normalized])
         let content = CommandCodec.encode([SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: post)])
