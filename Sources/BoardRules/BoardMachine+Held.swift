@@ -77,7 +77,8 @@ extension BoardMachine {
     func backoffMilliseconds(_ slot: Int32, failures: UInt32) -> UInt64 {
         let settings = boards[Int(slots[slot].board)].policy?.settings
         let first = settings?.firstBackoffMilliseconds ?? 1000
-        return min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << UInt64(min(failures - 1, 16)))
+        let doublings = min(Int(failures) - 1, first.leadingZeroBitCount)
+        return min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
     }
 
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.

@@ -6,6 +6,12 @@ extension BoardMachine {
         if let until = want.until, until <= now {
             throw JobboardError(.invalidArgument, "the pause would be over already, since until is \(until)")
         }
+        if let old = pause(of: board, named: want.name), !old.flow.isSubset(of: want.flow), let end = end(of: want),
+            old.until.map({ end < $0 }) ?? true
+        {
+            throw JobboardError(
+                .invalidArgument, "posts and claims share one end, and the others are paused for longer; pause both, or give no end")
+        }
         try checkRoomForPolicy(board)
         let pauses = boards[Int(board)].policy?.values.pauses ?? []
         guard
@@ -18,14 +24,17 @@ extension BoardMachine {
         return board
     }
 
+    private func end(of want: PauseRequest) -> JobTimestamp? {
+        want.milliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? want.until
+    }
+
     /// Stops posts or claims, in addition to what is stopped already. Reason and end are those given last.
     mutating func pause(_ board: Int32, _ want: PauseRequest, into events: inout [JobEvent]) {
         let old = pause(of: board, named: want.name)
         if let old { disarm(old, of: board) }
         emit(.paused, ofBoard: board, name: want.name, flow: want.flow, reason: want.reason, into: &events)
-        let end = want.milliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? want.until
         let new = BoardPause(
-            name: want.name, flow: want.flow.union(old?.flow ?? []), reason: want.reason, since: now, until: end,
+            name: want.name, flow: want.flow.union(old?.flow ?? []), reason: want.reason, since: now, until: end(of: want),
             position: lastPosition)
         changePolicy(of: board) { values in
             values.pauses.removeAll { $0.name == want.name }

@@ -48,6 +48,9 @@ extension Model {
 
     mutating func pause(_ want: PauseRequest) -> Bool {
         guard exists(want.board) else { return false }
+        let end = want.milliseconds.map { now + Int64($0) } ?? .max
+        let others = pauses.filter { $0.board == want.board && $0.name == want.name && !$0.flow.isSubset(of: want.flow) }
+        guard others.allSatisfy({ $0.until ?? .max <= end }) else { return false }
         position += 1
         let old = pauses.firstIndex { $0.board == want.board && $0.name == want.name }.map { pauses.remove(at: $0) }
         pauses.append(

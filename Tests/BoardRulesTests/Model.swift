@@ -22,7 +22,10 @@ struct Model {
         // What can be changed after the post.
         var priority: JobPriority
         var maxFailures: Int?
+        var tags: [String]?
         var neverExpires = false
+        /// Everything that owners have reported.
+        var progress: [(fence: UInt64, json: [UInt8])] = []
         /// The job was claimed, and held its key only until then.
         var hasLostKey = false
         /// When the job came to the trash, or was consumed.
@@ -51,6 +54,7 @@ struct Model {
     /// The numbers of the sessions that own claims.
     var sessions: [SessionKey: UInt64] = [:]
     var lastSession: UInt64 = 0
+    var entities: [UInt64: [NewEntity]] = [:]
     let limits: BoardLimits
     /// The boards that have a name index.
     var named: Set<String> = []
@@ -241,8 +245,9 @@ struct Model {
             let ids = claim(ClaimNext(board: board, who: who, leaseMilliseconds: lease, session: session))
             for index in items.indices where index != wanted { items[index].ready = others[index] }
             #expect(ids == [id] && outcome.job?.fence == fence)
-        case .extend(let holder, let lease, _):
+        case .extend(let holder, let lease, let progress):
             guard let index = index(holder) else { return false }
+            if let progress { items[index].progress.append((items[index].fence, progress)) }
             position += 1
             items[index].leaseUntil = now + Int64(lease ?? items[index].new.leaseMilliseconds ?? 30_000)
         case .abandon(let holder, let delay, let failure):
@@ -291,7 +296,7 @@ struct Model {
         case .closeOwningSession(let key):
             guard let session = sessions.removeValue(forKey: key) else { return true }
             for index in claims(of: session) { abandon(index, delay: nil, failure: false) }
-        case .register(_, let key): return sessions[key] != nil
+        case .register(let entity, let key): return register(entity, key)
         case .expireSession(let session):
             guard let key = sessions.first(where: { $0.value == session })?.key else { return false }
             for index in claims(of: session) { loseClaim(index) }
@@ -315,6 +320,7 @@ struct Model {
 
     mutating func set(_ index: Int, _ changes: JobChanges) {
         position += 1
+        if let tags = changes.tags { items[index].tags = tags }
         if let priority = changes.priority { items[index].priority = priority }
         if let most = changes.maxFailures { items[index].maxFailures = most == 0 ? nil : most }
         if let moment = changes.notBefore { items[index].readyAt = moment.milliseconds }

@@ -10,12 +10,14 @@ import Testing
         var limits = BoardLimits()
         (limits.sessionClaims, limits.bulkOperations, limits.endedBulkOperations) = (4, 3, 2)
         if seed > 12 { limits.namesAtOnce = Int(seed) - 13 }
+        limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
+        var keys = ModelKeys()
         var fixture = BoardFixture(limits: limits)
         var model = Model(limits: limits)
         model.lastSession = fixture.session
         model.now = fixture.time
         var accepted = 0
-        for step in 0..<3000 {
+        for step in 0..<3300 {
             if maker.random.chance(40) {
                 fixture.wait(Int64(maker.random.below(400)))
                 model.advance(to: fixture.time)
@@ -23,9 +25,9 @@ import Testing
             var live: [Job] = []
             for board in ["x", "y"] { live += try fixture.machine.jobs(JobsQuery(board: board)).jobs }
             maker.look(at: fixture.machine)
-            let command = maker.command(live: live)
-            let outcome = fixture.run(command)
-            if fixture.machine.validate(command) == nil {
+            let (command, key) = keys.choose(for: maker.command(live: live), step: step)
+            let outcome = fixture.run(command, key: key)
+            if !keys.answers(command, key, got: outcome, at: fixture.time), fixture.machine.validate(command) == nil {
                 let done = model.run(command, got: outcome)
                 #expect(done == (outcome.error == nil), "step \(step): \(command) gave \(outcome)")
                 if done { accepted += 1 }
@@ -40,8 +42,9 @@ import Testing
             }
             if step % 20 == 0 { fixture.machine.forgetWhatIsOnlyForSpeed() }
             _ = fixture.machine.buildNameIndexes(records: maker.random.below(6))
+            if step % 50 == 0 { model.compareAttributes(with: fixture.machine) }
             if step % 100 == 0 { fixture.machine.checkInvariants() }
         }
-        #expect(accepted > 1500)
+        #expect(accepted > 1500 && keys.repetitions > 50)
     }
 }

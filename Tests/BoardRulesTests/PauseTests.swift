@@ -13,6 +13,14 @@ import Testing
         .resume(board: "default", name: name, flow)
     }
 
+    @Test func `a short pause of posts does not end a longer one of claims`() {
+        var fixture = BoardFixture()
+        fixture.post(newJob(1))
+        #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .claims))) == .done)
+        #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .posts, milliseconds: 1000))).code == .invalidArgument)
+        #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .all, milliseconds: 1000))) == .done)
+    }
+
     @Test func `a paused board gives out no job, and what is claimed goes on`() {
         var fixture = BoardFixture()
         #expect(fixture.run(Self.pause(.claims)).code == .notFound)

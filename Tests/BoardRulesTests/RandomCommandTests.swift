@@ -323,6 +323,7 @@ struct CommandMaker {
         if random.chance(20) { job.maxFailures = Int(random.below(3) + 1) }
         if random.chance(20) { job.maxLostClaims = Int(random.below(3)) }
         if random.chance(10) { job.tags = ["t\(random.below(3))"] }
+        if job.id.low % 9 == 0 { job.traceparent = "trace-\(job.id.low)" }
         if random.chance(1) { job.name = "" }
         return job
     }
