@@ -50,7 +50,7 @@ groups:
         expr: max by (cluster) (jobboard_read_only) == 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "Cluster {{ $labels.cluster }} refuses posts because disks are nearly full or memory."}
+        annotations: {summary: "Cluster {{ $labels.cluster }} refuses posts because disk space or memory is nearly used up."}
       - alert: JobboardRoomLow
         expr: jobboard_log_headroom < 3
         for: 5m

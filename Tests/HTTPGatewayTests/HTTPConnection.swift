@@ -30,9 +30,11 @@ final class HTTPConnection: Sendable {
 
     deinit { channel.close(promise: nil) }
 
-    static func open(_ port: Int) async throws -> HTTPConnection {
+    /// `staysOpen`: it can go on writing when the other side has ended its own direction.
+    static func open(_ port: Int, staysOpen: Bool = false) async throws -> HTTPConnection {
         let (stream, continuation) = AsyncStream.makeStream(of: [UInt8].self)
         let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .channelOption(.allowRemoteHalfClosure, value: staysOpen)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(Receiver(continuation))

@@ -149,6 +149,7 @@ import WireFormat
             #expect(after.headers["jobboard-read"] == "min-position")
             #expect(after.text == #"{"count":1}"#)
             #expect(try #require(after.headers["jobboard-position"].flatMap { UInt64($0) }) >= position)
+            #expect(try await gateway.get("/v1/boards/b/count?min_position=a0.\(position)").status == 200)
             let both = try await gateway.get("/v1/boards/b/count?min_position=1&fresh=true")
             #expect(both.headers["jobboard-read"] == "linearizable")
         }

@@ -234,6 +234,43 @@ import WireFormat
         }
     }
 
+    private static func list(of job: String, count: Int) -> String {
+        "[" + Array(repeating: job, count: count).joined(separator: ",") + "]"
+    }
+
+    @Test func `a node whose memory is full refuses posts and follow-up jobs with 507`() async throws {
+        try await TestGateway.with(isSmall: true) { gateway in
+            let details = String(repeating: "x", count: 200_000)
+            let jobs = Self.list(of: #"{"name":"a","details":"\#(details)"}"#, count: 10)
+            var status = 201
+            for _ in 0..<100 where status == 201 { status = try await gateway.post("/v1/boards/b/jobs", jobs).status }
+            #expect(status == 507)
+            // Follow-up jobs may use the last tenth of the memory.
+            let claimed = try await gateway.post("/v1/boards/b/claim", #"{"who":"w","count":8,"lease_ms":600000}"#)
+            let held = try #require(try claimed.json()["jobs"] as? [[String: Any]])
+            for job in held {
+                let id = try #require(job["uuid"] as? String)
+                status = try await gateway.post("/v1/boards/b/jobs/\(id)/consume", #"{"who":"w","post":\#(jobs)}"#).status
+            }
+            #expect(held.count == 8 && status == 507)
+        }
+    }
+
+    @Test func `events that are no longer kept are refused with 410 in each form`() async throws {
+        try await TestGateway.with(isSmall: true) { gateway in
+            // A node has the last 100,000 in memory.
+            let jobs = Self.list(of: #"{"name":"a"}"#, count: 4000)
+            for _ in 0..<26 { #expect(try await gateway.post("/v1/boards/b/jobs", jobs).status == 201) }
+            for path in ["/v1/events", "/v1/boards/b/events"] {
+                for form in ["application/json", "text/event-stream", "application/x-ndjson"] {
+                    let refused = try await gateway.get("\(path)?from=1", ["Accept": form])
+                    try #require(refused.status == 410)
+                    #expect(try refused.problem()["code"] as? String == "compacted")
+                }
+            }
+        }
+    }
+
     @Test(arguments: [
         ("not_applied", 503), ("unknown", 504),
     ])

@@ -65,6 +65,15 @@ import Testing
         }
     }
 
+    /// More than the buffers of both sockets hold, so the write ends only if the gateway reads on.
+    @Test func `a client that sends far too many header bytes before it reads gets its answer`() async throws {
+        try await TestGateway.with { gateway in
+            let connection = try await HTTPConnection.open(gateway.port, staysOpen: true)
+            try await connection.write("GET / HTTP/1.1\r\nX: \(String(repeating: "a", count: 16 << 20))\r\n\r\n")
+            #expect(try await connection.response().status == 431)
+        }
+    }
+
     @Test func `what is no request gets a problem and the end of its connection`() async throws {
         try await TestGateway.with { gateway in
             let long = "GET /v1/version HTTP/1.1\r\nHost: localhost\r\nX: \(String(repeating: "a", count: 20_000))\r\n\r\n"

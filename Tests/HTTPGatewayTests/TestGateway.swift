@@ -19,9 +19,11 @@ final class TestGateway: Sendable {
     }
 
     /// Runs `body` with a gateway, and ends it afterwards.
-    /// - Parameter isReady: whether to wait until there is a leader to serve clients.
+    /// - Parameters:
+    ///   - isReady: whether to wait until there is a leader to serve clients.
+    ///   - isSmall: whether the node has as little memory as it may, and keeps no events on disk.
     static func with<Result: Sendable>(
-        isReady: Bool = true, _ change: @Sendable (inout GatewaySettings) -> Void = { _ in },
+        isReady: Bool = true, isSmall: Bool = false, _ change: @Sendable (inout GatewaySettings) -> Void = { _ in },
         _ body: (TestGateway) async throws -> Result
     ) async throws -> Result {
         await turn.take()
@@ -29,7 +31,11 @@ final class TestGateway: Sendable {
         let folder = FileManager.default.temporaryDirectory.appending(path: "jobboard-http-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
         let ports = try await freePorts(2)
-        let configuration = ClusterConfiguration.singleNode(clientPort: ports[0], peerPort: ports[1])
+        var configuration = ClusterConfiguration.singleNode(clientPort: ports[0], peerPort: ports[1])
+        if isSmall {
+            configuration.memoryBytes = 64 << 20
+            configuration.journalBytes = 0
+        }
         let logger = Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() })
         let address = "127.0.0.1:\(ports[0])"
         var settings = GatewaySettings(host: "127.0.0.1", port: 0, nodes: [address], own: address)

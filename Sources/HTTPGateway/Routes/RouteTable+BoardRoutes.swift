@@ -3,11 +3,6 @@ import HTTPTypes
 import WireFormat
 
 extension RouteTable {
-    private static let reading = [
-        Parameter("fresh", .bool, "True, the default: reflects every write acknowledged before."),
-        Parameter("min_position", Schemas.anyNumber, "Waits until this node has applied that position."),
-    ]
-
     static let boards: [Route] = [
         Route(
             method: .get, path: "/v1/boards", operation: "listBoards", summary: "Lists boards with their counters, by name.",

@@ -3,11 +3,6 @@ import HTTPTypes
 import WireFormat
 
 extension RouteTable {
-    private static let reading = [
-        Parameter("fresh", .bool, "True, the default: reflects every write acknowledged before."),
-        Parameter("min_position", Schemas.cursor, "Waits until this node has applied that position."),
-    ]
-
     /// Changes to everything that matches a filter.
     static let bulk: [Route] = [
         Route(

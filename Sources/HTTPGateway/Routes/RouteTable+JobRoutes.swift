@@ -6,12 +6,6 @@ extension RouteTable {
     static let holding = ["not_found", "not_claimed", "not_owner", "stale_fence", "unavailable"]
     private static let posting = ["duplicate", "paused", "too_large", "read_only", "unavailable"]
 
-    private static let reading = [
-        Parameter("fresh", .bool, "True, the default: reflects every write acknowledged before. False: what this node has."),
-        Parameter(
-            "min_position", Schemas.cursor, "Waits until this node has applied that position, or the event with that cursor."),
-    ]
-
     static let jobs: [Route] = [
         Route(
             method: .post, path: "/v1/boards/{board}/jobs", operation: "postJobs",

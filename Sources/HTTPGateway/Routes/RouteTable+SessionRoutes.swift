@@ -7,7 +7,7 @@ extension RouteTable {
         [
             Parameter("limit", .number(1...largestNumber), note),
             Parameter("cursor", Schemas.anyNumber, "From the page before."),
-            Parameter("fresh", .bool, "True, the default: reflects every write acknowledged before. False: what this node has."),
+            freshness,
         ]
     }
 

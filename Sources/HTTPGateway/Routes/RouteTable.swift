@@ -9,6 +9,16 @@ enum RouteTable {
         return route
     }
 
+    static let freshness = Parameter(
+        "fresh", .bool, "True, the default: reflects every write acknowledged before. False: what this node has.")
+
+    /// What `Services.read` goes by.
+    static let reading: [Parameter] = [
+        freshness,
+        Parameter(
+            "min_position", Schemas.cursor, "Waits until this node has applied that position, or the event with that cursor."),
+    ]
+
     private static let ofJobs = jobs + trash + histories + explanations
 
     private static let idempotencyKey = Parameter(

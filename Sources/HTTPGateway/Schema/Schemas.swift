@@ -239,21 +239,15 @@ enum Schemas {
         .required("cursor", .nullable(anyText), "Give it back for the next page; null at the end."),
         .required("position", anyNumber, "The last event that the page reflects."),
     ])
-    static let boardCounters = Schema.named(
-        "Board",
-        .object([
-            .required("board", name), .required("unclaimed", anyNumber),
-            .required("ready", anyNumber, "How many of the unclaimed jobs can be claimed now."), .required("claimed", anyNumber),
-            .required("complete", anyNumber, "All that were ever consumed."), .required("trashed", anyNumber),
-            .required("ready_since", .nullable(moment), "Since when the first ready job can be claimed."),
-            .required("paused_names", anyNumber, "How many names have jobs that are paused on their own."),
-            .required("paused", .nullable(.object(flow)), "What a pause of the whole board stops; null if nothing."),
-        ]))
-    static let boardStatus = Schema.object([
-        .required("board", name), .required("unclaimed", anyNumber), .required("ready", anyNumber),
-        .required("claimed", anyNumber), .required("complete", anyNumber), .required("trashed", anyNumber),
-        .required("ready_since", .nullable(moment)), .required("paused_names", anyNumber),
-        .required("paused", .nullable(.object(flow))),
+    private static let counters: [Schema.Field] = [
+        .required("board", name), .required("unclaimed", anyNumber),
+        .required("ready", anyNumber, "How many of the unclaimed jobs can be claimed now."), .required("claimed", anyNumber),
+        .required("complete", anyNumber, "All that were ever consumed."), .required("trashed", anyNumber),
+        .required("ready_since", .nullable(moment), "Since when the first ready job can be claimed."),
+        .required("paused_names", anyNumber, "How many names have jobs that are paused on their own."),
+        .required("paused", .nullable(.object(flow)), "What a pause of the whole board stops; null if nothing."),
+    ]
+    private static let pausesAndSettings: [Schema.Field] = [
         .required(
             "pauses",
             .array(
@@ -264,7 +258,9 @@ enum Schemas {
                     ]), count: 0...(.max))),
         .required(
             "settings", .object(setting.map { .required($0.name, .nullable(anyNumber), "Null for the cluster's default.") })),
-    ])
+    ]
+    static let boardCounters = Schema.named("Board", .object(counters))
+    static let boardStatus = Schema.object(counters + pausesAndSettings)
     static let boardsPage = Schema.object([
         .required("boards", .array(boardCounters, count: 0...(.max))),
         .required("cursor", .nullable(anyText), "Give it back for the next page; null at the end."),

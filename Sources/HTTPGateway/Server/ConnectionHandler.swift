@@ -18,6 +18,8 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var unanswered = 0
     /// The head of a request has arrived, and its end has not.
     private var isArriving = false
+    /// It has sent what is no request, and was told so.
+    private var isRefused = false
     private var arrival: Scheduled<Void>?
     private var reading: Scheduled<Void>?
 
@@ -99,7 +101,10 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     /// What is no request reaches no route, so it is answered here. After the head, the route notices it by itself.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        // The decoder reports all that still arrives. It is dropped until the client closes, or the time for a request is over.
+        if isRefused, error is ByteToMessageDecoderError { return }
         guard let error = error as? HTTPParserError, unanswered == 0, !isArriving else { return context.fireErrorCaught(error) }
+        isRefused = true
         let problem =
             error == .headerOverflow
             ? Problem(
