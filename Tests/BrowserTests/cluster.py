@@ -1,6 +1,7 @@
 """Real nodes on loopback with their HTTP ports, for tests in a browser."""
 
 import json
+import os
 import signal
 import socket
 import subprocess
@@ -12,7 +13,7 @@ import urllib.request
 def free_ports(count):
     """Ports that no program listens on at this moment, below those that the system gives to outgoing connections."""
     found = []
-    for port in range(17400, 32000, 7):
+    for port in range(int(os.environ.get("PORT", 17400)), 32000, 7):
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
             try:
                 tcp.bind(("127.0.0.1", port))
@@ -41,7 +42,7 @@ def eventually(what, ask, seconds=30):
 
 
 class Cluster:
-    def __init__(self, program, nodes=3):
+    def __init__(self, program, nodes=3, **settings):
         self.program = program
         self.folder = tempfile.TemporaryDirectory(prefix="jobboard-browser-")
         ports = free_ports(3 * nodes)
@@ -50,7 +51,7 @@ class Cluster:
             for n in range(nodes)
         ]
         with open(f"{self.folder.name}/cluster.json", "w") as file:
-            json.dump({"cluster": "browser", "nodes": self.nodes}, file)
+            json.dump({"cluster": "browser", "nodes": self.nodes, **settings}, file)
         self.processes = {}
         for node in range(1, nodes + 1):
             self.start(node)

@@ -1,118 +1,27 @@
 """The console in a real browser, with real nodes. `Scripts/browser` runs it."""
 
-import os
 import re
 import unittest
+import urllib.error
 import urllib.request
 
-from selenium import webdriver
-from selenium.common.exceptions import ElementNotInteractableException, ElementClickInterceptedException, StaleElementReferenceException
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
+from browser import OTHER_HOST, PROGRAM, BrowserCase, open_browser
 from cluster import Cluster, eventually
 
-PROGRAM = os.environ.get("JOBBOARD", os.path.abspath(".build/debug/jobboard"))
-SCREENSHOTS = os.environ.get("SCREENSHOTS")
 PAGES = ["overview", "jobs", "boards", "workers", "events", "cluster"]
 LARGE = 1152921504606846977
 
 
-def open_browser():
-    options = webdriver.ChromeOptions()
-    options.binary_location = os.environ.get("CHROMIUM", "/usr/bin/chromium")
-    for argument in ["--headless=new", "--no-sandbox", "--disable-gpu", "--hide-scrollbars"]:
-        options.add_argument(argument)
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    browser = webdriver.Chrome(options=options, service=webdriver.ChromeService(os.environ.get("CHROMEDRIVER", "/usr/bin/chromedriver")))
-    # A machine with other work takes long for axe.
-    browser.set_script_timeout(180)
-    return browser
+class ConsoleTests(BrowserCase):
+    settings = {"http_hosts": [OTHER_HOST]}
 
-
-def read_axe(browser):
-    """The source of axe-core, which looks for barriers. Chromium has it in its developer tools, for Lighthouse."""
-    tools = f"http://{browser.capabilities['goog:chromeOptions']['debuggerAddress']}/devtools"
-    with urllib.request.urlopen(f"{tools}/third_party/lighthouse/lighthouse-dt-bundle.js") as answer:
-        bundle = answer.read().decode()
-    text = re.compile(r"`(?:\\.|[^`\\])*`", re.DOTALL).match(bundle, bundle.index("`/*! axe v"))
-    return browser.execute_script(f"return {text[0]}")
-
-
-class ConsoleTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(PROGRAM)
-        cls.addClassCleanup(cls.cluster.close)
-        cls.browser = open_browser()
-        cls.addClassCleanup(cls.browser.quit)
-        cls.axe = read_axe(cls.browser)
+        super().setUpClass()
         fill(cls.cluster)
-
-    def setUp(self):
-        self.resize()
-        self.show("overview")
-
-    def tearDown(self):
-        # The browser notes what the page's policy forbids, and what a script throws.
-        bad = [entry["message"] for entry in self.browser.get_log("browser")
-               if "Security Policy" in entry["message"] or "Uncaught" in entry["message"]]
-        self.assertEqual(bad, [])
-
-    def resize(self, width=1280, theme="light"):
-        self.browser.execute_cdp_cmd(
-            "Emulation.setDeviceMetricsOverride", {"width": width, "height": 860, "deviceScaleFactor": 1, "mobile": width < 600})
-        self.browser.execute_cdp_cmd("Emulation.setEmulatedMedia", {"features": [{"name": "prefers-color-scheme", "value": theme}]})
-
-    def show(self, page):
-        self.browser.get("about:blank")
-        self.browser.get(f"{self.cluster.url()}#/{page}")
-
-    def find(self, selector, text=""):
-        """The first element with this text in it, as soon as it is there."""
-        def look():
-            try:
-                return next((one for one in self.browser.find_elements(By.CSS_SELECTOR, selector) if text in one.text), None)
-            except StaleElementReferenceException:
-                return None
-        return eventually(f"{selector} with {text!r}", look)
-
-    def press(self, selector, text=""):
-        """Clicks on an element as soon as nothing moves or covers it."""
-        def click():
-            try:
-                self.find(selector, text).click()
-                return True
-            except (StaleElementReferenceException, ElementClickInterceptedException, ElementNotInteractableException):
-                return False
-        eventually(f"{selector} with {text!r} can be pressed", click)
-
-    def check_for_barriers(self):
-        if not self.browser.execute_script("return 'axe' in window"):
-            self.browser.execute_script(self.axe)
-        found = self.browser.execute_async_script("axe.run({resultTypes: ['violations']}).then(arguments[0])")["violations"]
-        self.assertEqual([(one["id"], one["nodes"][0]["html"], one["nodes"][0]["failureSummary"]) for one in found], [])
-
-    def texts(self, selector):
-        """Those of all elements; none while the page draws them again."""
-        try:
-            return [element.text for element in self.browser.find_elements(By.CSS_SELECTOR, selector)]
-        except StaleElementReferenceException:
-            return []
-
-    def confirm(self):
-        """Presses the button of the dialog as soon as it can be pressed."""
-        eventually("it can be confirmed", lambda: self.find("dialog button.main").is_enabled())
-        self.press("dialog button.main")
-        eventually("the dialog closes", lambda: not self.browser.find_elements(By.CSS_SELECTOR, "dialog"))
-
-    def do(self, action, *typed):
-        """Presses a button of the page, fills in what its dialog asks for first, and confirms."""
-        self.press("main button", action)
-        if typed:
-            self.find("dialog input").send_keys(*typed)
-        self.find("dialog .command", f"--nodes {self.cluster.nodes[0]['host']}:{self.cluster.nodes[0]['client_port']},")
-        self.confirm()
 
     def test_every_page_has_no_barriers_in_both_themes_and_sizes(self):
         job = self.cluster.get("v1/boards/mail/jobs?state=TRASHED")["jobs"][0]["uuid"]
@@ -126,8 +35,7 @@ class ConsoleTests(unittest.TestCase):
                     with self.subTest(page=page, theme=theme, width=width):
                         self.resize(width, theme)
                         self.browser.execute_async_script("requestAnimationFrame(() => requestIdleCallback(arguments[0]))")
-                        if SCREENSHOTS:
-                            self.browser.save_screenshot(f"{SCREENSHOTS}/{re.sub('[^a-z]+', '-', page)[:12]}-{theme}-{width}.png")
+                        self.take_picture(f"{re.sub('[^a-z]+', '-', page)[:12]}-{theme}-{width}")
                         self.check_for_barriers()
                         wide = self.browser.execute_script("return document.documentElement.scrollWidth")
                         self.assertLessEqual(wide, width, "the page must not scroll sideways")
@@ -217,18 +125,19 @@ class ConsoleTests(unittest.TestCase):
         self.find("tbody th", "halted ‖ claims paused")
 
     def test_everything_that_matches_is_counted_and_then_trashed(self):
-        self.cluster.post("v1/boards/many/jobs", [{"name": "old"}] * 130 + [{"name": "new"}] * 3)
+        for _ in range(5):
+            self.cluster.post("v1/boards/many/jobs", [{"name": "old"}] * 2469 + [{"name": "new"}])
         self.show("jobs?board=many&filter=name%3Dold")
         self.find("tbody tr")
         self.press("thead input")
         self.press(".choice-bar button", "everything that matches")
         self.press(".choice-bar button", "Trash")
-        self.find("dialog", "130 jobs of many match")
-        self.find("dialog label", "To confirm").find_element(By.TAG_NAME, "input").send_keys("130")
+        self.find("dialog", "12,345 jobs of many match")
+        self.find("dialog label", "To confirm").find_element(By.TAG_NAME, "input").send_keys("12345")
         self.confirm()
-        self.find(".operation", "130 jobs changed")
+        self.find(".operation", "12,345 jobs changed")
         board = self.cluster.get("v1/boards/many")
-        self.assertEqual((board["unclaimed"], board["trashed"]), (3, 130))
+        self.assertEqual((board["unclaimed"], board["trashed"]), (5, 12345))
 
     def test_idle_workers_are_shown(self):
         token = self.cluster.post("v1/sessions", {"who": "host", "ttl_ms": 600000})["token"]
@@ -237,7 +146,12 @@ class ConsoleTests(unittest.TestCase):
         self.find("tbody tr", "idle-1")
 
     def test_events_are_filtered(self):
-        self.show("events?board=mail")
+        self.cluster.post("v1/boards/letters/jobs", {"name": "send", "max_failures": 1})
+        job = self.cluster.post("v1/boards/letters/claim", {"who": "mailer"})["jobs"][0]["uuid"]
+        self.cluster.post(f"v1/boards/letters/jobs/{job}/abandon", {"who": "mailer", "failure": "550 mailbox unavailable"})
+        # So that they are not among the latest.
+        self.cluster.post("v1/boards/default/jobs", [{"name": "resize"}] * 300)
+        self.show("events?board=letters")
         self.find("tbody tr")
         self.find("#filter").send_keys("failure~mailbox", Keys.ENTER)
         eventually("only failures are left", lambda: set(self.texts(".what")) == {"TRASHED"})
@@ -257,6 +171,8 @@ class ConsoleTests(unittest.TestCase):
             for tab in tabs:
                 self.browser.switch_to.window(tab)
                 self.find("tbody", "seen-by-all")
+            eventually("there is one stream", lambda: re.search(
+                rb"(?m)^jobboard_http_waits\S* 1$", urllib.request.urlopen(f"{self.cluster.url()}metrics").read()))
         finally:
             for tab in tabs[1:]:
                 self.browser.switch_to.window(tab)
@@ -282,6 +198,53 @@ class ConsoleTests(unittest.TestCase):
         self.find("dialog", "Keys")
         self.browser.switch_to.active_element.send_keys(Keys.ESCAPE)
         eventually("the dialog closes", lambda: not self.browser.find_elements(By.CSS_SELECTOR, "dialog[open]"))
+
+    def test_keys_can_be_turned_off(self):
+        self.addCleanup(self.browser.execute_script, "localStorage.clear()")
+        self.press("header button", "?")
+        self.find("dialog select", "Off").send_keys(Keys.DOWN)
+        self.press("dialog button", "Close")
+        eventually("the dialog closes", lambda: not self.browser.find_elements(By.CSS_SELECTOR, "dialog"))
+        self.find("body").send_keys("gj")
+        self.assertIn("#/overview", self.browser.current_url)
+
+    def test_a_page_without_locks_sees_events_too(self):
+        self.browser.get(f"{self.cluster.url().replace('127.0.0.1', OTHER_HOST)}#/events?board=plain")
+        self.assertFalse(self.browser.execute_script("return 'locks' in navigator"))
+        self.find("main", "No events yet")
+        self.cluster.post("v1/boards/plain/jobs", {"name": "seen-later"})
+        self.find("tbody", "seen-later")
+
+    def test_the_next_page_is_found_behind_many_jobs_that_do_not_match(self):
+        self.cluster.post("v1/boards/long/jobs", [{"name": "rare-first"}] * 100)
+        for _ in range(30):
+            self.cluster.post("v1/boards/long/jobs", [{"name": "usual"}] * 4000)
+        self.cluster.post("v1/boards/long/jobs", {"name": "rare-last"})
+        self.show("jobs?board=long&filter=name%5E%3Drare")
+        self.press(".more a", "Next page")
+        self.find("tbody", "rare-last")
+
+
+class SmallNodeTests(BrowserCase):
+    settings = {"nodes": 1, "memory_bytes": 64 << 20}
+
+    def test_the_page_says_when_the_cluster_is_empty_and_when_it_is_full(self):
+        self.find("h1", "The board is empty")
+        self.take_picture("empty")
+        self.check_for_barriers()
+        for page, text in [("jobs", "No jobs"), ("boards", "no boards"), ("workers", "No workers"), ("events", "No events")]:
+            self.show(page)
+            self.find(".empty", text)
+        with self.assertRaises(urllib.error.HTTPError) as refused:
+            for _ in range(100):
+                self.cluster.post("v1/boards/default/jobs", [{"name": "large", "details": "x" * 200_000}] * 10)
+        self.assertEqual(refused.exception.code, 507)
+        self.show("overview")
+        self.find(".lamp", "Read-only")
+        self.find(".banner", "memory is nearly used up")
+        self.find(".attention", "Read-only")
+        self.take_picture("read-only")
+        self.check_for_barriers()
 
 
 class FailOverTests(unittest.TestCase):

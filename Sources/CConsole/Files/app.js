@@ -19,19 +19,20 @@ const pages = [
   { id: 'cluster', title: 'Cluster', key: 'c', icon: 'M8 2v4M8 6L3.5 11.5M8 6l4.5 5.5M6.5 2h3v3h-3zM2 11h3v3H2zM11 11h3v3h-3z', view: Cluster },
 ];
 
-// MARK: Light and dark
+// MARK: Settings
 
 const themes = { system: 'As the system', light: 'Light', dark: 'Dark' };
 const applyTheme = () => { document.documentElement.dataset.theme = settings.get('theme') ?? 'system'; };
 
-function ThemeChoice() {
-  const [theme, setTheme] = useState(settings.get('theme') ?? 'system');
+/** A choice that this browser keeps; the first is the default. */
+function Setting({ name, label, of }) {
+  const [chosen, setChosen] = useState(settings.get(name) ?? Object.keys(of)[0]);
   const choose = (value) => {
-    settings.set('theme', value);
-    setTheme(value);
+    settings.set(name, value);
+    setChosen(value);
     applyTheme();
   };
-  return html`<${Field} label="Colours" tag="select" value=${theme} set=${choose}>${options(Object.entries(themes))}<//>`;
+  return html`<${Field} label=${label} tag="select" value=${chosen} set=${choose}>${options(Object.entries(of))}<//>`;
 }
 
 // MARK: Keys
@@ -44,7 +45,8 @@ const keys = [
 
 const Help = ({ close }) => html`
   <dl class="keys">${keys.map(([key, text]) => html`<div><dt><kbd>${key}</kbd></dt><dd>${text}</dd></div>`)}</dl>
-  <${ThemeChoice} />
+  <${Setting} name="keys" label="These keys" of=${{ on: 'On', off: 'Off' }} />
+  <${Setting} name="theme" label="Colours" of=${themes} />
   <p class="muted">Times are those of this browser. <a href="openapi.json">The interface behind this page</a></p>
   <div class="buttons"><button class="main" onClick=${close}>Close</button></div>`;
 
@@ -75,7 +77,7 @@ function useKeys(route) {
       const { target, key } = event;
       const types = target.closest('input:not([type=checkbox]), textarea, select');
       if (key === 'Escape' && types) return target.blur();
-      if (event.ctrlKey || event.metaKey || event.altKey || types || isDialogOpen()) return undefined;
+      if (event.ctrlKey || event.metaKey || event.altKey || types || isDialogOpen() || settings.get('keys') === 'off') return undefined;
       const page = isGoing && pages.find((one) => one.key === key);
       isGoing = key === 'g';
       const actions = {
@@ -153,7 +155,7 @@ function App() {
     <${HealthBanner} state=${state} />
     <main id="main" tabindex="-1" ref=${main} class=${since === null ? '' : 'old'}>
       ${isJob ? html`<${Job} key=${place} board=${route.rest[0]} id=${route.rest[1]} />`
-        : page ? html`<${page.view} key=${page.id} query=${route.query} cluster=${cluster} />`
+        : page ? html`<${page.view} key=${page.id} query=${route.query} cluster=${cluster} state=${state} />`
         : html`<${Empty} title="There is no such page"><p><a href="#/overview">Overview</a></p><//>`}
       <footer><span class="muted">The same in a shell <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>
     </main>

@@ -96,10 +96,12 @@ export const get = async (path, signal) => JSON.parse(await ask(path, { signal }
 export const getExactly = async (path, signal) => exactly(await ask(path, { signal }));
 export const post = async (path, body) => JSON.parse(await ask(path, { method: 'POST', body: JSON.stringify(body) }));
 
-/** Adds to the query of a path; what is empty is left out. */
+/** Sets parameters in the query of a path; what is empty is left out. */
 export function address(path, query = {}) {
-  const pairs = Object.entries(query).filter(([, value]) => value || value === false);
-  return pairs.length ? `${path}${path.includes('?') ? '&' : '?'}${new URLSearchParams(pairs)}` : path;
+  const [start, given] = path.split('?');
+  const all = new URLSearchParams(given);
+  for (const [name, value] of Object.entries(query)) if (value || value === false) all.set(name, value);
+  return all.size ? `${start}?${all}` : start;
 }
 
 /** The last answers, so that a page that is opened again shows at once what it had. */

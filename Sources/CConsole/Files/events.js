@@ -13,8 +13,14 @@ const longestGap = 60000;
 
 /** Events that fit the query of `path`: what is new after `last`, or else the latest. */
 export async function readLatest(path, signal, last) {
-  let { events, next } = last?.at > Date.now() - longestGap ? last
-    : { events: [], next: Math.max(1, (await get('v1/events?limit=1', signal)).next - searched) };
+  if (last?.at > Date.now() - longestGap) return readOn(path, signal, last);
+  const { next } = await get('v1/events?limit=1', signal);
+  const among = (length) => readOn(path, signal, { events: [], next: Math.max(1, next - length) });
+  const latest = await among(shown);
+  return latest.events.length < shown ? among(searched) : latest;
+}
+
+async function readOn(path, signal, { events, next }) {
   for (let isFull = true; isFull;) {
     let page;
     try {

@@ -55,9 +55,10 @@ export function Boards({ query }) {
  * What a person should look at, the most urgent first.
  * @returns {{text: string, detail: string, href: string}[]}
  */
-function findings(boards, nodes, recent) {
+function findings(boards, nodes, state, recent) {
   const found = [];
   const add = (text, detail, href = '#/cluster') => found.push({ text, detail, href });
+  if (state.level !== 'good') add(state.word, 'see how each node stands');
   for (const { node, status } of nodes) {
     if (!status) continue;
     const missing = status.repair.missing_blocks;
@@ -144,7 +145,7 @@ function Welcome() {
     </section>`;
 }
 
-export function Overview({ cluster }) {
+export function Overview({ cluster, state }) {
   const answer = useBoards();
   const recent = useRecent();
   return html`
@@ -167,7 +168,7 @@ export function Overview({ cluster }) {
             { label: 'ready', state: 'ready', values: recent.jobs_ready },
             { label: 'waiting', state: 'waiting', values: recent.jobs_waiting },
           ]} />
-          <${Attention} items=${findings(boards, cluster?.nodes ?? [], recent)} />
+          <${Attention} items=${findings(boards, cluster?.nodes ?? [], state, recent)} />
         </div>
         <div class="columns">
           <section class="panel">
