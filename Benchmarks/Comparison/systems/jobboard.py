@@ -12,6 +12,7 @@ from .base import OPERATIONS, System
 
 ROOT = Path(__file__).resolve().parents[3]
 PORT = 23800
+HTTP_PORT = PORT + 20
 # The size of a job's details, the same as in the load programs of the other systems.
 DETAILS = 184
 
@@ -26,6 +27,7 @@ class Jobboard(System):
         self.program = None
         # Settings in the cluster file besides the nodes.
         self.settings = {}
+        self.serves_http = False
 
     def build(self, folder):
         if not (ROOT / "Package.swift").exists():
@@ -40,6 +42,9 @@ class Jobboard(System):
             {"id": node, "host": "127.0.0.1", "peer_port": PORT + node, "client_port": PORT + 10 + node}
             for node in range(1, self.nodes + 1)
         ]
+        if self.serves_http:
+            for node in nodes:
+                node["http_port"] = HTTP_PORT + node["id"]
         (stage.folder / "cluster.json").write_text(json.dumps({"cluster": "compare", "nodes": nodes, **self.settings}))
         for node in range(1, self.nodes + 1):
             stage.data_folder(f"node-{node}")

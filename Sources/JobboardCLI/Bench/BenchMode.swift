@@ -8,6 +8,8 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     case claimNext = "claim-next"
     /// Posts a list of jobs, claims as many and consumes them all at once.
     case batch
+    /// Posts a job, which stays on the board.
+    case post
     /// Reads one job, linearizably.
     case read
     /// Reads one job from the state of the node that is asked, which may be behind.
@@ -20,6 +22,7 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
         switch self {
         case .life, .batch: ["post", "claim", "consume"]
         case .claimNext: ["post", "claim next", "consume"]
+        case .post: ["post"]
         case .read, .staleRead: ["read"]
         case .watch: ["post", "claim", "consume", "told"]
         }
@@ -29,7 +32,7 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     var unit: String {
         switch self {
         case .read, .staleRead: "reads"
-        case .life, .claimNext, .batch, .watch: "jobs"
+        case .life, .claimNext, .batch, .post, .watch: "jobs"
         }
     }
 }
@@ -39,6 +42,7 @@ extension BenchMode {
     func commands(batch: Int) -> Double {
         switch self {
         case .read, .staleRead: 0
+        case .post: 1
         case .life, .claimNext, .watch: 3
         // One post and one claim for all of them, and a consume each.
         case .batch: 1 + 2 / Double(batch)

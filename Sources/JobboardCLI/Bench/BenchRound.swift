@@ -42,6 +42,9 @@ struct BenchRound: Sendable {
             return done
         case .batch:
             return try await runBatch(&random)
+        case .post:
+            let new = newJob(&random)
+            _ = try await timed(0, &done) { try await client.post(new) }
         case .read, .staleRead:
             guard let target else { preconditionFailure("nothing to read") }
             _ = try await timed(0, &done) { try await client.job(target, consistency: mode == .read ? .linearizable : .stale) }
