@@ -21,14 +21,20 @@ struct BoardDirectory: Sendable {
         return found.sorted()
     }
 
+    private func isLast(_ name: String) -> Bool { last.index >= 0 && last.name == name }
+
+    /// Whether the name has the same bytes as that of the board that was used last. Equal text is not enough: the Kelvin sign
+    /// equals the letter K, but is longer.
+    func isSpelledAsLast(_ name: String) -> Bool { isLast(name) && last.name.utf8.count == name.utf8.count }
+
     subscript(name: String) -> Int32? {
-        if last.index >= 0, last.name == name { return last.index }
+        if isLast(name) { return last.index }
         return indexes[name]
     }
 
     /// The same, and remembers the board for the next look-up.
     mutating func use(_ name: String) -> Int32? {
-        if last.index >= 0, last.name == name { return last.index }
+        if isLast(name) { return last.index }
         guard let index = indexes[name] else { return nil }
         last = (name, index)
         return index

@@ -3,6 +3,7 @@ extension BoardMachine {
     /// The answer, if the job is remembered as consumed under this very claim. So a worker that lost the answer can consume
     /// again, in any session. Without a fence the claim can't be recognised. The follow-ups must be the same: others would seem
     /// to be posted.
+    @inline(__always)
     func consumedBefore(_ holder: Holder, _ followUps: [NewJob]) -> Job? {
         guard let fence = holder.fence, let board = boards.indexes[holder.board], let slot = ids[board, holder.job],
             slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == holder.who,
@@ -73,7 +74,7 @@ extension BoardMachine {
             }
         }
         remember(slot)
-        return job.consumed(with: posted)
+        return job.rare == nil ? job : job.consumed(with: posted)
     }
 
     /// The jobs that a planned post will be answered with.

@@ -169,7 +169,13 @@ extension BoardMachine {
         try check(who: holder.who)
     }
 
+    @inline(__always)
     func check(board: String) throws(JobboardError) {
+        // A board that exists has a valid name.
+        if !boards.indexes.isSpelledAsLast(board) { try checkSpelling(of: board) }
+    }
+
+    private func checkSpelling(of board: String) throws(JobboardError) {
         guard (1...limits.boardNameBytes).contains(board.utf8.count), Self.isPlain(board) else {
             throw JobboardError(
                 .invalidArgument,

@@ -75,7 +75,7 @@ struct Mixer {
         combine(tail)
     }
 
-    /// The hash of everything combined so far.
+    /// The hash of everything combined so far. Snapshots contain it, so it shares no code with the random generator.
     var value: UInt64 {
         var mixed = state
         mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9

@@ -133,7 +133,7 @@ extension SimulatedCluster {
         }
         note(UInt64(node), engine.replica.term, engine.replica.commit, engine.state.machine.lastPosition, UInt64(effects.count))
         for effect in effects { try perform(effect, at: node, engine) }
-        planDeferredTurn(of: node)
+        if engine.hasDeferredWork { planDeferredTurn(of: node) }
     }
 
     /// Plans another turn for work that the last one deferred, as the real event loop does.

@@ -132,7 +132,7 @@ package struct ByteReader {
     private mutating func string(_ bytes: Int) throws(WireError) -> String {
         let utf8 = try view(bytes).assumingMemoryBound(to: UInt8.self)
         // Nearly all text is ASCII. This check for it is several times faster than the standard library's general validation.
-        if utf8.reduce(0, |) < 0x80 { return String(decoding: utf8, as: UTF8.self) }
+        if utf8.reduce(0, |) < 0x80 { return String(unsafeUninitializedCapacity: bytes) { $0.initialize(fromContentsOf: utf8) } }
         guard let text = String(validating: utf8, as: UTF8.self) else { throw WireError("text that is not UTF-8") }
         return text
     }
