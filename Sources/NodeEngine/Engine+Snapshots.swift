@@ -12,7 +12,7 @@ extension Engine {
     mutating func proposeMarkWhenDue() {
         let newestIsLost = snapshots.repair.unrecoverable != nil && snapshots.repair.unrecoverable == replica.snapshot
         let isDue =
-            newestIsLost
+            newestIsLost || snapshots.schedule.isMarkWanted
             || snapshots.schedule.hasGrown(minimum: settings.snapshotBytes, isShortOfDisk: headroom.disk.isShort)
         guard isDue, replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership,
             snapshots.schedule.allowsMark(applied: state.index)
@@ -20,6 +20,12 @@ extension Engine {
         snapshots.schedule.markProposed(at: replica.log.lastIndex + 1)
         snapshots.repair.replaceUnrecoverable()
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
+    }
+
+    /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new snapshot
+    /// makes the block unnecessary.
+    private mutating func replaceBlockBySnapshot() {
+        if replica.isLeader { snapshots.schedule.wantMark(now: turn.now.monotonic) }
     }
 
     /// An entry was applied.
@@ -164,7 +170,10 @@ extension Engine {
     mutating func receive(_ transfer: Transfer, from peer: NodeID) {
         guard peer != replica.id, replica.configuration.contains(peer) else { return }
         switch transfer {
-        case .askContents, .askContentsAt, .askChunk, .askBlock, .askCorruptBlock:
+        case .askContents, .askContentsAt, .askChunk, .askBlock:
+            effects.append(.answer(to: peer, transfer))
+        case .askCorruptBlock(let index, _):
+            if index <= replica.log.base.index { replaceBlockBySnapshot() }
             effects.append(.answer(to: peer, transfer))
         case .contents(let snapshot, _) where snapshots.fetch == nil: receivedSnapshotIdentity(snapshot, from: peer)
         case .noSnapshot(nil) where snapshots.fetch == nil: receivedSnapshotIdentity(nil, from: peer)
@@ -180,6 +189,7 @@ extension Engine {
         case .noBlock(let index, let digest, let neverHad):
             repair.refused(MissingBlock(index: index, digest: digest), by: peer, neverHad: neverHad, now: turn.now.monotonic)
         case .corruptBlock(let index, let digest, let copy):
+            if copy == nil, index > replica.snapshot?.index ?? 0 { replaceBlockBySnapshot() }
             receive(copy, of: MissingBlock(index: index, digest: digest), from: peer)
         case .grewOlder(let opening): effects.append(.meet(peer, grownTo: opening))
         case .logEnd: break

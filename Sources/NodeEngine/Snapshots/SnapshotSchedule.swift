@@ -13,6 +13,13 @@ struct SnapshotSchedule: Sendable {
     private(set) var isTaking = false
     /// The newest snapshot's size on disk.
     private var newestBytes: UInt64
+    /// A node needs a snapshot although the log has not grown.
+    private(set) var isMarkWanted = false
+    /// When that can be asked for again, in monotonic milliseconds.
+    private var nextWish: UInt64 = 0
+
+    /// Milliseconds between such marks: a node can lack thousands of blocks, and asks for each.
+    private static let wishPause: UInt64 = 5000
 
     init(bytesSinceMark: UInt64 = 0, newestBytes: UInt64 = 0) {
         self.bytesSinceMark = bytesSinceMark
@@ -28,7 +35,12 @@ struct SnapshotSchedule: Sendable {
     /// No snapshot is being written, and no mark is under way.
     func allowsMark(applied: LogIndex) -> Bool { !isTaking && proposedMark <= applied }
 
-    mutating func markProposed(at index: LogIndex) { proposedMark = index }
+    mutating func wantMark(now: UInt64) {
+        guard now >= nextWish else { return }
+        (isMarkWanted, nextWish) = (true, now + Self.wishPause)
+    }
+
+    mutating func markProposed(at index: LogIndex) { (proposedMark, isMarkWanted) = (index, false) }
 
     /// Counts an applied entry; true if the node must take a snapshot of the state now. A mark is skipped if the snapshot of
     /// the one before is still being written.
