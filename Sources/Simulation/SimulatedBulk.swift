@@ -24,6 +24,7 @@ struct SimulatedBulk {
         let action =
             [.restore, .retry, .retry, .trash, .purge, .set(changes), .set(changes)][Int(number >> 16 % 7)] as BulkAction
         var want = BulkRequest(board: SimulatedClient.board, filter: JobFilter(), action: action)
+        if number >> 48 % 4 == 0, let filter = try? JobFilter("tag=even") { want.filter = filter }
         // Some jobs must be left to work on.
         if action == .trash { want.limit = 1 + Int(number >> 24 % 3) }
         if number >> 32 % 3 == 0 { want.rate = 50 + Int(number >> 40 % 200) }

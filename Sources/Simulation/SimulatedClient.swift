@@ -199,6 +199,7 @@ struct SimulatedClient {
         // Small limits, since few leases expire in a run.
         let lost = Int(id.low >> 16 % 8)
         if lost < 4 { job.maxLostClaims = lost }
+        if bulk.random != nil, id.high % 2 == 0 { job.tags = ["even"] }
         if choices.board != nil, id.low >> 24 % 4 == 0 {
             (job.key, job.onConflict, job.delayMilliseconds) = ("key", .replace, nil)
             if id.low >> 26 % 2 == 0 { job.keyUntil = .claimed }

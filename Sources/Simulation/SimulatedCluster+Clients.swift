@@ -188,7 +188,7 @@ extension SimulatedCluster {
             clients[client].jobs.held += claims
             clients[client].owning?.got(claims)
             finish(client, .claimed(claims))
-        case (.board, .done): clients[client].goal = nil
+        case (.board, .done), (.board, .sessionOpened): clients[client].goal = nil
         case (.board, .bulk(let operation)):
             clients[client].goal = nil
             if operation.state == .running { clients[client].bulk.last = operation.id }

@@ -53,6 +53,12 @@ struct HostileClients {
                 command: .claimNext(want))
             return .write(call, Sending(term: term, isRepeated: last % 2 == 0, waitMilliseconds: wait))
         }
+        if dice < 64 { return .read(.explainClaim(ClaimNext(board: board, who: "stranger")), fresh: random.below(2) == 0) }
+        if dice < 66, let job = knownJobs.last { return .read(.explain(board: board, job), fresh: random.below(2) == 0) }
+        if dice < 68 {
+            let want = BulkRequest(board: board, filter: JobFilter(), action: .trash)
+            return .read(.bulkPreview(want, from: nil), fresh: random.below(2) == 0)
+        }
         if dice < 76 {
             return .read(.jobs(JobsQuery(board: board, states: .all, limit: 10_000)), fresh: random.below(2) == 0)
         }

@@ -37,7 +37,13 @@ struct SimulatedSession {
         secret = nil
         if let token, isOpen {
             if random.below(3) > 0 { secret = SessionKey(high: token.high, low: token.low) }
-            return random.below(60) == 0 ? .closeOwning(token) : nil
+            switch random.below(60) {
+            case 0: return .closeOwning(token)
+            case 1:
+                let entity = NewEntity(kind: "worker", name: "w\(lastRequest % 2)")
+                return .board(.register(entity, SessionKey(high: token.high, low: token.low)))
+            default: return nil
+            }
         }
         guard random.below(4) == 0 else { return nil }
         let new = SessionToken(high: random.next(), low: random.next())
