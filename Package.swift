@@ -88,7 +88,8 @@ var package = Package(
                 lifecycle, deque,
             ] + nio, swiftSettings: rules),
         .target(
-            name: "Jobboard", dependencies: ["BoardRules", "Transport", "WireFormat", logging, metrics, lifecycle, deque] + nio,
+            name: "Jobboard",
+            dependencies: ["BoardRules", "Consensus", "Transport", "WireFormat", logging, metrics, lifecycle, deque] + nio,
             swiftSettings: rules),
         .target(
             name: "JobboardTesting", dependencies: ["BoardRules", "Consensus", "Jobboard", "NodeEngine", "WireFormat", heap],

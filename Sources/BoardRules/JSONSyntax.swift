@@ -11,6 +11,16 @@ package enum JSONSyntax {
             return scanner.document()
         }
     }
+
+    /// What is wrong with the text and at which byte; nil if it is valid. `deepest`: how deep it may nest.
+    package static func fault(in bytes: [UInt8], deepest: Int = maxDepth) -> String? {
+        bytes.withUnsafeBytes { buffer in
+            var scanner = JSONScanner(bytes: buffer, deepest: min(deepest, maxDepth))
+            guard !scanner.document() else { return nil }
+            let what = scanner.expected.map { "expected \($0)" } ?? "nested deeper than \(scanner.deepest)"
+            return "\(what) at byte \(scanner.slot)"
+        }
+    }
 }
 
 /// A single pass over the bytes, without backtracking.
@@ -20,9 +30,13 @@ private struct JSONScanner {
     /// One bit for each open bracket, the innermost in the lowest: 1 for an object, 0 for an array.
     var brackets: UInt128 = 0
     var depth = 0
+    var deepest = JSONSyntax.maxDepth
+    /// After a failure: what should be at `slot`; nil if the text nests too deep.
+    var expected: StaticString?
 
-    init(bytes: UnsafeRawBufferPointer) {
-        self.bytes = bytes
+    private mutating func lacks(_ what: StaticString) -> Bool {
+        expected = what
+        return false
     }
 
     /// The current byte; 0 at the end, which can't start a token.
@@ -43,12 +57,14 @@ private struct JSONScanner {
                 }
             case UInt8(ascii: "\""): guard string() else { return false }
             case UInt8(ascii: "-"), UInt8(ascii: "0")...UInt8(ascii: "9"): guard number() else { return false }
-            case UInt8(ascii: "t"): guard literal("true") else { return false }
-            case UInt8(ascii: "f"): guard literal("false") else { return false }
-            case UInt8(ascii: "n"): guard literal("null") else { return false }
-            default: return false
+            case UInt8(ascii: "t"): guard literal(#""true""#) else { return false }
+            case UInt8(ascii: "f"): guard literal(#""false""#) else { return false }
+            case UInt8(ascii: "n"): guard literal(#""null""#) else { return false }
+            default: return lacks("a value")
             }
-            guard let more = afterValue() else { return false }
+            guard let more = afterValue() else {
+                return lacks(expected ?? (depth == 0 ? "the end" : inObject ? "\",\" or \"}\"" : "\",\" or \"]\""))
+            }
             if !more { return true }
         }
     }
@@ -78,7 +94,7 @@ private struct JSONScanner {
     }
 
     private mutating func open() -> Bool {
-        guard depth < JSONSyntax.maxDepth else { return false }
+        guard depth < deepest else { return false }
         depth += 1
         brackets = brackets << 1 | (byte == UInt8(ascii: "{") ? 1 : 0)
         slot += 1
@@ -101,24 +117,27 @@ private struct JSONScanner {
     }
 
     private mutating func memberName() -> Bool {
-        guard byte == UInt8(ascii: "\""), string() else { return false }
+        guard byte == UInt8(ascii: "\"") else { return lacks("a name in quotes") }
+        guard string() else { return false }
         skipSpace()
-        guard byte == UInt8(ascii: ":") else { return false }
+        guard byte == UInt8(ascii: ":") else { return lacks("\":\"") }
         slot += 1
         return true
     }
 
+    /// `word`: in quotes, as an error names it.
     private mutating func literal(_ word: StaticString) -> Bool {
-        guard bytes.count - slot >= word.utf8CodeUnitCount else { return false }
-        for offset in 0..<word.utf8CodeUnitCount where bytes[slot + offset] != word.utf8Start[offset] { return false }
-        slot += word.utf8CodeUnitCount
+        for offset in 1..<word.utf8CodeUnitCount - 1 {
+            guard byte == word.utf8Start[offset] else { return lacks(word) }
+            slot += 1
+        }
         return true
     }
 
     private mutating func digits() -> Bool {
         let start = slot
         while slot < bytes.count, bytes[slot] &- UInt8(ascii: "0") < 10 { slot += 1 }
-        return slot > start
+        return slot > start || lacks("a digit")
     }
 
     /// RFC 8259, section 6.
@@ -142,16 +161,16 @@ private struct JSONScanner {
         slot += 1
         while true {
             skipPlain()
-            guard slot < bytes.count else { return false }
+            guard slot < bytes.count else { return lacks("a closing quote") }
             let byte = bytes[slot]
             switch byte {
             case UInt8(ascii: "\""):
                 slot += 1
                 return true
             case UInt8(ascii: "\\"): guard escape() else { return false }
-            case 0..<0x20: return false
+            case 0..<0x20: return lacks("an escape instead of a control character")
             case 0x20..<0x80: slot += 1
-            default: guard multiByte() else { return false }
+            default: guard multiByte() else { return lacks("UTF-8") }
             }
         }
     }
@@ -189,14 +208,14 @@ private struct JSONScanner {
             return true
         case UInt8(ascii: "u"):
             slot += 1
-            guard bytes.count - slot >= 4 else { return false }
-            for offset in 0..<4 {
-                let digit = bytes[slot + offset]
-                guard digit &- UInt8(ascii: "0") < 10 || (digit | 0x20) &- UInt8(ascii: "a") < 6 else { return false }
+            for _ in 0..<4 {
+                guard byte &- UInt8(ascii: "0") < 10 || (byte | 0x20) &- UInt8(ascii: "a") < 6 else {
+                    return lacks("a hex digit")
+                }
+                slot += 1
             }
-            slot += 4
             return true
-        default: return false
+        default: return lacks("an escape")
         }
     }
 

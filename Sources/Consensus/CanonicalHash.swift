@@ -30,14 +30,8 @@ package struct CanonicalHash: Hashable, Sendable, Comparable {
 
     /// Adds a member of an unordered collection: the order of the members does not matter.
     package mutating func merge(_ member: CanonicalHash) {
-        high = high &+ Self.mixed(member.high)
-        low = low &+ Self.mixed(member.low)
-    }
-
-    private static func mixed(_ value: UInt64) -> UInt64 {
-        var mixed = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ (mixed >> 31)
+        high = high &+ SplitMix64.mixed(member.high)
+        low = low &+ SplitMix64.mixed(member.low)
     }
 
     package static func < (left: CanonicalHash, right: CanonicalHash) -> Bool {

@@ -32,10 +32,10 @@ extension Replica {
     /// reached. A follower that has not reported yet counts as ample. `ample` if this node does not lead.
     package var clusterHeadroom: DiskHeadroom {
         guard case .leader(let leadership) = role else { return .ample }
-        let all = configuration.voters.enumerated().map {
-            UInt64(($1 == id ? headroom : leadership.followers[$0].headroom ?? .ample).rawValue)
+        let reached = quorumValue(own: UInt64(headroom.rawValue)) {
+            UInt64((leadership.followers[$0].headroom ?? .ample).rawValue)
         }
-        return min(headroom, DiskHeadroom(rawValue: UInt8(configuration.quorumValue(all)))!)
+        return min(headroom, DiskHeadroom(rawValue: UInt8(reached))!)
     }
 
     /// The lowest memory limit of this leader and of all voters that it has heard in this term, as in

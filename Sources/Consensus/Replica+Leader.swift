@@ -110,8 +110,7 @@ extension Replica {
 
     /// The latest time such that a majority, this node included, was heard then or later.
     private func lastQuorum(_ leadership: Leadership) -> UInt64 {
-        configuration.quorumValue(
-            configuration.voters.enumerated().map { $1 == id ? now.monotonic : leadership.followers[$0].lastContact })
+        quorumValue(own: now.monotonic) { leadership.followers[$0].lastContact }
     }
 
     mutating func sendHeartbeats(_ outputs: inout [ReplicaOutput]) {
@@ -324,18 +323,6 @@ extension Replica {
         follower.acknowledged(index)
         follower.noteProgress(before: before, last: log.lastIndex, now: now.monotonic)
         return true
-    }
-
-    /// Raft paper, section 5.4.2: an entry of this term is committed once a majority has it on disk, and with it all entries
-    /// before it. Entries of earlier terms are never committed by counting replicas (figure 8).
-    mutating func advanceCommit(_ outputs: inout [ReplicaOutput]) {
-        guard case .leader(let leadership) = role else { return }
-        let reached = configuration.quorumValue(
-            configuration.voters.enumerated().map { $1 == id ? disk.durableIndex : leadership.followers[$0].match })
-        guard reached > commit, log.term(at: reached) == term else { return }
-        commit = reached
-        outputs.append(.committed(commit))
-        startParkedReads(&outputs)
     }
 }
 

@@ -22,7 +22,7 @@ package enum RFC3339 {
     package static func append(_ time: JobTimestamp, to output: inout [UInt8]) {
         let moment = min(max(time.milliseconds, representableRange.lowerBound), representableRange.upperBound)
         let inDay = (moment % dayMilliseconds + dayMilliseconds) % dayMilliseconds
-        let (year, month, day) = date(ofDay: (moment - inDay) / dayMilliseconds)
+        let (year, month, day) = JobTimestamp.civil(days: (moment - inDay) / dayMilliseconds)
         appendDigits(year, 4, UInt8(ascii: "-"), to: &output)
         appendDigits(month, 2, UInt8(ascii: "-"), to: &output)
         appendDigits(day, 2, UInt8(ascii: "T"), to: &output)
@@ -49,26 +49,6 @@ package enum RFC3339 {
         // Leap seconds are at the end of a UTC day only.
         guard second < 60 || seconds % 86_400 == 0 else { return nil }
         return JobTimestamp(milliseconds: seconds * 1000 + fraction)
-    }
-
-    /// The date of a day counted from 1970-01-01, for years from 0 on.
-    private static func date(ofDay number: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        // Add one cycle, so that the numbers for January and February of year 0 are not negative.
-        let shifted = number + daysBeforeEpoch + cycleDays
-        var rest = shifted % cycleDays
-        // The last century of a cycle, and the last of each four years, is a day longer than the others. `min` keeps that day
-        // in it.
-        let century = min(rest / 36_524, 3)
-        rest -= century * 36_524
-        let leapSpan = rest / 1461
-        rest -= leapSpan * 1461
-        let single = min(rest / 365, 3)
-        rest -= single * 365
-        let marchYear = (shifted / cycleDays - 1) * 400 + century * 100 + leapSpan * 4 + single
-        // From March on, every five months have 153 days.
-        let marchMonth = (5 * rest + 2) / 153
-        let day = rest - (153 * marchMonth + 2) / 5 + 1
-        return marchMonth < 10 ? (marchYear, marchMonth + 3, day) : (marchYear + 1, marchMonth - 9, day)
     }
 
     /// The day counted from 1970-01-01; the inverse of `date(ofDay:)`.

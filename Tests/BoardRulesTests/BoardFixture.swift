@@ -1,3 +1,4 @@
+import Consensus
 import Testing
 
 @testable import BoardRules
@@ -93,18 +94,13 @@ struct BoardFixture {
     private func board(of job: JobID) -> String { machine.job(job)?.board ?? "default" }
 }
 
-/// A random generator (SplitMix64). With a fixed seed, a random test does the same on each run.
-struct SplitMix64: RandomNumberGenerator {
-    var state: UInt64
+/// Random values from a seed, so that a failure can be reproduced.
+struct SeededRandom: RandomNumberGenerator {
+    private var source: SplitMix64
 
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ (mixed >> 31)
-    }
+    init(seed: UInt64) { source = SplitMix64(seed: seed) }
 
+    mutating func next() -> UInt64 { source.next() }
     mutating func below(_ bound: Int) -> Int { Int.random(in: 0..<bound, using: &self) }
     mutating func chance(_ percent: Int) -> Bool { below(100) < percent }
     mutating func pick<T>(_ choices: [T]) -> T { choices[below(choices.count)] }

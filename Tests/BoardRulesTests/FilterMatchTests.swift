@@ -6,7 +6,7 @@ import Testing
     private static let names = ["resize", "re", "report", "", "mail"]
     private static let texts = ["connection timeout", "Timeout", "out of memory", "aab", "aaab", "t"]
 
-    private static func job(_ random: inout SplitMix64) -> Job {
+    private static func job(_ random: inout SeededRandom) -> Job {
         var job = Job(
             id: jobID(random.next()), board: random.pick(["x", "y"]), name: random.pick(names), details: [],
             priority: random.pick(JobPriority.allCases), createdOn: JobTimestamp(milliseconds: Int64(random.below(10))),
@@ -21,7 +21,7 @@ import Testing
     }
 
     /// A random condition, and the same as a plain function.
-    private static func term(_ random: inout SplitMix64) -> (JobFilter.Term, (Job) -> Bool) {
+    private static func term(_ random: inout SeededRandom) -> (JobFilter.Term, (Job) -> Bool) {
         let number = random.below(6)
         switch random.below(12) {
         case 0:
@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test func `a filter takes the jobs that meet every condition`() {
-        var random = SplitMix64(state: 70)
+        var random = SeededRandom(seed: 70)
         var taken = 0
         for _ in 0..<20_000 {
             // A later condition replaces an earlier one about the same field, except for texts of failures.
@@ -77,7 +77,7 @@ import Testing
     }
 
     @Test func `a text is found wherever it stands, in any case`() {
-        var random = SplitMix64(state: 71)
+        var random = SeededRandom(seed: 71)
         for _ in 0..<5000 {
             let wanted = String((0..<1 + random.below(5)).map { _ in random.pick(["a", "b"]) as Character })
             let text = String((0..<random.below(12)).map { _ in random.pick(["a", "A", "b"]) as Character })

@@ -62,7 +62,7 @@ import Testing
     }
 
     @Test func `garbage gets an answer`() {
-        var random = SplitMix64(state: 4)
+        var random = SeededRandom(seed: 4)
         let alphabet = Array("{}[]\",:\\u0 1eE+-.tfn\n".utf8) + [0xc3, 0xa9, 0xff]
         var valid = 0
         for _ in 0..<20_000 {

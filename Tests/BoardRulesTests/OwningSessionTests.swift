@@ -184,7 +184,7 @@ import Testing
                 call(.post(board: "b", jobs: (1...4).map { newJob($0) })), call(.register(entity, Self.key)),
                 call(.claimNext(ClaimNext(board: "b", who: "w", count: 3, session: Self.key))),
             ], at: 2000)
-        var random = SplitMix64(state: 7)
+        var random = SeededRandom(seed: 7)
         let copy = try SnapshotService.read(service.bytes, cut: &random, longest: 50)
         #expect(copy.machine.fingerprint() == service.state.machine.fingerprint())
         #expect(copy.machine.sessions(after: 0, limit: 9) == service.state.machine.sessions(after: 0, limit: 9))

@@ -153,7 +153,7 @@ import Testing
 /// Makes random commands of all kinds, most of them valid. There are only a few jobs, boards and workers, so that commands affect
 /// each other.
 struct CommandMaker {
-    var random: SplitMix64
+    var random: SeededRandom
     var nextID: UInt64 = 1
     /// The job that was asked to be trashed last.
     private var trashed: Holder?
@@ -162,7 +162,7 @@ struct CommandMaker {
     var operations: [UInt64] = []
 
     init(seed: UInt64) {
-        random = SplitMix64(state: seed)
+        random = SeededRandom(seed: seed)
     }
 
     mutating func command(live: [Job]) -> Command {

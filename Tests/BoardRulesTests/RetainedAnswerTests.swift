@@ -115,7 +115,7 @@ import Testing
         #expect(fixture.state.machine.accountedBytes < 1 << 20)
         let saved = fixture.bytes
         #expect(saved.count < 1 << 20)
-        var cuts = SplitMix64(state: 1)
+        var cuts = SeededRandom(seed: 1)
         let loaded = try SnapshotService.read(saved, limits: BoardLimits(), cut: &cuts)
         #expect(loaded.machine.fingerprint() == fixture.state.machine.fingerprint())
     }

@@ -48,7 +48,7 @@ import Testing
     @Test(arguments: [53, 54] as [UInt64])
     func `many changed bytes never stop the program`(seed: UInt64) throws {
         let bytes = try Self.sample(seed, blocks: 60)
-        var dice = SplitMix64(state: seed)
+        var dice = SeededRandom(seed: seed)
         for _ in 0..<1500 {
             var broken = bytes
             // Change only a few bytes, so that some changes are found late. Small numbers are likely to be valid tags, flags and

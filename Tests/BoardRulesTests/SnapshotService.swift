@@ -33,7 +33,7 @@ struct SnapshotService {
     /// Decodes the bytes in pieces of random length.
     static func read(
         _ bytes: [UInt8], limits: BoardLimits = RandomCommandTests.limits, rememberedEvents: Int = 300,
-        cut random: inout SplitMix64, longest: Int = 1 << 14
+        cut random: inout SeededRandom, longest: Int = 1 << 14
     ) throws -> AppliedState {
         var decoder = SnapshotDecoder(limits: limits, rememberedEvents: rememberedEvents)
         var offset = 0

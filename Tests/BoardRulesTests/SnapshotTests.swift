@@ -8,7 +8,7 @@ import Testing
     @Test(arguments: [21, 22, 23] as [UInt64])
     func `a state goes on from its bytes as if nothing had happened`(seed: UInt64) throws {
         var maker = BlockMaker(seed: seed)
-        var cuts = SplitMix64(state: seed)
+        var cuts = SeededRandom(seed: seed)
         var fed = SnapshotService()
         var saved = SnapshotService()
         var kinds: Set<JobEvent.Kind> = []
@@ -116,7 +116,7 @@ import Testing
         #expect(lengths.dropLast().allSatisfy { $0 == SnapshotEncoder.pieceBytes } && lengths.count == 4)
         // Kept outcomes don't contain details.
         #expect(lengths.reduce(0, +) < 40 * 20_500)
-        var cuts = SplitMix64(state: 1)
+        var cuts = SeededRandom(seed: 1)
         for longest in [3, 1000, 1 << 20] {
             let read = try SnapshotService.read(fixture.bytes, limits: BoardLimits(), cut: &cuts, longest: longest)
             #expect(SnapshotService.bytes(read) == fixture.bytes)
@@ -125,7 +125,7 @@ import Testing
 
     @Test func `a node that remembers fewer events keeps the last ones, and one that remembers more keeps all`() throws {
         var maker = BlockMaker(seed: 41)
-        var cuts = SplitMix64(state: 41)
+        var cuts = SeededRandom(seed: 41)
         var fixture = SnapshotService(rememberedEvents: 100)
         while fixture.state.machine.lastPosition < 300 {
             maker.took(fixture.apply(try maker.block(for: fixture.state.machine), at: maker.time).outcomes)

@@ -10,7 +10,7 @@ import Testing
 
     /// Few ids and many steps, so that all of them are added and removed often. Most of them share tables.
     @Test func `it holds what a dictionary holds`() {
-        var random = SplitMix64(state: 7)
+        var random = SeededRandom(seed: 7)
         // Some ids are on two boards.
         let ids = (0..<5000).map { _ in JobID(high: random.next(), low: random.next()) }
         let keys = ids.map { Key(board: 1, id: $0) } + ids.prefix(1000).map { Key(board: 2, id: $0) }

@@ -5,7 +5,7 @@ import Testing
 /// Compares the machine's data structures with simple ones that do the same, over many pages.
 @Suite struct StorageTests {
     @Test func `a sorted list gives what a sorted array gives`() {
-        var random = SplitMix64(state: 1)
+        var random = SeededRandom(seed: 1)
         var list = SortedPages<Int>()
         var array: [Int] = []
         for step in 0..<12_000 {
@@ -60,7 +60,7 @@ import Testing
         // All but the first one end; then the first one does. Each order once left its entries behind until then.
         #expect(most(1..<count) { list.remove($0) } < 50)
         #expect(most(0..<1) { list.remove($0) } < 50 && list.isEmpty)
-        var random = SplitMix64(state: 3)
+        var random = SeededRandom(seed: 3)
         #expect(most((0..<count).shuffled(using: &random)) { list.insert($0) } < 50)
         #expect(most((0..<count).shuffled(using: &random)) { list.remove($0) } < 50 && list.isEmpty)
     }
@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func `a split dictionary gives what a dictionary gives`() {
-        var random = SplitMix64(state: 5)
+        var random = SeededRandom(seed: 5)
         var split = SplitDictionary<Int, Int>()
         var whole: [Int: Int] = [:]
         for step in 0..<20_000 {

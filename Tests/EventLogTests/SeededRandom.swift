@@ -3,20 +3,13 @@ import DiskSimulation
 import EventLog
 import Testing
 
-/// SplitMix64 (Steele, Lea, Flood 2014). The same seed gives the same run.
+/// Random values from a seed, so that a failure can be reproduced.
 struct SeededRandom: RandomNumberGenerator {
-    var state: UInt64
+    private var source: SplitMix64
 
-    init(_ seed: UInt64) { state = seed }
+    init(_ seed: UInt64) { source = SplitMix64(seed: seed) }
 
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ (mixed >> 31)
-    }
-
+    mutating func next() -> UInt64 { source.next() }
     mutating func below(_ count: Int) -> Int { Int(next() % UInt64(count)) }
     mutating func bytes(_ count: Int) -> [UInt8] { (0..<count).map { _ in UInt8(truncatingIfNeeded: next()) } }
     /// Text that LZ4 can compress.

@@ -2,22 +2,13 @@ import Consensus
 import BoardRules
 import WireFormat
 
-/// Random values from a seed (SplitMix64), so that a failure can be reproduced.
+/// Random values from a seed, so that a failure can be reproduced.
 struct Dice: RandomNumberGenerator {
-    private var seed: UInt64
+    private var source: SplitMix64
 
-    init(seed: UInt64) {
-        self.seed = seed
-    }
+    init(seed: UInt64) { source = SplitMix64(seed: seed) }
 
-    mutating func next() -> UInt64 {
-        seed &+= 0x9e37_79b9_7f4a_7c15
-        var mixed = seed
-        mixed = (mixed ^ mixed >> 30) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ mixed >> 27) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ mixed >> 31
-    }
-
+    mutating func next() -> UInt64 { source.next() }
     mutating func below(_ limit: Int) -> Int { Int(next() % UInt64(limit)) }
     mutating func coin() -> Bool { next() & 1 == 1 }
     /// A term that elections could reach.

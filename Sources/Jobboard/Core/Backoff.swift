@@ -1,3 +1,5 @@
+import Consensus
+
 /// Growing, jittered delays between attempts, so that clients that failed together don't all return together.
 package struct Backoff: Sendable {
     /// The upper limit of the first delay and of the longest, in nanoseconds.
@@ -13,12 +15,12 @@ package struct Backoff: Sendable {
 
     private let span: Span
     private var ceiling: Int64
-    private var random: SplitMix
+    private var random: SplitMix64
 
     package init(_ span: Span = Span(), seed: UInt64) {
         self.span = span
         ceiling = span.shortest
-        random = SplitMix(state: seed)
+        random = SplitMix64(seed: seed)
     }
 
     /// The next delay in nanoseconds: random, between half of the current limit and the limit, which then grows by half. Doubling
@@ -32,22 +34,5 @@ package struct Backoff: Sendable {
     /// Call this after a success: the next delay is short again.
     package mutating func reset() {
         ceiling = span.shortest
-    }
-}
-
-/// A small seeded generator (Steele, Lea and Flood, "Fast Splittable Pseudorandom Number Generators", 2014).
-package struct SplitMix: RandomNumberGenerator, Sendable {
-    private var state: UInt64
-
-    package init(state: UInt64) {
-        self.state = state
-    }
-
-    package mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ (mixed >> 31)
     }
 }

@@ -1,3 +1,4 @@
+import Consensus
 import DequeModule
 package import BoardRules
 
@@ -111,7 +112,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
     ) {
         self.newToken = newToken
         self.configuration = configuration
-        var random = SplitMix(state: seed)
+        var random = SplitMix64(seed: seed)
         directory = NodeDirectory(nodes: nodes, start: Int(random.next() >> 33))
         attempts = Attempts(backoff: Backoff(configuration.backoff, seed: random.next()))
     }

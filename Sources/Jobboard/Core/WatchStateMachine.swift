@@ -1,3 +1,4 @@
+import Consensus
 package import BoardRules
 package import WireFormat
 
@@ -53,7 +54,7 @@ package struct WatchStateMachine: Sendable {
         nodes: [String], board: String?, after cursor: JobEvent.Cursor?, filter: JobFilter = JobFilter(), cluster: String,
         greeting: Int64, backoff: Backoff.Span = Backoff.Span(), learnsNodes: Bool = true, seed: UInt64
     ) {
-        var random = SplitMix(state: seed)
+        var random = SplitMix64(seed: seed)
         directory = NodeDirectory(nodes: nodes, start: Int(random.next() >> 33))
         self.backoff = Backoff(backoff, seed: random.next())
         self.board = board
