@@ -139,6 +139,11 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         hasGreeted = true
         greetingTimer?.cancel()
         guard accepted.greeted() else { return close() }
+        if let leader = hello.unreachable, leader == node.hello.leader, node.hello.term == 0, splitter.count == 0, let context,
+            node.connections.beginRelay()
+        {
+            return RelayHandler.relay(context.channel, accepted, in: node.connections, hello: hello, to: leader)
+        }
         output += ClientCodec.encode(node.hello)
         flush()
         _ = try ClientHello.formats.newestInCommon(with: hello.formats)

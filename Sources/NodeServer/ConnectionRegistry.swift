@@ -98,6 +98,24 @@ final class ConnectionRegistry: @unchecked Sendable {
         }
     }
 
+    private var relayLimit: Int { min(budgets[.relayedConnections], descriptorLimit / 32) }
+
+    /// Whether one more client may be relayed to the leader. If so, `endRelay` must follow.
+    func beginRelay() -> Bool {
+        guard table.relays < relayLimit else {
+            exceeded(.relayedConnections)
+            return false
+        }
+        table.relays += 1
+        return true
+    }
+
+    /// The connection to the leader is closed, or could not be made.
+    func endRelay(of client: AcceptedConnection) {
+        table.relays -= 1
+        client.close()
+    }
+
     private func shed(_ number: UInt64, for budget: Budget) {
         // Until it is closed, its bytes exceed the limit again with everything that others send.
         guard let connection = open[number], !connection.isShed else { return }
@@ -120,7 +138,7 @@ final class ConnectionRegistry: @unchecked Sendable {
     /// Closes connections that take too long to send a frame. To be called once a second.
     func sweep() {
         loop.preconditionInEventLoop()
-        table.limits = Self.limits(budgets, descriptorLimit, others)
+        table.limits = Self.limits(budgets, descriptorLimit - table.relays, others)
         let now = loop.now
         let limit = TimeAmount.milliseconds(Int64(budgets[.frameTime]))
         for number in Array(received.holders) where open[number]?.isLate(at: now, after: limit) == true {
@@ -158,7 +176,7 @@ final class ConnectionRegistry: @unchecked Sendable {
 
     /// The use of each budget.
     var readings: [BudgetReading] {
-        let descriptors = otherDescriptors + PosixDisk.openDescriptors + table.count + others.count()
+        let descriptors = otherDescriptors + PosixDisk.openDescriptors + table.count + table.relays + others.count()
         return [
             reading(.descriptors, used: descriptors, limit: descriptorLimit),
             reading(.connections, used: table.clients, limit: table.limits.total),
@@ -168,6 +186,7 @@ final class ConnectionRegistry: @unchecked Sendable {
             reading(.frameTime, used: 0, limit: budgets[.frameTime]),
             reading(.unsentBytesPerConnection, used: unsent.most, limit: budgets[.unsentBytesPerConnection]),
             reading(.unsentBytes, used: unsent.total, limit: unsent.limit),
+            reading(.relayedConnections, used: table.relays, limit: relayLimit),
         ]
     }
 

@@ -34,6 +34,8 @@ struct ConnectionTable {
     }
 
     var limits: Limits
+    /// Connections to the leader that are open or being made for clients.
+    var relays = 0
     private var entries: [UInt64: Entry] = [:]
     private var clientsGreeting = GreetingQueue()
     private var peersGreeting = GreetingQueue()

@@ -207,6 +207,22 @@ import WireFormat
         #expect(harness.wait(milliseconds: 1).connect != nil)
     }
 
+    @Test func `a leader that can't be reached twice is asked for through another node`() {
+        let harness = ClientHarness(nodes: ["a:1"])
+        harness.submit(1, .post("x"))
+        harness.term = 0
+        #expect(harness.greet(leader: "b:1").connect?.node == "b:1")
+        #expect(harness.disconnect().connect.map { $0.unreachable == nil } == true)
+        _ = harness.wait(milliseconds: 300)
+        #expect(harness.greet(leader: "b:1").connect?.node == "b:1")
+        let third = harness.disconnect().connect
+        #expect(third?.node == "a:1" && third?.unreachable == "b:1")
+        _ = harness.wait(milliseconds: 300)
+        harness.term = 3
+        let relayed = harness.greet(leader: "b:1")
+        #expect(relayed.connect == nil && !relayed.sends.isEmpty)
+    }
+
     @Test func `a node that does not greet is left`() {
         let harness = ClientHarness()
         harness.submit(1, .post("x"))

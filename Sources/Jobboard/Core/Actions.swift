@@ -6,6 +6,8 @@ package struct Actions<Waiter> {
         package var node: String
         /// The number of the new connection. Events of connections with other numbers are ignored.
         package var connection: UInt64
+        /// A leader that the client can't connect to. The node is asked to relay the connection if that one still leads.
+        package var unreachable: String?
     }
 
     package struct Send {

@@ -17,7 +17,11 @@ extension ClientStateMachine {
         }
         if configuration.learnsNodes { directory.learned(members: hello.members) }
         state = .ready(node, Health(term: hello.term))
-        if let leader = hello.leader, leader != node, configuration.followsLeader, directory.trusts(leader, now: now) {
+        directory.reached(node, naming: hello.leader)
+        // Only a leader names a term.
+        let isRelayed = hello.term > 0 && hello.leader == directory.unreachableLeader
+        if let leader = hello.leader, leader != node, !isRelayed, configuration.followsLeader, directory.trusts(leader, now: now)
+        {
             state = .ready(node, Health(term: hello.term, move: leader))
         } else {
             presentSessions(actions: &actions)
@@ -32,6 +36,7 @@ extension ClientStateMachine {
         guard which == connection else { return }
         switch state {
         case .connecting(let node), .greeting(let node, _), .ready(let node, _):
+            if currentNode == nil { directory.missed(node) }
             directory.failed(node, now: now)
             attempts.trouble = "\(node): \(reason)"
             reclaim(actions: &actions)
@@ -52,11 +57,12 @@ extension ClientStateMachine {
         let node = directory.choose()
         connection += 1
         state = .connecting(node)
-        actions.connect = .init(node: node, connection: connection)
+        actions.connect = .init(node: node, connection: connection, unreachable: directory.unreachableLeader)
     }
 
     /// Disconnects from a node and tries the next.
     mutating func leave(_ node: String, because reason: String, now: Moment, actions: inout Actions<Waiter>) {
+        if currentNode == nil { directory.missed(node) }
         directory.failed(node, now: now)
         attempts.trouble = reason
         actions.closes.append(connection)

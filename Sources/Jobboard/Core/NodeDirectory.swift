@@ -11,6 +11,8 @@ package struct NodeDirectory: Sendable {
     private let start: Int
     private var leader: String?
     private var distrusted: (node: String, until: Moment)?
+    /// A node that others named as the leader, and how often in a row no connection to it came about.
+    private var missed: (leader: String, count: Int)?
 
     /// - Parameter start: the index of the first node to try. Random, so that clients don't all start with the same node.
     package init(nodes: [String], start: Int) {
@@ -49,6 +51,20 @@ package struct NodeDirectory: Sendable {
             let member = members[(start + offset) % members.count]
             if !known.contains(member) { known.append(member) }
         }
+    }
+
+    /// The leader to which other nodes are asked to relay. One failure is not enough: it happens in every fail-over.
+    package var unreachableLeader: String? { missed.flatMap { $0.count >= 2 ? $0.leader : nil } }
+
+    /// No connection to the node came about, or no handshake. To be called before `failed`.
+    package mutating func missed(_ node: String) {
+        guard node == leader else { return }
+        missed = (node, missed.map { $0.leader == node ? $0.count + 1 : 1 } ?? 1)
+    }
+
+    /// The node has completed a handshake and named a leader. If that is another one, the old one gets a new chance later.
+    package mutating func reached(_ node: String, naming leader: String?) {
+        if missed?.leader == node || leader != nil && leader != missed?.leader { missed = nil }
     }
 
     /// The node could not be reached, stopped answering, or can't serve requests.

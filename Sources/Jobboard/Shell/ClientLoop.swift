@@ -135,7 +135,7 @@ final class ClientLoop: NodeConversation {
         }
         if let connect = actions.connect {
             logger.debug("connecting", metadata: ["jobboard.node": "\(connect.node)"])
-            connector.connect(to: connect.node, as: connect.connection, owner: self)
+            connector.connect(to: connect.node, as: connect.connection, unreachable: connect.unreachable, owner: self)
         }
         for completion in actions.completions { completion.waiter.resume(returning: completion.reply) }
         if actions.finished { finish() }

@@ -15,10 +15,10 @@ final class NodeChannelHandler: ChannelInboundHandler {
     private var splitter = FrameSplitter()
     private var greeted = false
 
-    init(connection: UInt64, cluster: String, owner: any NodeConversation) {
+    init(connection: UInt64, hello: ClientHello, owner: any NodeConversation) {
         self.connection = connection
         self.owner = owner
-        hello = ClientHello(cluster: cluster, node: 0, leader: nil)
+        self.hello = hello
     }
 
     func channelActive(context: ChannelHandlerContext) {

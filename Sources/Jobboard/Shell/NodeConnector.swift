@@ -1,6 +1,7 @@
 import NIOCore
 import NIOPosix
 import Transport
+import WireFormat
 
 #if canImport(Darwin)
     import Darwin
@@ -32,7 +33,8 @@ struct NodeConnector: Sendable {
     }
 
     /// Connects and reports the result to `owner`. Must be called on the event loop.
-    func connect(to node: String, as connection: UInt64, owner: any NodeConversation) {
+    func connect(to node: String, as connection: UInt64, unreachable: String? = nil, owner: any NodeConversation) {
+        let hello = ClientHello(cluster: cluster, unreachable: unreachable)
         let bound = NIOLoopBound(owner, eventLoop: eventLoop)
         guard let address = JobboardClient.Endpoint.parse(node) else {
             // Report this later: the owner may still be carrying out other actions.
@@ -43,9 +45,9 @@ struct NodeConnector: Sendable {
             .connectTimeout(timeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelInitializer { [cluster] channel in
+            .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    let handler = NodeChannelHandler(connection: connection, cluster: cluster, owner: bound.value)
+                    let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value)
                     try channel.pipeline.syncOperations.addHandler(handler)
                 }
             }

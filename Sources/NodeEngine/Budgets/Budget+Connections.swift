@@ -3,6 +3,7 @@ extension Budget {
     static let connectionBudgets = [
         descriptors, connections, greetingConnections, greetingConnectionsPerAddress, peerGreetingConnections, receivedBytes,
         frameTime, requestBytesPerTurn, requestsPerConnection, blockingBytes, unsentBytesPerConnection, unsentBytes,
+        relayedConnections,
     ]
 
     package static let descriptors = Budget(
@@ -63,4 +64,9 @@ extension Budget {
     package static let unsentBytes = Budget(
         "unsent_bytes", per: .node, 256 << 20, .bytes, meaning: "Answers that clients have not read yet, of all together.",
         whenExceeded: "The connection that holds the most is closed.")
+
+    package static let relayedConnections = Budget(
+        "relayed_connections", per: .node, 256, .count,
+        meaning: "Connections of clients that a follower relays to the leader; at most one for every 32 descriptors.",
+        whenExceeded: "The client is told where the leader is, and tries other nodes.")
 }

@@ -1,0 +1,72 @@
+import NIOCore
+import NIOPosix
+import WireFormat
+
+/// One of the two ends of a connection that a follower relays between a client and the leader.
+///
+/// Bytes are passed on as they are. An end is not read from while the other one can't be written to, so a relay holds only a few
+/// buffers. When one end closes, so does the other.
+final class RelayHandler: ChannelDuplexHandler {
+    typealias InboundIn = ByteBuffer
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
+
+    private let accepted: AcceptedConnection
+    private var context: ChannelHandlerContext?
+    private weak var other: RelayHandler?
+    /// NIO wanted to read from the socket while the other end was not writable.
+    private var wantsRead = false
+
+    init(_ accepted: AcceptedConnection, other: RelayHandler? = nil) {
+        self.accepted = accepted
+        self.other = other
+        other?.other = self
+    }
+
+    /// Connects to the leader, sends it the client's hello, and takes over the client's channel. Closes that if it fails.
+    /// - Parameter leader: "host:port", from the cluster file.
+    static func relay(
+        _ client: any Channel, _ accepted: AcceptedConnection, in registry: ConnectionRegistry, hello: ClientHello,
+        to leader: String
+    ) {
+        let near = RelayHandler(accepted)
+        guard let colon = leader.lastIndex(of: ":"), let port = Int(leader[colon...].dropFirst()),
+            (try? client.pipeline.syncOperations.addHandler(near, position: .first)) != nil
+        else { return registry.endRelay(of: accepted) }
+        let attempt = ClientBootstrap(group: client.eventLoop)
+            .connectTimeout(.seconds(1))
+            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .connect(host: leader[..<colon].filter { $0 != "[" && $0 != "]" }, port: port)
+        attempt.assumeIsolated().whenComplete { result in
+            guard case .success(let channel) = result else { return registry.endRelay(of: accepted) }
+            client.closeFuture.whenComplete { _ in channel.close(promise: nil) }
+            channel.closeFuture.assumeIsolated().whenComplete { _ in registry.endRelay(of: accepted) }
+            // This fails only if the channel is closed.
+            try? channel.pipeline.syncOperations.addHandler(RelayHandler(accepted, other: near))
+            channel.writeAndFlush(ByteBuffer(bytes: ClientCodec.encode(hello.relayed)), promise: nil)
+        }
+    }
+
+    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerRemoved(context: ChannelHandlerContext) { self.context = nil }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        // A client sends nothing before it has the leader's hello.
+        guard let target = other?.context else { return context.close(promise: nil) }
+        accepted.received(left: 0, hasAdvanced: true, isHeld: false)
+        target.writeAndFlush(data, promise: nil)
+    }
+
+    func read(context: ChannelHandlerContext) {
+        guard other?.context?.channel.isWritable ?? true else { return wantsRead = true }
+        context.read()
+    }
+
+    func channelWritabilityChanged(context: ChannelHandlerContext) {
+        guard context.channel.isWritable, let other, other.wantsRead else { return }
+        other.wantsRead = false
+        other.context?.read()
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
+}
