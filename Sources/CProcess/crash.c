@@ -1,6 +1,7 @@
 #define _GNU_SOURCE
 #include "crash.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -17,7 +18,10 @@ static void handle(int number, siginfo_t *info, void *context) {
     /* Don't close the sockets: other threads still run, and would report errors or write to a new file with the same number. */
     struct rlimit limit;
     int most = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < 1 << 20 ? (int)limit.rlim_cur : 1 << 20;
-    for (int file = 3; file < most; file++) shutdown(file, SHUT_RDWR);
+    for (int file = 3; file < most; file++) {
+        /* The program that prints the backtrace must not inherit a port: it can outlive this process. */
+        if (fcntl(file, F_SETFD, FD_CLOEXEC) == 0) shutdown(file, SHUT_RDWR);
+    }
     ssize_t written = write(2, text, sizeof text - 1);
     (void)written;
     sigaction(number, &earlier[number], NULL);

@@ -21,7 +21,7 @@ final class MembershipAgreement: Sendable {
         let lists = "that of node \(peer) lists \(Self.words(theirs.members)), that of this node \(Self.words(ours.members))"
         guard !others.isEmpty, others.count + 1 > ours.members.count / 2 else {
             return "the cluster files of node \(peer) and of this node, \(own), differ: \(lists); "
-                + "give the node whose file differs from the others' the same file as them"
+                + "give all nodes the same file"
         }
         return "node \(peer) has another cluster file than the majority: \(lists); give node \(peer) the file of the others"
     }

@@ -93,7 +93,7 @@ extension NodeServer {
             logger.warning(
                 "peers have no address of this node's family, IPv4 or IPv6: heartbeats to them go by TCP",
                 metadata: [
-                    LogKey.address: "\(network.peerAddress)",
+                    LogKey.address: "\(network.peerAddress.text)",
                     LogKey.peers: "\(network.otherFamily.map { "\($0)" }.joined(separator: ","))",
                 ])
         }

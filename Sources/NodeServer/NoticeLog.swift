@@ -52,7 +52,7 @@ struct NoticeLog {
             logger.info("installed a fetched snapshot", metadata: [LogKey.snapshot: "\(index)"])
         case .logTimeAhead(let milliseconds):
             logger.warning(
-                "log time is over a day ahead of the clocks and passes more slowly until they catch up",
+                "log time is over a day ahead and runs slow: wait for the clocks, or move the jobs to a new cluster",
                 metadata: [LogKey.milliseconds: "\(milliseconds)"])
         case .snapshotsDiffer(let peer, let index):
             logger.error(

@@ -1,6 +1,13 @@
-import Glibc
 import NIOCore
 import NIOPosix
+
+#if canImport(Darwin)
+    import Darwin
+#elseif canImport(Musl)
+    import Musl
+#else
+    import Glibc
+#endif
 
 /// Describes for operators, in a few words, why a connection failed or ended. NIO's own descriptions are for its developers.
 package enum ConnectionTrouble {

@@ -98,7 +98,7 @@ struct JobFilePosting {
     private func advice(_ failure: CommandFailure, _ tally: Tally) -> String {
         let line = tally.nextLine
         let done = line == 1 ? "nothing is posted" : "all lines before line \(line) are posted"
-        let how = line == 1 || path == "-" ? "" : ": tail -n +\(line) \(path) | jobboard post --from -"
+        let how = line == 1 || path == "-" ? "" : ": tail -n +\(line) \(path) | jobboard post --from - (with the same options)"
         let aside =
             refused == nil && [.usage, .refused].contains(failure.status)
             ? "; --skip-bad FILE puts refused lines into a file" : ""

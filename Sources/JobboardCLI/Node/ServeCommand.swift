@@ -152,7 +152,7 @@ struct ServeCommand: AsyncParsableCommand {
             try Console.write("\(finding.verdict == .wrong ? "WRONG " : "")\(finding.line)\n")
         }
         let wrong = findings.count { $0.verdict == .wrong }
-        guard wrong == 0 else { throw CommandFailure.usage("\(wrong) of what was looked at does not fit the cluster file") }
+        guard wrong == 0 else { throw CommandFailure.usage("\(wrong) of the checks of the cluster file failed") }
     }
 
     private func folder(_ configuration: ClusterConfiguration, _ number: UInt64) -> String {

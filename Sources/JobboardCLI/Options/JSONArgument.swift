@@ -9,7 +9,7 @@ enum JSONArgument {
 
     /// Reads and validates the JSON, so that a typing error is reported before anything is sent.
     static func read(_ argument: String, option: String) throws(CommandFailure) -> [UInt8] {
-        let bytes: [UInt8]
+        var bytes: [UInt8]
         if argument == "-" {
             bytes = try readAll(STDIN_FILENO, "standard input", option)
         } else if argument.hasPrefix("@") {
@@ -21,6 +21,8 @@ enum JSONArgument {
         } else {
             bytes = Array(argument.utf8)
         }
+        // Some editors begin a file with a byte order mark.
+        if bytes.starts(with: "\u{feff}".utf8) { bytes.removeFirst(3) }
         do {
             // Only the value: a line feed at the end of a file is not part of it.
             return Array(bytes[try JSONReader.read(bytes).range])
