@@ -203,6 +203,8 @@ final class DiskWorker: @unchecked Sendable {
         }
         defer { reportHeadroom() }
         guard let last = writes.finish(done, since: start, now: DispatchTime.now().uptimeNanoseconds) else { return }
+        // What was written to a folder that has been replaced is lost at the next start.
+        try log.checkFolderIsInPlace()
         listener.report(.persisted(upTo: last))
         if log.needsSpare { checkFreeSpace() }
     }
