@@ -139,6 +139,9 @@ var package = Package(
             name: "HelloJobboard", dependencies: ["Jobboard"], path: "Examples/HelloJobboard/Sources/HelloJobboard",
             packageAccess: false, swiftSettings: rules),
 
+        // The snippets of the library's documentation, for the same reason.
+        .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
+
         // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
         .target(
             name: "FuzzTargets",
