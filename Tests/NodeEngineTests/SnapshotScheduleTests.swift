@@ -32,4 +32,15 @@ import Testing
         let third = schedule.applied(Self.entry(.snapshotMark))
         #expect(third)
     }
+
+    @Test func `a mark can be asked for once in five seconds`() {
+        var schedule = SnapshotSchedule()
+        schedule.wantMark(now: 100)
+        #expect(schedule.isMarkWanted)
+        schedule.markProposed(at: 5)
+        schedule.wantMark(now: 5099)
+        #expect(!schedule.isMarkWanted)
+        schedule.wantMark(now: 5100)
+        #expect(schedule.isMarkWanted)
+    }
 }

@@ -14,7 +14,10 @@ import WireFormat
     private let snapshot: SnapshotReference
     private var time: UInt64 = 0
 
-    init() throws {
+    init() throws { try self.init(isReleased: false) }
+
+    /// `isReleased`: the log begins after the snapshot's entry.
+    private init(isReleased: Bool) throws {
         let entry = BlockCodec.seal(
             EntryDraft(
                 kind: .snapshotMark, term: 1, index: 1, time: 1_700_000_000_000, firstCommand: 0, commandCount: 0,
@@ -26,7 +29,9 @@ import WireFormat
         snapshot = SnapshotReference(last: entry.summary, digest: Digest(high: 1, low: 0))
         engine = try Engine.recover(
             id: NodeID(1), voters: [NodeID(1)] + Self.peers, settings: settings,
-            log: RecoveredLog(hardState: HardState(term: 1, vote: nil), commit: 1, entries: [entry.summary]),
+            log: RecoveredLog(
+                hardState: HardState(term: 1, vote: nil), commit: 1, base: isReleased ? entry.summary : .beforeFirst,
+                entries: isReleased ? [] : [entry.summary]),
             snapshot: RecoveredSnapshot(snapshot: snapshot, state: state, storedBytes: 100),
             blockEncoder: BlockEncoder { BlockCodec.seal($0, cluster: Self.tag) }, blockDecoder: blockDecoder, seed: 1,
             now: Moment(monotonic: 0, wall: 1_700_000_000_000)
@@ -126,5 +131,14 @@ import WireFormat
         #expect(marks(step(.tick, agreed, after: 100)) == 0)
         #expect(asked(step(.snapshotCorrupted(1, snapshot))) == nil, "there is a pause")
         #expect(asked(step(.snapshotCorrupted(1, snapshot), agreed, after: 5000)) == NodeID(2))
+    }
+
+    @Test(arguments: [false, true])
+    func `a leader that is asked for corrupt copies logs a mark if it has released the block`(isReleased: Bool) throws {
+        var node = try Self(isReleased: isReleased)
+        node.lead()
+        let question = Transfer.askCorruptBlock(index: 1, digest: snapshot.last.digest)
+        let effects = node.step(.transfer(from: NodeID(3), question), .tick, after: 10)
+        #expect(marks(effects) == (isReleased ? 1 : 0))
     }
 }
