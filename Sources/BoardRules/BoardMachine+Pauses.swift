@@ -10,7 +10,7 @@ extension BoardMachine {
             old.until.map({ end < $0 }) ?? true
         {
             throw JobboardError(
-                .invalidArgument, "posts and claims share one end, and the others are paused for longer; pause both, or give no end")
+                .invalidArgument, "this would shorten the pause of the other direction; pause both, or give no end")
         }
         try checkRoomForPolicy(board)
         let pauses = boards[Int(board)].policy?.values.pauses ?? []

@@ -63,7 +63,9 @@ extension BoardMachine {
             let policy = boards[Int(board)].policy
         else { return nil }
         if memory.isOver(limits.memory(of: policy.settings)) { return 0 }
-        return policy.settings.completeMilliseconds.map { Self.moment(slots[oldest.slot].job.lastModified.milliseconds, plus: $0) }
+        return policy.settings.completeMilliseconds.map {
+            Self.moment(slots[oldest.slot].job.lastModified.milliseconds, plus: $0)
+        }
     }
 
     private mutating func armMemory(of board: Int32) {

@@ -22,8 +22,8 @@ extension Engine {
         drive(.propose(kind: .snapshotMark, payload: [], commandCount: 0))
     }
 
-    /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new snapshot
-    /// makes the block unnecessary.
+    /// A running node lacks a block that peers have released, so it will never get it. Its state is whole in memory: a new
+    /// snapshot makes the block unnecessary.
     private mutating func replaceBlockBySnapshot() {
         if replica.isLeader { snapshots.schedule.wantMark(now: turn.now.monotonic) }
     }

@@ -32,7 +32,8 @@ package final class JournalService: EventRecorder {
     private var failure: String?
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
-    package init(on disk: any Disk, cluster: String, options: JournalOptions, budgets: Budgets = Budgets()) throws(EventLogError) {
+    package init(on disk: any Disk, cluster: String, options: JournalOptions, budgets: Budgets = Budgets()) throws(EventLogError)
+    {
         mostWaitingBytes = budgets[.journalQueueBytes]
         journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options)
         do throws(EventLogError) {

@@ -77,8 +77,11 @@ extension SimulatedCluster {
         guard nodes.count > 1 else { return }
         for node in nodes {
             guard let index = Self.lack(of: node) else { continue }
-            let (bases, snapshots) = (nodes.map { $0.log?.base.index ?? 0 }, nodes.map { $0.engine?.replica.snapshot?.index ?? 0 })
-            throw Violation("node \(node.id) still lacks entry \(index); logs begin after \(bases), snapshots are at \(snapshots)")
+            let (bases, snapshots) = (
+                nodes.map { $0.log?.base.index ?? 0 }, nodes.map { $0.engine?.replica.snapshot?.index ?? 0 }
+            )
+            throw Violation(
+                "node \(node.id) still lacks entry \(index); logs begin after \(bases), snapshots are at \(snapshots)")
         }
     }
 

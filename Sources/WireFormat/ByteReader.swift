@@ -123,9 +123,10 @@ package struct ByteReader {
     }
 
     /// The same for text of at most `maximum` bytes.
+    @inline(__always)
     package mutating func string(maximum: Int) throws(WireError) -> String {
         let bytes = try length(varint())
-        guard bytes <= maximum else { throw WireError("a text of \(bytes) bytes; the maximum is \(maximum)") }
+        guard bytes <= maximum else { throw Self.tooLong(bytes, maximum) }
         return try string(bytes)
     }
 
@@ -139,6 +140,7 @@ package struct ByteReader {
 
     /// The number of items that follow, each of which takes at least `minimumSize` bytes. It is at most `maximum`, and at most
     /// what the remaining bytes can hold, so it is safe to reserve memory for the items.
+    @inline(__always)
     package mutating func count(minimumSize: Int, maximum: Int) throws(WireError) -> Int {
         let count = try varint()
         guard count <= UInt64(maximum) else { throw WireError("\(count) items announced; the maximum is \(maximum)") }
@@ -199,6 +201,11 @@ package struct ByteReader {
 
     @inline(never)
     private func exceedsRest(_ announced: UInt64) -> WireError { WireError("\(announced) bytes announced, \(remaining) left") }
+
+    @inline(never)
+    private static func tooLong(_ bytes: Int, _ maximum: Int) -> WireError {
+        WireError("a text of \(bytes) bytes; the maximum is \(maximum)")
+    }
 
     @inline(never)
     private func endsEarly(_ needed: Int) -> WireError {

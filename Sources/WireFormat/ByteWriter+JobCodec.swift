@@ -31,11 +31,11 @@ extension ByteWriter {
     }
 
     private static func flags(of job: PostOptions.Values) -> UInt64 {
-            flag(job.book != nil, 0) | flag(job.key != nil, 1) | flag(job.notBefore != nil, 2)
-                | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
-                | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
-                | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
-                | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12)
+        flag(job.book != nil, 0) | flag(job.key != nil, 1) | flag(job.notBefore != nil, 2)
+            | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
+            | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
+            | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
+            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12)
     }
 
     private mutating func postOptions(_ job: PostOptions.Values) {

@@ -51,7 +51,7 @@ package enum RFC3339 {
         return JobTimestamp(milliseconds: seconds * 1000 + fraction)
     }
 
-    /// The day counted from 1970-01-01; the inverse of `date(ofDay:)`.
+    /// The day counted from 1970-01-01; the inverse of `JobTimestamp.civil(days:)`.
     private static func dayNumber(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
         let marchMonth = (month + 9) % 12
         let marchYear = (month < 3 ? year - 1 : year) + 400

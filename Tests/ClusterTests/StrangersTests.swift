@@ -9,7 +9,7 @@ import Testing
     /// Times are meaningless in a debug build on a machine that runs other tests as well. So the attack is slow, and the
     /// well-behaved client has a minute for each call, elections included: the test is only about survival.
     @Test(.timeLimit(.minutes(10))) func `strangers end no node and fail no call of an honest client`() throws {
-        let seconds = Self.environment["STRANGERS_SECONDS"] ?? "25"
+        let seconds = Self.environment["STRANGERS_SECONDS"] ?? "120"
         let seed = Self.environment["STRANGERS_SEED"] ?? "15"
         let result = try TestCluster.run(lab: [
             "strangers", "--duration", "\(seconds)s", "--quiet", "3s", "--seed", seed, "--rate", "20", "--timeout", "60s",

@@ -20,6 +20,8 @@ struct jobboard_process {
     bool ignores_hangup;
 };
 
+/// Not swift-subprocess: on Linux it has no signal for the death of the parent, and no hook before `execve` to ask for one.
+///
 /// Starts a process in a process group of its own. Returns 0, or the error number of the call that failed, including `execve`; no
 /// process is left then.
 int jobboard_process_start(const struct jobboard_process *process, pid_t *pid);

@@ -8,8 +8,10 @@ package struct EnvironmentOptions {
     /// Options that exclude each other. What is typed goes before a variable; of two variables, the
     /// option declared first wins.
     private static let exclusive: [Set<String>] = [["nodes", "config"], ["metrics", "output"]]
-    /// A forgotten variable must not answer the question before something is destroyed, nor select all jobs for it.
-    private static let onlyTyped: Set<String> = ["yes", "all", "help", "version"]
+    /// A forgotten variable must not destroy data, open a port to everyone, or make different requests look like one.
+    private static let onlyTyped: Set<String> = [
+        "yes", "all", "reset", "rejoin", "insecure", "idempotency-key", "help", "version",
+    ]
 
     /// The command line with the options that were added.
     package private(set) var arguments: [String]
@@ -29,7 +31,8 @@ package struct EnvironmentOptions {
         for option in options {
             guard let name = option.longName, !Self.onlyTyped.contains(name) else { continue }
             let variable =
-                option.variable ?? (["jobboard"] + words.words + [name]).joined(separator: "_").uppercased().replacing("-", with: "_")
+                option.variable
+                ?? (["jobboard"] + words.words + [name]).joined(separator: "_").uppercased().replacing("-", with: "_")
             guard let value = environment[variable], !value.isEmpty,
                 !given.contains(name), !Self.exclusive.contains(where: { $0.contains(name) && !$0.isDisjoint(with: given) })
             else { continue }

@@ -118,7 +118,9 @@ extension ClientStateMachine {
     /// But with an idempotency key the caller can ask for them again.
     mutating func dismiss(_ number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
         let wasOnWire = calls[number].isOnWire
-        if wasOnWire, calls[number].work.wait > 0 { actions.sends.append(.init(number: 0, request: .cancel(number))) }
+        if case .onWire(_, let wait) = calls[number].phase, wait > 0 {
+            actions.sends.append(.init(number: 0, request: .cancel(number)))
+        }
         calls[number].waiter = nil
         guard calls[number].work.claimant != nil, calls[number].key == nil, wasOnWire || calls[number].uncertain else {
             remove(number)

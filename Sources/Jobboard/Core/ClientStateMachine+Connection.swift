@@ -36,6 +36,7 @@ extension ClientStateMachine {
         guard which == connection else { return }
         switch state {
         case .connecting(let node), .greeting(let node, _), .ready(let node, _):
+            if case .greeting = state { directory.hungUp(node) }
             if currentNode == nil { directory.missed(node) }
             directory.failed(node, now: now)
             attempts.trouble = "\(node): \(reason)"

@@ -62,6 +62,12 @@ package struct NodeDirectory: Sendable {
         missed = (node, missed.map { $0.leader == node ? $0.count + 1 : 1 } ?? 1)
     }
 
+    /// The node closed the connection during the handshake, as one does that can't reach the leader either. Without a relay the
+    /// next one still answers stale reads.
+    package mutating func hungUp(_ node: String) {
+        if node != missed?.leader { missed?.count = 1 }
+    }
+
     /// The node has completed a handshake and named a leader. If that is another one, the old one gets a new chance later.
     package mutating func reached(_ node: String, naming leader: String?) {
         if missed?.leader == node || leader != nil && leader != missed?.leader { missed = nil }

@@ -74,6 +74,7 @@ struct BoardSetCommand: AsyncParsableCommand {
         let keepsFewer =
             lowers(keepComplete ?? (reset ? limits.completedJobs : nil), old.keepComplete ?? limits.completedJobs)
             || lowers(keepCompleteBytes, old.keepCompleteBytes) || lowers(keepCompleteFor, old.keepCompleteFor)
+            || reset && keepCompleteBytes == nil && old.keepCompleteBytes != nil
         if board.complete > 0, keepsFewer { jobs.append("complete") }
         guard !jobs.isEmpty else { return nil }
         return "delete the \(jobs.joined(separator: " and ")) jobs of board \(board.name) that are over the new limits"

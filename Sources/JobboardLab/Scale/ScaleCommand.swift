@@ -15,5 +15,7 @@ struct ScaleCommand: AsyncParsableCommand {
               jobboard-lab scale bulk --jobs 1000000
               jobboard-lab scale events --events 10000000
             """,
-        subcommands: [SessionsCommand.self, ListsCommand.self, BulkScaleCommand.self, EventsCommand.self, SessionCrowdCommand.self])
+        subcommands: [
+            SessionsCommand.self, ListsCommand.self, BulkScaleCommand.self, EventsCommand.self, SessionCrowdCommand.self,
+        ])
 }

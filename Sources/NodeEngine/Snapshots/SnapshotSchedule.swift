@@ -17,9 +17,11 @@ struct SnapshotSchedule: Sendable {
     private(set) var isMarkWanted = false
     /// When that can be asked for again, in monotonic milliseconds.
     private var nextWish: UInt64 = 0
+    private var wishPause = Self.wishPauses.lowerBound
 
-    /// Milliseconds between such marks: a node can lack thousands of blocks, and asks for each.
-    private static let wishPause: UInt64 = 5000
+    /// Milliseconds between such marks. The pause doubles while nodes keep asking: one that can't write a snapshot must not make
+    /// all others write theirs again and again.
+    private static let wishPauses: ClosedRange<UInt64> = 5000...3_600_000
 
     init(bytesSinceMark: UInt64 = 0, newestBytes: UInt64 = 0) {
         self.bytesSinceMark = bytesSinceMark
@@ -37,7 +39,9 @@ struct SnapshotSchedule: Sendable {
 
     mutating func wantMark(now: UInt64) {
         guard now >= nextWish else { return }
-        (isMarkWanted, nextWish) = (true, now + Self.wishPause)
+        if now - nextWish > Self.wishPauses.upperBound { wishPause = Self.wishPauses.lowerBound }
+        (isMarkWanted, nextWish) = (true, now + wishPause)
+        wishPause = min(2 * wishPause, Self.wishPauses.upperBound)
     }
 
     mutating func markProposed(at index: LogIndex) { (proposedMark, isMarkWanted) = (index, false) }
@@ -47,7 +51,7 @@ struct SnapshotSchedule: Sendable {
     mutating func applied(_ entry: Entry) -> Bool {
         bytesSinceMark += UInt64(entry.block.count)
         guard entry.kind == .snapshotMark else { return false }
-        bytesSinceMark = 0
+        (bytesSinceMark, isMarkWanted) = (0, false)
         guard !isTaking else { return false }
         isTaking = true
         return true
