@@ -330,6 +330,7 @@ struct Model {
     mutating func move(_ index: Int, to state: JobState) {
         position += 1
         (items[index].state, items[index].owner, items[index].ready) = (state, nil, true)
+        items[index].readyAt = now
         guard state == .trashed else { return }
         items[index].expiresAt = nil
         trash(index)

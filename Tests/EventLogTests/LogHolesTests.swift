@@ -1,6 +1,6 @@
-import Consensus
 import Testing
 
+@testable import Consensus
 @testable import EventLog
 
 @Suite struct LogHolesTests {

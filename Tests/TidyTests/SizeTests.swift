@@ -15,7 +15,6 @@ struct SizeTests {
         "FaultPlan": "how often a simulated run has which fault",
         "Job": "a job, as users see it",
         "LogScan": "what was found in a log when it was opened",
-        "NewJob": "a job, as users post it",
         "NodeStatus": "a node's status, as it is sent",
         "SearchBounds": "the bounds of an exhaustive search, as configured",
         "Values": "what only some jobs have",
