@@ -146,8 +146,9 @@ struct StrangersCommand: AsyncParsableCommand {
     }
 
     private func measure(_ workers: Int) async throws -> Bool {
-        // A node starts to close idle connections at nine tenths of its capacity, not counting unfinished handshakes.
-        let needed = workers * 10 / 9 + 1500
+        // A node starts to close idle connections at nine tenths of its capacity, not counting unfinished handshakes. It keeps
+        // a quarter of its descriptors for HTTP.
+        let needed = (workers * 10 / 9 + 1500) * 4 / 3
         guard DescriptorLimit.raise() >= needed else {
             throw CommandFailure.failed(
                 "skipped: \(workers) connections need \(needed) descriptors in this process and in each node, and "
