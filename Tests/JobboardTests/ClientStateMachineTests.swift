@@ -223,6 +223,17 @@ import WireFormat
         #expect(relayed.connect == nil && !relayed.sends.isEmpty)
     }
 
+    @Test func `a node that hangs is passed over while the others are tried`() throws {
+        let harness = ClientHarness()
+        _ = try harness.open(1, .post("x"))
+        let hanging = harness.node
+        #expect(harness.wait(milliseconds: 2000).connect != nil)
+        for _ in 0..<5 {
+            if harness.disconnect().connect == nil { _ = harness.waitUntilDue() }
+            #expect(harness.node != hanging)
+        }
+    }
+
     @Test func `a node that does not greet is left`() {
         let harness = ClientHarness()
         harness.submit(1, .post("x"))

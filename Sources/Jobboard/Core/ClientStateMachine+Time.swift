@@ -12,6 +12,7 @@ extension ClientStateMachine {
         case .backingOff(let until) where until <= now:
             if calls.count == 0 { state = .idle } else { connect(actions: &actions) }
         case .greeting(let node, let until) where until <= now:
+            directory.fellSilent(node, now: now)
             leave(node, because: "\(node) did not complete the handshake", now: now, actions: &actions)
         case .ready(let node, let health):
             check(node, health, now: now, actions: &actions)
@@ -73,6 +74,7 @@ extension ClientStateMachine {
 
     private mutating func check(_ node: String, _ health: Health, now: Moment, actions: inout Actions<Waiter>) {
         if let due = health.answerDue, due <= now {
+            directory.fellSilent(node, now: now)
             leave(node, because: "\(node) stopped answering", now: now, actions: &actions)
         } else if let since = health.troubledSince, let hold = health.hold, hold <= now,
             since.adding(configuration.noQuorumTimeout) <= now, configuration.followsLeader

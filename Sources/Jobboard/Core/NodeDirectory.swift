@@ -3,6 +3,8 @@ package struct NodeDirectory: Sendable {
     /// How long to ignore hints that name a node we just failed to reach: followers name a dead leader until they have elected
     /// another.
     package static let distrust: Int64 = .milliseconds(250)
+    /// How long a node that hangs is passed over.
+    private static let avoidance: Int64 = .milliseconds(3000)
     /// Nodes that other nodes name are added to those that the user named, up to this many in all.
     private static let most = 32
 
@@ -11,6 +13,8 @@ package struct NodeDirectory: Sendable {
     private let start: Int
     private var leader: String?
     private var distrusted: (node: String, until: Moment)?
+    /// A node that took a connection and then said nothing. Each attempt there costs a whole timeout.
+    private var silent: (node: String, until: Moment)?
     /// A node that others named as the leader, and how often in a row no connection to it came about.
     private var missed: (leader: String, count: Int)?
 
@@ -79,5 +83,9 @@ package struct NodeDirectory: Sendable {
         distrusted = (node, now.adding(Self.distrust))
         // Don't try the same node next.
         if known[next] == node { next = (next + 1) % known.count }
+        if let silent, now < silent.until, known[next] == silent.node { next = (next + 1) % known.count }
     }
+
+    /// The node hangs. For a while it is tried only if another node names it as the leader. To be called before `failed`.
+    package mutating func fellSilent(_ node: String, now: Moment) { silent = (node, now.adding(Self.avoidance)) }
 }
