@@ -157,6 +157,13 @@ import Testing
         #expect(job.state == .complete && job.claims == 1)
     }
 
+    @Test func `a worker is not idle while a job waits for its first claim`() async throws {
+        let id = try await post()
+        let result = try await run("timeout 60 \"$0\" work --nodes $1 --who w --until-idle 1ms -- true")
+        #expect(result.status == 0)
+        #expect(try await client.job(id).claims > 0)
+    }
+
     @Test func `without a node to answer, idle is not said to be done`() async throws {
         let result = try await run("\"$0\" work --nodes 127.0.0.1:9 --timeout 1s --who w --until-idle 100ms -- true")
         #expect(result.status == 5)

@@ -1,8 +1,8 @@
 import ServiceLifecycle
 import Synchronization
 
-/// A service that ends when there was no job for a while and the cluster answers. Without an answer, there may be jobs and no
-/// reachable node.
+/// A service that ends when there was no job for a while and the leader confirms that there is none. A worker also gets no job
+/// while it can't reach the leader.
 final class IdleMonitor: Service {
     private struct State {
         var inHand = 0
@@ -11,10 +11,10 @@ final class IdleMonitor: Service {
 
     private let state = Mutex(State())
     private let limit: Duration
-    /// Throws when the cluster does not answer.
-    private let probe: @Sendable () async throws -> Void
+    /// Whether a job can be claimed. Throws when the leader does not answer.
+    private let probe: @Sendable () async throws -> Bool
 
-    init(limit: Duration, probe: @escaping @Sendable () async throws -> Void) {
+    init(limit: Duration, probe: @escaping @Sendable () async throws -> Bool) {
         self.limit = limit
         self.probe = probe
     }
@@ -41,7 +41,7 @@ final class IdleMonitor: Service {
                 while deadline > .now {
                     do { try await Task.sleep(until: deadline) } catch { return }
                 }
-                try await probe()
+                if try await probe() { state.withLock { $0.since = .now } }
                 // A job may have come meanwhile.
             } while deadline > .now
         }

@@ -99,7 +99,7 @@ struct WorkCommand: AsyncParsableCommand {
         logger.logLevel = .warning
         let client = try cluster.makeClient(board: board.board)
         let idle = untilIdle.map { limit in
-            IdleMonitor(limit: limit) { _ = try await client.count(state: .unclaimed) }
+            IdleMonitor(limit: limit) { try await client.explainClaim(worker: who, name: name).job != nil }
         }
         let nodes = try cluster.addresses().addresses.joined(separator: ",")
         let handler = CommandHandler(
