@@ -62,7 +62,12 @@ struct ReferenceBoard {
     /// While an idempotency key is surely kept, one request with it has an effect.
     private mutating func checkKey(_ name: IdempotencyKey.Name, _ entry: Entry) throws(Violation) {
         let shortest = UInt64(state.machine.limits.idempotencyMilliseconds.lowerBound)
-        guard let last = keyEffects.updateValue(entry.time, forKey: name), entry.time < last + shortest else { return }
+        let last = keyEffects.updateValue(entry.time, forKey: name)
+        let young = keyEffects.values.count { entry.time < $0 + shortest }
+        guard state.machine.idempotencyKeyCount >= young else {
+            throw Violation("entry \(entry.index) makes the board forget an idempotency key too early")
+        }
+        guard let last, entry.time < last + shortest else { return }
         throw Violation(
             "entry \(entry.index) applies a second request with an idempotency key \(entry.time - last) ms after the first")
     }

@@ -10,12 +10,11 @@ struct SimulatedBulk {
 
     /// Begins a bulk operation now and then, and cancels one of them.
     mutating func command() -> Command? {
-        guard let dice = random?.below(150), dice < 2 else { return nil }
+        guard let dice = random?.below(150) else { return nil }
+        // At once, while its steps are under way.
+        if let last = last.take(), dice < 50 { return .cancelBulk(last) }
+        guard dice < 2 else { return nil }
         let number = random?.next() ?? 0
-        if let last, number % 4 == 0 {
-            self.last = nil
-            return .cancelBulk(last)
-        }
         var changes = JobChanges()
         // As with `set` of a single job, so that the history need not know delays.
         (changes.priority, changes.notBefore) = (
