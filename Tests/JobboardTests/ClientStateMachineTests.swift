@@ -234,6 +234,16 @@ import WireFormat
         }
     }
 
+    @Test func `after a timeout at the leader, the node that named it is asked to relay`() {
+        let harness = ClientHarness()
+        harness.submit(1, .post("x"))
+        let follower = harness.node
+        harness.greet(leader: "d:1")
+        _ = harness.wait(milliseconds: 1500)
+        let next = harness.disconnect().connect
+        #expect(next?.node == follower && next?.unreachable == "d:1")
+    }
+
     @Test func `a node that does not greet is left`() {
         let harness = ClientHarness()
         harness.submit(1, .post("x"))

@@ -17,7 +17,7 @@ extension ClientStateMachine {
         }
         if configuration.learnsNodes { directory.learned(members: hello.members) }
         state = .ready(node, Health(term: hello.term))
-        directory.reached(node, naming: hello.leader)
+        directory.reached(node, naming: hello.leader, now: now)
         // Only a leader names a term.
         let isRelayed = hello.term > 0 && hello.leader == directory.unreachableLeader
         if let leader = hello.leader, leader != node, !isRelayed, configuration.followsLeader, directory.trusts(leader, now: now)
@@ -37,7 +37,7 @@ extension ClientStateMachine {
         switch state {
         case .connecting(let node), .greeting(let node, _), .ready(let node, _):
             if case .greeting = state { directory.hungUp(node) }
-            if currentNode == nil { directory.missed(node) }
+            if currentNode == nil { directory.missed(node, now: now) }
             directory.failed(node, now: now)
             attempts.trouble = "\(node): \(reason)"
             reclaim(actions: &actions)
@@ -63,7 +63,7 @@ extension ClientStateMachine {
 
     /// Disconnects from a node and tries the next.
     mutating func leave(_ node: String, because reason: String, now: Moment, actions: inout Actions<Waiter>) {
-        if currentNode == nil { directory.missed(node) }
+        if currentNode == nil { directory.missed(node, now: now) }
         directory.failed(node, now: now)
         attempts.trouble = reason
         actions.closes.append(connection)

@@ -5,6 +5,8 @@ package struct NodeDirectory: Sendable {
     package static let distrust: Int64 = .milliseconds(250)
     /// How long a node that hangs is passed over.
     private static let avoidance: Int64 = .milliseconds(3000)
+    /// An attempt to connect that fails after this time was not refused, but ran into a timeout.
+    private static let slowFailure: Int64 = .milliseconds(500)
     /// Nodes that other nodes name are added to those that the user named, up to this many in all.
     private static let most = 32
 
@@ -15,6 +17,8 @@ package struct NodeDirectory: Sendable {
     private var distrusted: (node: String, until: Moment)?
     /// A node that took a connection and then said nothing. Each attempt there costs a whole timeout.
     private var silent: (node: String, until: Moment)?
+    /// The node with which the last handshake was completed, and when.
+    private var lastReached: (node: String, at: Moment)?
     /// A node that others named as the leader, and how often in a row no connection to it came about.
     private var missed: (leader: String, count: Int)?
 
@@ -57,13 +61,17 @@ package struct NodeDirectory: Sendable {
         }
     }
 
-    /// The leader to which other nodes are asked to relay. One failure is not enough: it happens in every fail-over.
+    /// The leader to which other nodes are asked to relay. One quick failure is not enough: it happens in every fail-over.
     package var unreachableLeader: String? { missed.flatMap { $0.count >= 2 ? $0.leader : nil } }
 
     /// No connection to the node came about, or no handshake. To be called before `failed`.
-    package mutating func missed(_ node: String) {
+    package mutating func missed(_ node: String, now: Moment) {
         guard node == leader else { return }
         missed = (node, missed.map { $0.leader == node ? $0.count + 1 : 1 } ?? 1)
+        // Packets to the leader are dropped. Another attempt would take as long, and so may those at other nodes.
+        guard let lastReached, lastReached.at.adding(Self.slowFailure) <= now, lastReached.node != node else { return }
+        missed = (node, 2)
+        next = known.firstIndex(of: lastReached.node) ?? next
     }
 
     /// The node closed the connection during the handshake, as one does that can't reach the leader either. Without a relay the
@@ -73,7 +81,8 @@ package struct NodeDirectory: Sendable {
     }
 
     /// The node has completed a handshake and named a leader. If that is another one, the old one gets a new chance later.
-    package mutating func reached(_ node: String, naming leader: String?) {
+    package mutating func reached(_ node: String, naming leader: String?, now: Moment) {
+        lastReached = (node, now)
         if missed?.leader == node || leader != nil && leader != missed?.leader { missed = nil }
     }
 
