@@ -53,8 +53,11 @@ package final class NodeServer: Service {
     package func run() async throws {
         let descriptors = try descriptorLimit()
         var lacking: OpeningMark?
+        // The folder stays locked between two openings. A new lock could be refused, since a thread that is just ending may
+        // still hold the old one.
+        var disk: PosixDisk?
         repeat {
-            guard let recovered = try await recover(descriptors, lacking: lacking) else { break }
+            guard let recovered = try await recover(&disk, descriptors, lacking: lacking) else { break }
             lacking = try await serve(recovered, descriptors)
         } while lacking != nil
         logger.info("node stopped")
@@ -136,8 +139,9 @@ package final class NodeServer: Service {
     }
 
     /// Recovers the node from its folder, which is repaired first if necessary. Nil if the node was asked to stop meanwhile.
-    private func recover(_ descriptors: Int, lacking: OpeningMark?) async throws -> RecoveredNode? {
-        var disk: PosixDisk?
+    private func recover(_ locked: inout PosixDisk?, _ descriptors: Int, lacking: OpeningMark?) async throws -> RecoveredNode? {
+        var disk = locked.take()
+        defer { locked = disk }
         var repairs = RepairStatus()
         var (emptyLog, lacking) = (emptyLog, lacking)
         var attempts = 0
