@@ -2,6 +2,7 @@ import Consensus
 import BoardRules
 import DiskSimulation
 import NodeEngine
+import WireFormat
 
 /// Checks from outside what must hold between all nodes, at each step and over the whole run.
 struct ClusterChecker {
@@ -69,6 +70,14 @@ struct ClusterChecker {
     private mutating func voted(_ voter: NodeID, for candidate: NodeID, in term: Term) throws(Violation) {
         if let other = votes.updateValue(candidate, forKey: Ballot(voter: voter, term: term)), other != candidate {
             throw Violation("node \(voter) voted for \(other) and for \(candidate) in term \(term)")
+        }
+    }
+
+    /// A leader must ask the others before it says that a session lives, so it can't answer in the same step.
+    func checkHeartbeat(_ inputs: [EngineInput], _ effects: [EngineEffect], of replica: Replica) throws(Violation) {
+        guard case .request(let client, .heartbeat)? = inputs.last, replica.configuration.majority > 1 else { return }
+        for case .reply(client, .alive) in effects {
+            throw Violation("node \(replica.id) answers a heartbeat without confirming that it leads")
         }
     }
 

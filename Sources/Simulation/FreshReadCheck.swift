@@ -15,7 +15,10 @@ struct FreshReadCheck {
     private var mustSee: [Asked: LogIndex] = [:]
 
     mutating func asked(_ request: Request, _ client: ClientReference, at node: Int, committed: Int) {
-        guard case .read(_, fresh: true) = request else { return }
+        switch request {
+        case .read(_, fresh: true), .heartbeat: break
+        default: return
+        }
         let asked = Asked(node: node, client: client)
         // A copy of a request may get the answer to the first one, so the first one's requirement holds.
         if mustSee[asked] == nil { mustSee[asked] = LogIndex(committed) }
@@ -25,7 +28,7 @@ struct FreshReadCheck {
     mutating func answered(_ response: Response, _ client: ClientReference, at node: Int, index: LogIndex) throws(Violation) {
         guard let committed = mustSee[Asked(node: node, client: client)] else { return }
         switch response {
-        case .job, .jobs, .owner, .history:
+        case .job, .jobs, .owner, .history, .alive:
             guard index >= committed else {
                 throw Violation("node \(node + 1) answers a fresh read at \(index), but \(committed) was committed before it")
             }

@@ -45,9 +45,14 @@ struct ReferenceBoard {
         state.begin(entry)
         for call in calls {
             let before = state.machine.lastPosition
-            _ = state.carryOut(call)
+            let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
+            if case .extend(_, let lease?, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
+                end.milliseconds != Int64(entry.time) + Int64(lease)
+            {
+                throw Violation("entry \(entry.index) extends a lease by \(lease) ms, but it ends at \(end)")
+            }
             if let name = call.key?.name { try checkKey(name, entry) }
         }
         let new = state.end(entry)

@@ -23,6 +23,7 @@ extension SearchBounds {
             ($0.start, $0.losses, $0.proposals, $0.terms, $0.timeouts, $0.messages) = (.led, 1, 1, 6, 2, 1)
         },
         "reads": make { ($0.start, $0.reads, $0.timeouts, $0.messages) = (.led, 1, 2, 1) },
+        "stale-log": make { ($0.start, $0.terms, $0.timeouts, $0.messages) = (.staleLog, 3, 3, 1) },
         "vote-loss": make { ($0.losses, $0.terms, $0.timeouts, $0.messages) = (1, 6, 2, 1) },
         "vote-crash": make { ($0.crashes, $0.timeouts, $0.terms, $0.messages) = (1, 2, 1, 1) },
     ]

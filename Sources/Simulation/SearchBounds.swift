@@ -10,6 +10,8 @@ package struct SearchBounds: Sendable, Equatable {
         /// Raft paper, figure 8 (c): a leader is about to replicate an entry of an earlier term, and a candidate can still
         /// replace it with an entry of a term in between.
         case figure8
+        /// A former leader has the longest log, but the others have committed an entry of a later term.
+        case staleLog
     }
 
     package var start = Start.empty

@@ -10,6 +10,7 @@ extension SearchWorld {
         case .empty: break
         case .led: try world.leadOne()
         case .figure8: try world.enterFigure8()
+        case .staleLog: try world.leaveStaleLog()
         }
         world.spent = Spent()
         world.bounds = bounds
@@ -44,6 +45,18 @@ extension SearchWorld {
             return append.previousIndex != 0
         }
         precondition(flights.count == 1, "the entry of the earlier term is not in flight")
+    }
+
+    /// Node 1 has two entries of term 1 that reached no other node. The others have committed one of term 2. All have restarted.
+    private mutating func leaveStaleLog() throws(Violation) {
+        try elect(0, by: 1)
+        try take(.propose(0))
+        _ = try settle([0])
+        flights = []
+        try elect(1, by: 2)
+        for _ in 0..<1000 where try !settle([1, 2]) { break }
+        flights = []
+        for node in [0, 1, 2] as [UInt8] { try take(.crash(node, surviving: 0)) }
     }
 
     /// Elects a node with the vote of one other node. Its first entry is then on its disk, and its first messages are in flight.

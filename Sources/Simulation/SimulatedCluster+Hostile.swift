@@ -121,8 +121,8 @@ extension EngineSettings {
     /// Draws budgets that are as small as honest clients of a simulated cluster can work with.
     mutating func drawSmallBudgets(from seed: UInt64) {
         var random = SplitMix64(seed: seed)
-        largestCommand = 8 << 10
-        waitingBytes = (4 << 10) + Int(random.below(16 << 10))
+        largestCommand = 3 << 10
+        waitingBytes = (1 << 10) << Int(random.below(5))
         writesAwaitingTermStart = 2 + Int(random.below(10))
         claimCopies = 1 + Int(random.below(6))
         parkedRequests = 10 + Int(random.below(30))

@@ -13,7 +13,9 @@ extension SimulatedCluster {
             service.write(page)
             if service.oldest != before { plan(.tell, at: node, after: 1) }
         case .read(let number, let question):
-            plan(.read(number, question), at: node, after: 1 + nodes[node].journal.random.below(5000))
+            // Often so slow that events leave the memory meanwhile.
+            let longest: UInt64 = number % 2 == 0 ? 5000 : 200_000
+            plan(.read(number, question), at: node, after: 1 + nodes[node].journal.random.below(longest))
         }
     }
 

@@ -120,6 +120,7 @@ extension SimulatedCluster {
             trace.note(time, "node \(nodes[node].id) \(engine.replica.isLeader ? "leads" : "is in") term \(engine.replica.term)")
         }
         try checker.check(engine, before: before, &report.coverage)
+        try checker.checkHeartbeat(inputs, effects, of: engine.replica)
         try checkStamps(effects, of: engine, at: node)
         let hasTicked = if case .tick? = inputs.first { true } else { false }
         try checkSessions(effects, of: engine, at: node, hasTicked: hasTicked, ledBefore: before.leads)

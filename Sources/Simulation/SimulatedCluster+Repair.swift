@@ -50,7 +50,10 @@ extension SimulatedCluster {
             return try diskFailed(node, error)
         }
         if let work = repair.takeCombination() { planCombination(work, at: node) }
-        for (peer, transfer) in letters { send(transfer, from: node, to: Int(peer.rawValue) - 1) }
+        for (peer, transfer) in letters {
+            try checkCorruptCopy(in: transfer, repair.state.log.missing, of: node)
+            send(transfer, from: node, to: Int(peer.rawValue) - 1)
+        }
         guard nodes[node].folder.hasBegun || !repair.state.log.isEndLost else {
             throw Violation("node \(nodes[node].id) has never taken part, and takes itself for a node that has lost its log")
         }
@@ -109,10 +112,11 @@ extension SimulatedCluster {
     mutating func answerBlock(_ question: Transfer, to peer: NodeID, at node: Int) throws {
         let log = nodes[node].log!
         let before = log.missing?.indexes.count ?? 0
-        do throws(EventLogError) {
+        do {
             guard let answer = try BlockService.answer(question, from: log) else { return }
+            try checkCorruptCopy(in: answer, log.missing, of: node)
             send(answer, from: node, to: Int(peer.rawValue) - 1)
-        } catch {
+        } catch let error as EventLogError {
             return try diskFailed(node, error)
         }
         guard log.missing?.indexes.count ?? 0 != before else { return }

@@ -3,6 +3,7 @@ import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import WireFormat
 
 /// The same block is corrupt on all nodes, but in different bytes, so that it can be restored by combining the copies.
 extension SimulatedCluster {
@@ -35,6 +36,8 @@ extension SimulatedCluster {
             }
             nodes[node].folder.becomeCorrupt()
         }
+        // Until the faults end, one node can write neither the repaired block nor a snapshot, while the others release the block.
+        if choice >> 32 % 3 == 0 { nodes[Int(choice >> 40) % nodes.count].disk.asksUntilScarce = 0 }
     }
 
     /// The offsets to corrupt at this node and at no other: a few single bytes or one range. Few enough that two nodes' copies
@@ -46,6 +49,15 @@ extension SimulatedCluster {
             let offset = Int(random.below(UInt64(max(1, share)))) * nodes.count + node
             return offset < count ? offset : nil
         }.uniqued()
+    }
+
+    /// A node that lacks a block only through this fault must find its corrupt copy, even if the header is unreadable.
+    func checkCorruptCopy(in answer: Transfer, _ missing: MissingBlocks?, of node: Int) throws(Violation) {
+        guard case .corruptBlock(let index, let digest, nil) = answer, faults.sharedCorruption[digest] != nil,
+            plan.corruptionEvery == 0, plan.emptyingEvery == 0, plan.oldCopyEvery == 0, plan.diskErrorEvery == 0,
+            missing?.wanted == [MissingBlock(index: index, digest: digest)]
+        else { return }
+        throw Violation("node \(nodes[node].id) does not find its corrupt copy of entry \(index)")
     }
 
     mutating func planCombination(_ work: BlockCombination, at node: Int) {

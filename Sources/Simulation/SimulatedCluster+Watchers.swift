@@ -28,7 +28,9 @@ extension SimulatedCluster {
         queue.plan(.watchTurn(watcher), at: time + 50_000 + random.below(50_000))
         if watchers[watcher].connection == 0 { return connect(watcher) }
         askForHistory(watcher)
-        let moves = phase == .faulty && random.below(60) == 0
+        // More often once there are events that only the journal has.
+        let hasOldEvents = checker.reference.events.count > SimulatedJournal.rememberedEvents
+        let moves = phase == .faulty && random.below(hasOldEvents ? 10 : 60) == 0
         guard moves || time - watchers[watcher].heardAt > Self.silence else { return }
         if moves { report.coverage.add(.watchesMoved) }
         queue.plan(

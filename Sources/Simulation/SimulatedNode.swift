@@ -139,8 +139,11 @@ struct SimulatedNode {
 
     /// Records the opening of a peer's folder.
     func meet(_ peer: NodeID, _ opening: OpeningMark) throws {
+        let (known, written) = (openings?.met[peer.rawValue], disk.contents("superblock"))
         try repair?.meet(peer, opening)
         try log?.meet(peer.rawValue, opening)
+        guard openings?.met[peer.rawValue] != known, disk.contents("superblock") == written else { return }
+        throw Violation("node \(id) has met another opening of the folder of node \(peer), and has not written that down")
     }
 
     /// The snapshot files, each with the range of all its bytes.
