@@ -1,6 +1,5 @@
 import BoardRules
 import HTTPTypes
-import Jobboard
 import WireFormat
 
 extension RouteTable {

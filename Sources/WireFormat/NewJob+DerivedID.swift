@@ -1,5 +1,4 @@
 package import BoardRules
-import WireFormat
 
 extension NewJob {
     /// Gives a follow-up job without an id one that follows from the consumed claim and what the job says. When the request is
