@@ -5,7 +5,7 @@
 /// Uses Swift's own hash, under which equal strings have equal hashes even if their bytes differ. It is different in each
 /// process, so results must not depend on the parts nor on the order of entries.
 package struct SplitDictionary<Key: Hashable & Sendable, Value: Sendable>: Sendable {
-    @usableFromInline static var entriesPerPart: Int { 256 }
+    @inlinable static var entriesPerPart: Int { 256 }
 
     @usableFromInline var parts: ContiguousArray<[Key: Value]> = [[:]]
     @usableFromInline var length = 0
@@ -67,7 +67,7 @@ package struct SplitDictionary<Key: Hashable & Sendable, Value: Sendable>: Senda
     }
 
     /// Splits the next part into two.
-    @usableFromInline mutating func splitNext() {
+    @inlinable mutating func splitNext() {
         let source = parts.count - 1 << roundBits
         let entries = parts[source]
         parts.append([:])

@@ -123,6 +123,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     private func take(_ body: UnsafeRawBufferPointer) throws(WireError) {
         if hasGreeted {
+            node.countRequest(bytes: body.count + Budget.requestOverheadBytes)
             let (number, request): (UInt64, Request)
             do throws(WireError) {
                 (number, request) = try ClientCodec.decodeRequest(body)
@@ -133,7 +134,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
             requests.began(request, number)
             accepted.requests = requests.count
             let client = ClientReference(connection: connection, request: number)
-            return node.receive(request, from: client, bytes: body.count)
+            return node.receive(.request(client, request))
         }
         let hello = try ClientCodec.decodeHello(body)
         hasGreeted = true

@@ -14,8 +14,8 @@ protocol ClientListener: AnyObject, Sendable {
     func add(_ client: ClientHandler<Self>) -> UInt64
     func remove(client connection: UInt64)
     func receive(_ input: EngineInput)
-    /// Handles a request. `bytes`: the size of its frame.
-    func receive(_ request: Request, from client: ClientReference, bytes: Int)
+    /// Counts a request against `Budget.requestBytesPerTurn`.
+    func countRequest(bytes: Int)
     /// Whether another request may be taken now. If not, the caller must call `wait`.
     var takesRequests: Bool { get }
     /// Queues the client until requests are taken again; then its `turnCame` is called.

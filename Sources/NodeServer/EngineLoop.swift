@@ -199,10 +199,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         storage.snapshots.free(former)
     }
 
-    func receive(_ request: Request, from client: ClientReference, bytes: Int) {
-        clientTurns.add(bytes: bytes)
-        receive(.request(client, request))
-    }
+    func countRequest(bytes: Int) { clientTurns.add(bytes: bytes) }
 
     var takesRequests: Bool { clientTurns.takesRequests }
 

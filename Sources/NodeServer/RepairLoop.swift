@@ -117,16 +117,13 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
                 defer { messages.giveBack() }
                 try $0.receive(transfer, from: peer, now: EngineLoop.now().monotonic, send: $1)
             }
+        case .request(let client, let request): answer(request, client)
         default: break
         }
     }
 
     /// Requests cost next to nothing here, so their size does not matter.
-    func receive(_ request: Request, from client: ClientReference, bytes: Int) {
-        loop.preconditionInEventLoop()
-        answer(request, client)
-    }
-
+    func countRequest(bytes: Int) {}
     var takesRequests: Bool { true }
     func wait(_ client: ClientHandler<RepairLoop>) { client.turnCame() }
 

@@ -23,10 +23,7 @@ struct ClientHandlerHarness {
         func add(_ client: ClientHandler<QuietNode>) -> UInt64 { 1 }
         func remove(client connection: UInt64) { isGone = true }
         func receive(_ input: EngineInput) { inputs.append(input) }
-        func receive(_ request: Request, from client: ClientReference, bytes: Int) {
-            turns.add(bytes: bytes)
-            receive(.request(client, request))
-        }
+        func countRequest(bytes: Int) { turns.add(bytes: bytes) }
 
         var turns = ClientTurns<ClientHandler<QuietNode>>(limit: 1 << 20)
         var takesRequests: Bool { turns.takesRequests }

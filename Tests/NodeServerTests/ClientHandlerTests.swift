@@ -131,6 +131,25 @@ import WireFormat
         #expect(harness.socket.reads == reads + 1)
     }
 
+    @Test func `a burst of small requests is spread over several rounds`() throws {
+        let harness = try ClientHandlerHarness { $0[.requestsPerConnection] = 100_000 }
+        try harness.greet()
+        try harness.ask(1...6000)
+        #expect(harness.node.requests.count <= 4096)
+        harness.node.turn()
+        #expect(harness.node.requests.count == 6000)
+    }
+
+    @Test func `unknown requests wait for their turn like all others`() throws {
+        let harness = try ClientHandlerHarness()
+        harness.node.turns = ClientTurns(limit: 1)
+        try harness.greet()
+        try harness.receive([3, 0, 0, 0, 99, 7, 0] + [3, 0, 0, 0, 99, 8, 0])
+        #expect(try answers(harness).keys.sorted() == [7])
+        harness.node.turn()
+        #expect(try answers(harness).keys.sorted() == [7, 8])
+    }
+
     @Test func `a client that does not read its answers is not read from until it has read half of them`() throws {
         let harness = try ClientHandlerHarness { $0[.blockingBytes] = 10_000 }
         try harness.greet()

@@ -103,6 +103,7 @@ struct WorkersRun: Sendable {
         let finished = Task { await crowd.run(posts: Self.posts) }
         defer { crowd.proceed(to: .wake) }
         while crowd.phase == .park {
+            guard pulse.elections == elections else { throw CommandFailure.failed("the parked requests deposed the leader") }
             guard ContinuousClock.now - start < .seconds(120), nodes.lost.isEmpty else {
                 throw CommandFailure.failed("only \(crowd.parked) of \(workers) workers could be parked")
             }

@@ -42,9 +42,14 @@ extension Budget {
         meaning: "How long a request may be on its way, and a second more for each 16 KiB of it that are here.",
         whenExceeded: "The connection is closed.")
 
+    /// What each request counts for besides its bytes. Otherwise 40,000 small ones would fit into `requestBytesPerTurn`, and to
+    /// park that many takes longer than followers wait for a heartbeat.
+    package static let requestOverheadBytes = 256
+
     package static let requestBytesPerTurn = Budget(
         "request_bytes_per_turn", per: .turn, 1 << 20, .bytes,
-        meaning: "Requests that are taken in before the node looks at all sockets again; the one that leads past it is taken.",
+        meaning: "Requests that are taken in before the node looks at all sockets again; the one that leads past it is taken. "
+            + "Each counts for \(requestOverheadBytes) bytes more than its size.",
         whenExceeded: "The rest waits for following turns, one connection after another.")
 
     package static let requestsPerConnection = Budget(
