@@ -80,6 +80,7 @@ import WireFormat
         harness.socket.isStalled = true
         let count = 20_000
         try harness.receive(Array(repeatElement([3, 0, 0, 0, 99, 7, 0] as [UInt8], count: count).joined()))
+        for _ in 0..<5 { harness.node.turn() }
         #expect(harness.node.blocked == [true])
         #expect(try answers(harness).count == 1 && harness.socket.bytes.count < 5 << 18)
     }
