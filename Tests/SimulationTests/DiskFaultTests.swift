@@ -127,7 +127,7 @@ import Testing
     }
 
     @Test func `corrupt snapshots are found and repaired`() throws {
-        let coverage = try Self.run(Self.plan { $0.corruptionEvery = 200 }, nodes: 3, seeds: 1...20)
+        let coverage = try Self.run(Self.plan { $0.corruptionEvery = 200 }, nodes: 3, seeds: 1...150)
         for point in [CoveragePoint.corruptSnapshots, .snapshotCorruptionFound, .snapshotsRepaired] {
             #expect(coverage[point] > 0, "\(point.rawValue)")
         }
