@@ -143,6 +143,7 @@ import Testing
             let headers = ["Origin": "https://tools.example", "Host": "board.example:80"]
             let read = try await gateway.get("/v1/version", headers)
             #expect(read.status == 200 && read.headers["access-control-allow-origin"] == "https://tools.example")
+            #expect(read.headers["access-control-expose-headers"] == "*")
             let asked = try await gateway.send("OPTIONS", "/v1/boards/b/jobs", headers: headers)
             #expect(asked.status == 204 && asked.headers["access-control-allow-methods"]?.contains("POST") == true)
             let posted = try await gateway.send("POST", "/v1/boards/b/jobs", body: #"{"name":"a"}"#, headers: headers)

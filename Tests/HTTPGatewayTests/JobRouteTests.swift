@@ -145,6 +145,10 @@ import WireFormat
             let fresh = try await gateway.get("/v1/boards/b/jobs")
             #expect(fresh.headers["jobboard-read"] == "linearizable")
             #expect(try await gateway.get("/v1/boards/b/jobs?fresh=false").headers["jobboard-read"] == "stale")
+            #expect(fresh.headers["jobboard-age-ms"] == nil)
+            try await eventually("a stale read has an age") {
+                try await gateway.get("/v1/boards/b/jobs?fresh=false").headers["jobboard-age-ms"].flatMap { UInt64($0) }
+            }
             let after = try await gateway.get("/v1/boards/b/count?min_position=\(position)")
             #expect(after.headers["jobboard-read"] == "min-position")
             #expect(after.text == #"{"count":1}"#)

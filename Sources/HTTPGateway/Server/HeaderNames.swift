@@ -13,4 +13,5 @@ extension HTTPField.Name {
     static let leader = Self("Jobboard-Leader")!
     static let position = Self("Jobboard-Position")!
     static let read = Self("Jobboard-Read")!
+    static let readAge = Self("Jobboard-Age-Ms")!
 }

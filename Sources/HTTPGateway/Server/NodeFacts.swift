@@ -3,14 +3,32 @@ import WireFormat
 
 /// Which node answers, and how it stood a moment ago, for the header fields of all answers.
 final class NodeFacts: Sendable {
-    private let known = NIOLockedValueBox<NodeStatus?>(nil)
+    private struct Known {
+        var status: NodeStatus?
+        var lastReady: ContinuousClock.Instant?
+    }
 
-    var status: NodeStatus? { known.withLockedValue { $0 } }
+    private let known = NIOLockedValueBox(Known())
+
+    var status: NodeStatus? { known.withLockedValue { $0.status } }
+
+    /// When the node was last seen in contact with a leader and with its log applied; nil if never.
+    var lastReady: ContinuousClock.Instant? { known.withLockedValue { $0.lastReady } }
+
+    func update(_ status: NodeStatus, at now: ContinuousClock.Instant) {
+        let isReady = HealthCheck.ready(status, isClosing: false).allSatisfy(\.isPassed)
+        known.withLockedValue { known in
+            // A gateway on its own may have moved to another node.
+            if known.status?.node != status.node { known.lastReady = nil }
+            if isReady { known.lastReady = now }
+            known.status = status
+        }
+    }
 
     /// Asks once a second, until the task is cancelled.
     func run(_ client: BoardClient) async {
         while !Task.isCancelled {
-            if let status = try? await client.status() { known.withLockedValue { $0 = status } }
+            if let status = try? await client.status() { update(status, at: .now) }
             try? await Task.sleep(for: .seconds(1))
         }
     }

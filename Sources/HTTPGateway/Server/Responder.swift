@@ -148,8 +148,12 @@ struct Responder: Sendable {
         // The answer to a write has the position of its own event, which the node may not have heard of yet.
         if request.method == .get, let position = services.tail.last { fields[.position] = "\(position)" }
         if let read = response.read { fields[.read] = read.rawValue }
+        if response.read == .stale, let lastReady = services.facts.lastReady {
+            fields[.readAge] = "\(Int(lastReady.duration(to: .now) / .milliseconds(1)))"
+        }
         if let origin = request.headers[.origin], callers.allows(origin) {
             fields[.accessControlAllowOrigin] = origin
+            fields[.accessControlExposeHeaders] = "*"
             fields[.vary] = "Origin"
         }
         if connection(closesAfter: request) { fields[.connection] = "close" }
