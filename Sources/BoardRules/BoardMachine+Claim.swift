@@ -115,7 +115,7 @@ extension BoardMachine {
     }
 
     /// Whether the claim has to be applied to find out if there is a job for it.
-    func mayClaim(_ want: ClaimNext) -> Bool {
+    package func mayClaim(_ want: ClaimNext) -> Bool {
         hasClaimable(want) || needsNameIndex(want) || isBuildingIndex(for: want)
     }
 }

@@ -170,7 +170,7 @@ struct ParkedClaims: Sendable {
         }
         while left > 0, let ticket = boards[board]?.nextOvertaken() {
             left -= 1
-            guard case .claimNext(let want)? = claims[ticket]?.call.command, machine.mayGive(want) else { continue }
+            guard case .claimNext(let want)? = claims[ticket]?.call.command, machine.mayClaim(want) else { continue }
             boards[board]!.isServingOpening = false
             return remove(ticket)
         }
@@ -312,10 +312,4 @@ extension ClaimNext {
 
 extension JobPriority {
     fileprivate var bit: UInt8 { 1 << rawValue }
-}
-
-extension BoardMachine {
-    /// Whether the claim would get a job. Also true if it must be applied to find out, because the board has no index of names
-    /// yet.
-    func mayGive(_ want: ClaimNext) -> Bool { needsNameIndex(want) || hasClaimable(want) }
 }
