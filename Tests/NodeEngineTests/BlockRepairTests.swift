@@ -96,6 +96,18 @@ import WireFormat
         #expect(moments[1] - moments[0] == 10_000 && moments[2] - moments[1] == 20_000)
     }
 
+    @Test mutating func `the pause does not grow while no peer has a copy`() {
+        repair.set([Self.block(5)])
+        var moments: [UInt64] = []
+        for _ in 0..<3 {
+            refuse(Self.block(5))
+            while pass(until: now + 50).copies.isEmpty {}
+            moments.append(now)
+            for peer in Self.peers { _ = repair.received(nil, of: Self.block(5), from: peer, now: now) }
+        }
+        #expect(moments[2] - moments[0] == 20_000)
+    }
+
     @Test mutating func `a block that the disk had no room for is made again soon`() {
         repair.set([Self.block(5)])
         refuse(Self.block(5))

@@ -126,6 +126,10 @@ struct CombinedRepair: Sendable {
         (failure.triedAt, failure.heard) = (now, current.answered)
         if lacksSpace {
             failure.nextAt = now + Self.pauseForSpace
+        } else if !current.isCombining {
+            // No peer had a copy, so the attempt cost nothing. The question also makes the leader start a snapshot, which
+            // replaces the block; that snapshot may have failed here.
+            failure.nextAt = now + Self.pause
         } else {
             failure.nextAt = now + min(Self.pause << min(failure.count, 16), Self.longestPause)
             failure.count += 1
