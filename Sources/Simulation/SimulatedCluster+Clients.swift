@@ -240,7 +240,8 @@ extension SimulatedCluster {
 
     /// Ends the client's goal and records its operation in the history.
     mutating func finish(_ client: Int, _ answer: Operation.Answer) {
-        let goal = clients[client].goal
+        // While the client opens a new session, the goal of its operation is postponed.
+        let goal = clients[client].idempotency.takeGoal() ?? clients[client].goal
         clients[client].goal = nil
         let answer = clients[client].idempotency.hasEarlierCopies && !answer.saysThatItHappened ? .unknown : answer
         clients[client].idempotency.endRequest()

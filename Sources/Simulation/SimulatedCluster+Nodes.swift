@@ -37,7 +37,12 @@ extension SimulatedCluster {
         try checker.checkCommitted(nodes[node].engine!, from: 1, nodes, &report.coverage)
         // This snapshot became durable just before the process died, so it was never reported.
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
-        if let journal = nodes[node].journal.service { try step(node, [.journal(.oldest(journal.oldest))]) }
+        if let journal = nodes[node].journal.service {
+            // This is part of the start, so a pause that is planned for this time must not drop it.
+            let pausedUntil = exchange(&nodes[node].faults.pausedUntil, with: 0)
+            try step(node, [.journal(.oldest(journal.oldest))])
+            nodes[node].faults.pausedUntil = pausedUntil
+        }
         try checkFreeSpace(at: node)
     }
 
