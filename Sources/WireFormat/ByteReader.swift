@@ -98,6 +98,7 @@ package struct ByteReader {
     }
 
     /// The next `count` bytes, copied.
+    @inline(__always)
     package mutating func raw(_ count: Int) throws(WireError) -> [UInt8] {
         [UInt8](try view(count))
     }

@@ -15,7 +15,7 @@ struct BatchQueue: Sendable {
 
     /// Adds a command; false if the queue would then exceed `limit` bytes.
     mutating func add(_ write: Write, growth: UInt64, limit: Int, isFull: (Batch) -> Bool) -> Bool {
-        if batches.last.map(isFull) ?? true {
+        if batches.isEmpty || isFull(batches[batches.count - 1]) {
             batches.append(Batch())
             begun += 1
         }
@@ -31,9 +31,7 @@ struct BatchQueue: Sendable {
             }
             return false
         }
-        batches[last].claimedJobs += write.call.command.mostJobs
-        batches[last].writes.append(write)
-        batches[last].growth += growth
+        batches[last].add(write, growth: growth)
         byteCount += added
         return true
     }
@@ -64,6 +62,13 @@ struct Batch: Sendable {
     var growth: UInt64 = 0
 
     var byteCount: Int { payload.bytes.count }
+
+    /// Adds a write whose command is in the payload already.
+    fileprivate mutating func add(_ write: Write, growth: UInt64) {
+        claimedJobs += write.call.command.mostJobs
+        writes.append(write)
+        self.growth += growth
+    }
 }
 
 extension Command {
