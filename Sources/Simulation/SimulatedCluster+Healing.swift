@@ -45,8 +45,11 @@ extension SimulatedCluster {
         }
         try awaitEndOfSessions()
         try awaitEndOfBulk()
-        try drain()
-        try settle()
+        // A post that a client is still repeating may succeed after the board was drained.
+        repeat {
+            try drain()
+            try settle()
+        } while openJobs > 0
         try checkSharedCorruption()
         try checker.checkEnd(nodes.map { $0.engine! }, posted: checker.record.postedJobs)
         try checkHistory()

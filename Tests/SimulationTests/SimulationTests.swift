@@ -54,6 +54,14 @@ import Testing
         _ = try cluster.run(milliseconds: 5000)
     }
 
+    /// - 3392 and 7944: a parked claim by name was judged by an incomplete index, and waited beside a job that it fitted.
+    /// - 1651: a node failed to write the snapshot that replaces a lost block, and asked for another one too late.
+    @Test(arguments: [3392, 7944, 1651] as [UInt64])
+    func `a seed that once left a claim or a node waiting is good`(seed: UInt64) throws {
+        var cluster = SimulatedCluster(seed: seed, nodes: 3)
+        _ = try cluster.run(milliseconds: 5000)
+    }
+
     @Test func `a seed replays a run exactly`() throws {
         for seed in [3, 5] as [UInt64] {
             var first = SimulatedCluster(seed: seed, nodes: 3)
