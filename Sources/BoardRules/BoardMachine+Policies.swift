@@ -65,8 +65,8 @@ extension BoardMachine {
         guard others.jobs + after.jobs <= limits.ownCompletedJobs, others.bytes + after.bytes <= limits.ownCompletedBytes else {
             throw JobboardError(
                 .overloaded,
-                "boards with settings may remember \(limits.ownCompletedJobs) complete jobs and \(limits.ownCompletedBytes) bytes "
-                    + "together; \(others.jobs) and \(others.bytes) are taken")
+                "boards with settings may remember \(limits.ownCompletedJobs) complete jobs and "
+                    + "\(limits.ownCompletedBytes) bytes together; \(others.jobs) and \(others.bytes) are taken")
         }
         return new
     }

@@ -76,8 +76,8 @@ package final class EventLog {
         poison = poison ?? "its folder was replaced"
         throw EventLogError(
             .disk,
-            "the data folder was removed or replaced while the node was using it; put the right one there and start the node again"
-        )
+            "the data folder was removed or replaced while the node was using it; "
+                + "put the right one there and start the node again")
     }
 
     /// Closes all files. The log can't be used afterwards.

@@ -3,8 +3,9 @@ package import Consensus
 /// A snapshot's table of contents. Its digest identifies the snapshot. It depends only on the state, not on the compression, so
 /// all nodes get the same digest for the same state.
 ///
-///     0   magic "snap"   8   cluster        72  chunks   80  bytes of all chunks
-///     4   format         16  last entry     76  bytes of each chunk but the last   88  for each chunk its digest (16) and length (4)
+///     0   magic "snap"   16  last entry                         80  bytes of all chunks
+///     4   format         72  chunks                             88  for each chunk its digest (16) and length (4)
+///     8   cluster        76  bytes of each chunk but the last
 package struct SnapshotContents: Sendable, Equatable {
     package struct Chunk: Sendable, Equatable {
         /// The digest of the bytes before compression.

@@ -63,7 +63,8 @@ extension SearchWorld {
         case .read(let node): "node \(node + 1) gets a read"
         case .sendCopy(let node): "the client sends its payload to node \(node + 1), in term \(ledTerm(of: Int(node)))"
         case .takeCopy(let offset, let answer):
-            "the copy for node \(client.copies[Int(offset)].node + 1) in term \(client.copies[Int(offset)].term) arrives: \(answer)"
+            "the copy for node \(client.copies[Int(offset)].node + 1) "
+                + "in term \(client.copies[Int(offset)].term) arrives: \(answer)"
         case .crash(let node, let surviving):
             "node \(node + 1) crashes and starts again; \(surviving) of \(disks[Int(node)].pending.count) writes were done"
         case .forget(let node, let kept):

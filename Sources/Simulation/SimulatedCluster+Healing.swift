@@ -114,7 +114,8 @@ extension SimulatedCluster {
             let replica = engine.replica
             let role = if replica.isLeader { "leads" } else { "follows \(replica.leader.map { "\($0)" } ?? "no node")" }
             return "node \(node.id) \(role) in term \(replica.term): last \(replica.log.lastIndex)/\(replica.log.lastTerm), "
-                + "durable \(replica.durableIndex), commit \(replica.commit), applied \(engine.state.index), headroom \(replica.headroom.description)"
+                + "durable \(replica.durableIndex), commit \(replica.commit), applied \(engine.state.index), "
+                + "headroom \(replica.headroom.description)"
         }.joined(separator: "\n")
     }
 

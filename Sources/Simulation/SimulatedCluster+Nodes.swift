@@ -30,8 +30,8 @@ extension SimulatedCluster {
         let replica = nodes[node].engine!.replica
         trace.note(
             time,
-            "node \(nodes[node].id) starts in term \(replica.term) with \(replica.log.lastIndex) entries, commit \(replica.commit)"
-        )
+            "node \(nodes[node].id) starts in term \(replica.term) with \(replica.log.lastIndex) entries, "
+                + "commit \(replica.commit)")
         note(0x51, UInt64(node), replica.log.lastIndex)
         try checker.checkTerm(of: replica)
         try checker.checkCommitted(nodes[node].engine!, from: 1, nodes, &report.coverage)
