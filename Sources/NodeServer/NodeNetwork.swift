@@ -24,8 +24,8 @@ struct NodeNetwork: Sendable {
         }
         if configuration.secret == nil, !hosts.values.allSatisfy(\.areLoopback) {
             throw ConfigurationError(
-                "\"secret_file\" or \"secret\" is needed where a node listens on more than loopback; `jobboard secret new` makes one"
-            )
+                "\"secret_file\" or \"secret\" is needed where a node listens on more than loopback; "
+                    + "`jobboard secret new` makes one")
         }
         guard let peerAddress = hosts[own.id]?.first, let family = HostAddresses.family(of: peerAddress) else {
             throw ConfigurationError("\(own.host), the \"host\" of node \(own.id), can't be resolved")

@@ -52,14 +52,15 @@ enum NodeOpening {
         } catch let error as EventLogError where error.code == .damaged {
             let advice =
                 configuration.nodes.count > 1
-                ? "restore a backup; or move the folder away and start with --rejoin: the node then fetches everything from the others"
+                ? "restore a backup; or move the folder away and start with --rejoin: "
+                    + "the node then fetches everything from the others"
                 : affected(on: disk) + "the cluster has no other node to repair it from: restore a backup"
             throw NodeError(.usage, "data folder: \(error.description); \(advice)")
         } catch let error as EventLogError where error.code == .wrongMembership {
             throw NodeError(
                 .usage,
-                "data folder \(folder): \(error.description); give node \(node) the cluster file of the other nodes, or another data folder"
-            )
+                "data folder \(folder): \(error.description); "
+                    + "give node \(node) the cluster file of the other nodes, or another data folder")
         } catch let error as EventLogError {
             throw NodeError(error.code == .disk ? .failed : .usage, "data folder: \(error.description)")
         } catch let error as ApplyError {

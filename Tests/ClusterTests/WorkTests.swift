@@ -77,7 +77,8 @@ import Testing
         // Two jobs at a time: one runs, and a claim waits for another.
         let result = try await run(
             """
-            "$0" work --nodes $1 --who killed -n 2 --lease 60s -- sh -c 'echo $$ > "$1.new"; mv "$1.new" "$1"; exec sleep 300' x "$2" &
+            "$0" work --nodes $1 --who killed -n 2 --lease 60s -- \
+            sh -c 'echo $$ > "$1.new"; mv "$1.new" "$1"; exec sleep 300' x "$2" &
             for i in $(seq 600); do [ -s "$2" ] && break; sleep 0.1; done
             sleep 1; kill -KILL $!; wait $!; exit 0
             """, file.path)
@@ -138,8 +139,8 @@ import Testing
     @Test func `a hangup that is ignored does not end the worker`() async throws {
         let id = try await post()
         let result = try await run(
-            "nohup \"$0\" work --nodes $1 --who w --until-idle 1s -- sh -c 'kill -HUP $PPID; kill -HUP $$; sleep 1' > /dev/null 2>&1"
-        )
+            "nohup \"$0\" work --nodes $1 --who w --until-idle 1s -- "
+                + "sh -c 'kill -HUP $PPID; kill -HUP $$; sleep 1' > /dev/null 2>&1")
         #expect(result.status == 0)
         #expect(try await client.job(id).state == .complete)
     }

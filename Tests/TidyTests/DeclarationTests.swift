@@ -24,7 +24,7 @@ struct DeclarationTests {
             let all = declarations(file)
             let parts = file.name.split(separator: "+", maxSplits: 1).map(String.init)
             if parts.count == 2 {
-                if all.contains(where: { $0.name == parts[0] }) { continue }
+                if all.contains(where: { $0.name == parts[0] || $0.name.hasPrefix(parts[0] + ".") }) { continue }
                 findings.append((file.path, "it has nothing of \(parts[0])"))
             } else if let first = all.first(where: { $0.kind != "extension" }) ?? all.first,
                 first.name != file.name || first.kind == "extension"
@@ -52,7 +52,7 @@ struct DeclarationTests {
 
     /// A name that occurs once in all Swift files is declared and never used. Names that a protocol of a library asks for are
     /// exceptions, and what users of the library may use; so are cases, which can be made from raw values.
-    @Test func `nothing is declared that nobody uses`() throws {
+    @Test func `every declaration is used`() throws {
         var counts: [Substring: Int] = [:]
         var declared: [(path: String, name: Substring, line: Int)] = []
         for file in SourceTree.swift {
@@ -72,9 +72,14 @@ struct DeclarationTests {
                 declared.append((file.path, words[at + 1], number + 1))
             }
         }
-        try Exceptions.judge(
-            "dead", declared.filter { counts[$0.name] == 1 }.map { ($0.path, "line \($0.line): \($0.name) is used nowhere") })
+        let dead = declared.filter { counts[$0.name] == 1 && !Self.calledByLibraries.contains($0.name) }
+        try Exceptions.judge("dead", dead.map { ($0.path, "line \($0.line): \($0.name) is used nowhere") })
     }
+
+    /// Requirements of protocols of SwiftNIO and the standard library.
+    private static let calledByLibraries: Set<Substring> = [
+        "channelReadComplete", "didTerminate", "enqueue", "userInboundEventTriggered",
+    ]
 
     private static let modifiers: Set<Substring> = [
         "package", "internal", "private", "fileprivate", "static", "final", "mutating", "indirect", "lazy", "weak", "unowned",

@@ -33,9 +33,8 @@ struct SizeTests {
         let large = types.filter { $0.properties > Self.mostProperties && !$0.isCommand }
         let excepted = Set(Self.records.keys)
         for type in large where !excepted.contains(type.name) {
-            Issue.record(
-                "\(type.path): \(type.name) has \(type.properties) stored properties; group those that change together into values"
-            )
+            let advice = "group those that change together into values"
+            Issue.record("\(type.path): \(type.name) has \(type.properties) stored properties; \(advice)")
         }
         let unneeded = excepted.subtracting(large.map(\.name))
         #expect(unneeded.isEmpty, "these are small, or gone: remove them from the list")

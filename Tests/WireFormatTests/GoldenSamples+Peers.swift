@@ -14,7 +14,8 @@ extension GoldenSamples {
         peer("preVoteReply", .preVoteReply(PreVoteReply(term: 2, askedTerm: 3, granted: true)), "06000000020102020301"),
         peer("requestVote", .requestVote(RequestVote(term: 3, lastIndex: 300, lastTerm: 2)), "0700000003010203ac0202"),
         peer(
-            "requestVoteReply", .requestVoteReply(RequestVoteReply(term: 3, granted: true, wall: 1000)), "070000000401020301e807"),
+            "requestVoteReply", .requestVoteReply(RequestVoteReply(term: 3, granted: true, wall: 1000)),
+            "070000000401020301e807"),
         peer(
             "appendEntries",
             .appendEntries(

@@ -23,7 +23,8 @@ struct NewJobJSONTests {
 
     @Test func `every key is read`() throws {
         let text = #"""
-            {"max_lost_claims":5,"max_failures":4,"lease_ms":3,"expires_after_ms":2,"delay_ms":300,"not_before":"1970-01-01T00:00:01Z","key":"k",
+            {"max_lost_claims":5,"max_failures":4,"lease_ms":3,"expires_after_ms":2,"delay_ms":300,
+             "not_before":"1970-01-01T00:00:01Z","key":"k",
              "priority":"HIGH","book":{"name":"b","uuid":"00112233-4455-4677-8899-AABBCCDDEEFF"},"details":{},
              "uuid":"00112233-4455-4677-8899-aabbccddeeff","name":"n","tags":["a","b"],"traceparent":"t"}
             """#

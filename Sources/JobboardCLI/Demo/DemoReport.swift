@@ -46,12 +46,14 @@ struct DemoReport {
         let rate = Double(ending.posted.count) / max(0.001, ending.workTime.inSeconds)
         let ratio = Double(summary.rawBytes) / Double(max(1, summary.storedBytes))
         let reigns = ending.reigns.map { "node \($0.node) in term \($0.term) from \(printer.seconds($0.since)) s" }
-        var lines = [
+        var lines: [String] = [
             "",
             "jobs      \(Figures.grouped(ending.posted.count)) posted, claimed and consumed in "
-                + "\(Figures.fixed(ending.workTime.inSeconds, 1)) s: \(Figures.grouped(Int(rate))) jobs/s, the fail-over included",
+                + "\(Figures.fixed(ending.workTime.inSeconds, 1)) s: "
+                + "\(Figures.grouped(Int(rate))) jobs/s, the fail-over included",
             "gap       \(Self.milliseconds(ending.gap.gapAfterKill)) was the longest time without an acknowledgement after the "
-                + "leader's death, \(Self.milliseconds(ending.gap.longestGap)) over all (\(Figures.grouped(ending.gap.acknowledged)) probes)",
+                + "leader's death, \(Self.milliseconds(ending.gap.longestGap)) over all "
+                + "(\(Figures.grouped(ending.gap.acknowledged)) probes)",
             "leaders   \(reigns.joined(separator: "; "))",
             "log       \(Figures.grouped(summary.events)) events in \(Figures.grouped(summary.blocks)) blocks; "
                 + "\(Figures.bytes(summary.rawBytes)) raw, \(Figures.bytes(summary.storedBytes)) compressed "

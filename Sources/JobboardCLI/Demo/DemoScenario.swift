@@ -117,9 +117,8 @@ struct DemoScenario: Sendable {
             ]
             progress.workers.append(try cluster.startCommand(name, arguments + options))
         }
-        try printer.tell(
-            "posting \(Figures.grouped(jobs)) jobs; \(workers) \(workers == 1 ? "worker" : "workers") at \(Self.concurrency) jobs a time"
-        )
+        let noun = workers == 1 ? "worker" : "workers"
+        try printer.tell("posting \(Figures.grouped(jobs)) jobs; \(workers) \(noun) at \(Self.concurrency) jobs a time")
     }
 
     /// Waits until all jobs are consumed or there is no more progress. Returns how long that took.

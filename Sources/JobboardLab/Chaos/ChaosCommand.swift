@@ -15,8 +15,8 @@ struct ChaosCommand: AsyncParsableCommand {
             and die. The seed determines all of that.
 
             At the end all faults are removed, and all nodes must reach the same state. Every answer to a client must be in \
-            the logs or, if they are compacted, in the events that watchers got; both must agree. The clients' history must be linearizable. \
-            Only then the exit code is 0. A failed run keeps its folder.
+            the logs or, if they are compacted, in the events that watchers got; both must agree. The clients' history must \
+            be linearizable. Only then is the exit code 0. A failed run keeps its folder.
 
             Namespaces need root or a system that lets users create them, and the programs ip and nft. Nothing outside \
             them is changed. Without namespaces the nodes run on loopback, and the only faults are signals; the summary says so.

@@ -35,7 +35,7 @@ struct ChaosReport {
     private var lines: [String] {
         let gap = ending.gap.endedAt.map { ", ending \(Figures.fixed(($0 - notes.start).inSeconds, 1)) s after the beginning" }
         let checked = ending.history
-        var lines = [
+        var lines: [String] = [
             "run       \(nodes) nodes, \(run.clients) clients, seed \(run.seed), \(Int(run.length.inSeconds)) s with "
                 + "\(Figures.grouped(operations)) operations",
             "gap       \(Figures.grouped(ending.gap.longest.inMilliseconds)) ms was the longest time without an acknowledged "
@@ -43,10 +43,12 @@ struct ChaosReport {
             "leaders   \(Figures.grouped(ending.elections)) seen, the last in term \(ending.lastTerm)",
             "boards    compared \(Figures.grouped(ending.comparedBoards)) times between nodes, equal at the end",
             "events    \(Figures.grouped(ending.positions)), the same from watchers and in all logs",
-            "snapshots \(Figures.grouped(ending.snapshotsTaken)) taken, \(Figures.grouped(ending.snapshotsFetched)) fetched from peers",
+            "snapshots \(Figures.grouped(ending.snapshotsTaken)) taken, "
+                + "\(Figures.grouped(ending.snapshotsFetched)) fetched from peers",
             "history   \(Figures.grouped(checked.operations)) operations on \(Figures.grouped(checked.jobs)) jobs, "
                 + "\(Figures.grouped(checked.unknown)) of unknown outcome: checked in "
-                + "\(Figures.grouped(ending.checkTime.inMilliseconds)) ms; \(Figures.grouped(ending.checkedInLog)) answers found in the log",
+                + "\(Figures.grouped(ending.checkTime.inMilliseconds)) ms; "
+                + "\(Figures.grouped(ending.checkedInLog)) answers found in the log",
             "harness   \(Figures.fixed(ending.processorTime.inSeconds, 1)) s of processor time, "
                 + "\(Figures.bytes(ending.peakMemory)) of memory at most",
         ]

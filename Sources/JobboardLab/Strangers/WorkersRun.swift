@@ -44,9 +44,10 @@ struct WorkersRun: Sendable {
                 "p50 \(Figures.fixed(of.p50 / 1000, 2)) ms, p99 \(Figures.fixed(of.p99 / 1000, 2)) ms"
             }
             let latency = wakes.times.percentiles
-            let lines = [
+            let lines: [String] = [
                 "", table.text,
-                "workers   \(Figures.grouped(workers)), and \(Figures.grouped(waits)) other waits and claims, parked in \(Figures.fixed(parkTime.inSeconds, 1)) s",
+                "workers   \(Figures.grouped(workers)), and \(Figures.grouped(waits)) other waits and claims, "
+                    + "parked in \(Figures.fixed(parkTime.inSeconds, 1)) s",
                 "honest    alone: \(pair(alone)); beside the workers: \(pair(beside)); \(honest.failed) calls failed",
                 "wakes     \(wakes.posts) posts woke \(wakes.claimed) workers; \(wakes.others) frames reached others; "
                     + "post to claim: "
