@@ -3,7 +3,7 @@ import ArgumentParser
 /// What the tasks of a measurement do repeatedly.
 enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     /// Posts a job, claims that job and consumes it.
-    case life
+    case cycle
     /// Posts a job, claims the next one and consumes it.
     case claimNext = "claim-next"
     /// Posts a list of jobs, claims as many and consumes them all at once.
@@ -14,13 +14,13 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     case read
     /// Reads one job from the state of the node that is asked, which may be behind.
     case staleRead = "stale-read"
-    /// Like `life`, with watchers that receive an event for each post.
+    /// Like `cycle`, with watchers that receive an event for each post.
     case watch
 
     /// The operations that are timed, in their order.
     var operations: [String] {
         switch self {
-        case .life, .batch: ["post", "claim", "consume"]
+        case .cycle, .batch: ["post", "claim", "consume"]
         case .claimNext: ["post", "claim next", "consume"]
         case .post: ["post"]
         case .read, .staleRead: ["read"]
@@ -32,7 +32,7 @@ enum BenchMode: String, ExpressibleByArgument, CaseIterable, Sendable {
     var unit: String {
         switch self {
         case .read, .staleRead: "reads"
-        case .life, .claimNext, .batch, .post, .watch: "jobs"
+        case .cycle, .claimNext, .batch, .post, .watch: "jobs"
         }
     }
 }
@@ -43,7 +43,7 @@ extension BenchMode {
         switch self {
         case .read, .staleRead: 0
         case .post: 1
-        case .life, .claimNext, .watch: 3
+        case .cycle, .claimNext, .watch: 3
         // One post and one claim for all of them, and a consume each.
         case .batch: 1 + 2 / Double(batch)
         }
