@@ -16,7 +16,8 @@ public protocol NotifyingJobBoard: JobBoard {
 }
 
 extension JobEvent {
-    /// The event as a notification; nil if the job neither appeared on the board nor left it.
+    /// The event as a notification; nil unless the job was posted, consumed, trashed or purged. So there is none for a job
+    /// that is restored from the trash: watch for the kind `restored` if that matters.
     public var notification: JobNotification? {
         guard let job else { return nil }
         return switch kind {

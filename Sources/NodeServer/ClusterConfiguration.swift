@@ -3,7 +3,7 @@ import EventLog
 package import Logging
 import NodeEngine
 
-/// The contents of a cluster file. The README describes its keys.
+/// The contents of a cluster file. `Docs/Configuration.md` describes its keys.
 package struct ClusterConfiguration: Sendable, Equatable {
     package struct Node: Sendable, Equatable {
         package var id: UInt64

@@ -1,4 +1,5 @@
 import Foundation
+import Jobboard
 import Testing
 
 /// The Swift code that documents show is an excerpt of an example that is compiled.
@@ -44,6 +45,16 @@ import Testing
                 }
             }
             #expect(missing.contains(nil), "no example has these lines: \(missing.compactMap { $0 })")
+        }
+    }
+
+    @Test func `the library's page names the default timeouts of the client`() throws {
+        let page = try Self.text("Docs/Library.md")
+        let timeouts = JobboardClient.Configuration.Timeouts()
+        for (name, timeout) in [("call", timeouts.call), ("connect", timeouts.connect), ("session", timeouts.session)] {
+            let seconds: Double = timeout / Duration.seconds(1)
+            let row = "| `timeouts.\(name)` | \(String(format: "%g", seconds)) s |"
+            #expect(page.split(separator: "\n").contains { $0.hasPrefix(row) }, "no row begins with \(row)")
         }
     }
 

@@ -66,4 +66,21 @@ struct LinkTests {
             }
         }
     }
+
+    /// `EventLog.open` names a member. Only its name is looked for, in any type.
+    @Test func `every member of a type that is named is declared`() {
+        let keywords: Set<Substring> = ["func", "var", "let", "case"]
+        // Those of files, such as `Package.swift`.
+        var declared: Set<Substring> = ["swift", "md", "json", "resolved"]
+        for file in SourceTree.swift {
+            let words: [Substring] = file.text.split { !$0.isLetter && !$0.isNumber }
+            for (keyword, name) in zip(words, words.dropFirst()) where keywords.contains(keyword) { declared.insert(name) }
+        }
+        for file in Self.documents {
+            for quoted in Self.prose(file.text).flatMap({ String($0).quoted }) {
+                guard let match = quoted.wholeMatch(of: #/[A-Z][A-Za-z]+\.([a-z][A-Za-z]+)/#) else { continue }
+                if !declared.contains(match.output.1) { Issue.record("\(file.path) names \(quoted), which is not declared") }
+            }
+        }
+    }
 }
