@@ -17,7 +17,7 @@ struct SourceTree {
 
     /// In order of path. The corpus of the fuzzer and the mutants' patches are no text of ours.
     static let files: [File] = {
-        var paths = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
+        var paths = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
         for folder in ["Sources", "Tests", "Benchmarks", "Docs", "Examples"] {
             let all =
                 FileManager.default.enumerator(atPath: root.appending(path: folder).path)?.compactMap { $0 as? String } ?? []

@@ -70,7 +70,7 @@ struct ErrorCode: Sendable {
             "After 503 try again. After 504 look at the job first; a post with a uuid of your own can simply be repeated."),
         .init(
             "read_only", 507, "Read-only", "The cluster takes no posts because disks are nearly full or memory.",
-            "Wait until there is room; no other node helps. Claims and consumes still work."),
+            "Wait until there is space again; trying another node does not help. Claims and consumes still work."),
     ]
 
     static func find(_ code: String) -> ErrorCode? {

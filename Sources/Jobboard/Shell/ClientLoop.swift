@@ -81,7 +81,7 @@ final class ClientLoop: NodeConversation {
 
     func greeted(_ hello: ClientHello, on connection: UInt64) {
         logger.debug(
-            "node greeted", metadata: ["jobboard.node.id": "\(hello.node)", "jobboard.leader": "\(hello.leader ?? "unknown")"])
+            "handshake done", metadata: ["jobboard.node.id": "\(hello.node)", "jobboard.leader": "\(hello.leader ?? "unknown")"])
         machine.greeted(hello, on: connection, now: now, actions: &gathered)
         flag.set(machine.currentNode != nil)
     }

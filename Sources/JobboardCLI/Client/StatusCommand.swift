@@ -11,21 +11,21 @@ struct StatusCommand: AsyncParsableCommand {
         commandName: "status",
         abstract: "Show the status of a cluster's nodes.",
         discussion: """
-            Asks every node named, and those that they name. A node that does not answer is "unreachable" when no connection can \
-            be made, "no answer" when it takes the connection and says nothing in time, and "refuses" when it ends it. Ends with \
-            5 when no node leads or fewer than a majority serve; with --metrics only when none answered.
+            Asks the given nodes, and the other members that they report. A node is "unreachable" if no connection can be made, \
+            "no answer" if it accepts the connection but does not reply in time, and "refuses" if it closes the connection. \
+            Exits with 5 if no node leads or fewer than a majority serve; with --metrics, only if no node answered.
 
-            Columns: LOG is the commands' bytes before compression, STORED the blocks' bytes after it, DISK what they \
-            take in files, FSYNC P99 the 99th percentile of the last writes to disk. Jobs are those of all boards. CONNS is \
-            the connections of clients, FILES the open files and sockets, each with its limit; the JSON has them and all \
-            other budgets under "budgets". DAMAGE is what of a node's log or snapshots can't be read now; a node whose role \
-            is "repairing" serves no client until it is whole.
+            Columns: LOG is the size of the commands before compression, STORED that of the blocks after it, and DISK what they \
+            take in files. FSYNC P99 is the 99th percentile of recent syncs. Jobs are counted over all boards. CONNS is the \
+            number of client connections and FILES that of open files and sockets, each with its limit; the JSON has these and \
+            all other budgets under "budgets". DAMAGE lists the parts of a node's log or snapshots that can't be read. A node \
+            whose role is "repairing" serves no clients until it is repaired.
 
-            --digest asks each node for the digest of all its boards, and adds it with the entry that it is of. It reads every \
-            job, beside everything else, at most once a second.
+            --digest adds a digest of each node's boards, and the log entry at which it was taken. A node computes it in the \
+            background from all its jobs, at most once a second.
 
-            --metrics prints the same as Prometheus text, for a textfile collector or a script; counters start again with \
-            a node's process.
+            --metrics prints the status as Prometheus text, for a textfile collector or a script. Counters are reset when a \
+            node restarts.
 
             Examples:
               jobboard status --config cluster.json

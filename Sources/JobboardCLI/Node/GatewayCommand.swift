@@ -12,10 +12,10 @@ import UnixSignals
 struct GatewayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "gateway",
-        abstract: "Serve a cluster over HTTP, beside no node.",
+        abstract: "Serve a cluster over HTTP from a machine that runs no node.",
         discussion: """
             Every node serves HTTP itself on its "http_port". This is for machines that run no node: it needs no data folder, \
-            and any number may run. SIGTERM and SIGINT end it in good order.
+            and any number may run. SIGTERM and SIGINT shut it down gracefully.
 
             Examples:
               jobboard gateway --config cluster.json

@@ -17,8 +17,8 @@ struct ServeCommand: AsyncParsableCommand {
         abstract: "Run one node.",
         discussion: """
             Without --config: one node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With it: the node of \
-            that id in the cluster file. SIGTERM and SIGINT end it in good order; SIGHUP reads "log_level" from the cluster file \
-            again.
+            that id in the cluster file. SIGTERM and SIGINT shut it down gracefully; SIGHUP reads "log_level" from the cluster \
+            file again.
 
             Examples:
               jobboard serve
