@@ -68,7 +68,7 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))
     var notBefore: JobTimestamp?
 
-    @Option(help: ArgumentHelp("Expiry: removed if still unclaimed by then.", valueName: "duration"))
+    @Option(help: ArgumentHelp("Trashed if still unclaimed after this time.", valueName: "duration"))
     var expiresAfter: Duration?
 
     @Option(help: ArgumentHelp("The lease of claims that don't specify one.", valueName: "duration"))

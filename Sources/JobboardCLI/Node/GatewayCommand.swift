@@ -34,7 +34,7 @@ struct GatewayCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("allow-host"),
         help: ArgumentHelp(
-            "A name under which clients may address it, beside localhost and IP addresses.", valueName: "name",
+            "A name under which clients may address it, besides localhost and IP addresses.", valueName: "name",
             variable: "JOBBOARD_GATEWAY_ALLOW_HOST"))
     var hosts: [String] = []
 
