@@ -15,6 +15,7 @@ extension JobboardClient {
     /// that finds no job don't use it up.
     ///
     /// If a task is cancelled while it claims, the jobs are not given back: claim again under the same key to get them.
+    /// A claim for a session can be repeated for that session only; for another one it is refused with `idempotency_key_reused`.
     ///
     /// The returned client shares the connection of this one. To shut down either shuts down both.
     /// - Parameter key: 1 to 128 printable ASCII characters. Writes under any other key are refused with `invalid_argument`.

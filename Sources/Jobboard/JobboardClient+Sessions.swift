@@ -57,6 +57,7 @@ extension JobboardClient {
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }
+        try await check(job, isOwnedBy: session, timeout: timeout)
         return job
     }
 
@@ -72,7 +73,29 @@ extension JobboardClient {
             session: session.secret)
         let response = try await ask(.claimNext(claim, wait: wait.clampedNanoseconds), timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        if let first = jobs.first { try await check(first, isOwnedBy: session, timeout: timeout) }
         return jobs
+    }
+
+    /// Throws if a claim under an idempotency key got the answer of one that was made for another session, or with a lease.
+    /// The heartbeats of this session would not keep it, and it may be gone already. Nodes can't tell the two requests apart,
+    /// since the key's digest must not cover a token.
+    private func check(_ job: Job, isOwnedBy session: JobSession, timeout: Duration?) async throws(JobboardError) {
+        guard idempotencyKey != nil else { return }
+        var number = session.number
+        // A gateway knows only the token.
+        if number == 0 {
+            do throws(JobboardError) {
+                number = try await sendHeartbeat(of: session.token, timeout: timeout).session
+            } catch {
+                if error.code == .sessionExpired { throw error }
+                throw JobboardError(error.code, error.message, outcome: .unknown)
+            }
+        }
+        guard job.session == number else {
+            throw JobboardError(
+                .idempotencyKeyReused, "this idempotency key was used for a claim that this session does not own; take a new one")
+        }
     }
 
     /// Announces a worker, so that people see who is there. It is gone with its session.

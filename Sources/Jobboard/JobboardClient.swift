@@ -30,7 +30,7 @@ public final class JobboardClient: Sendable {
     /// The client that this one was derived from, and shares everything with.
     private let origin: JobboardClient?
     /// The caller's name for the writes of this client; see `withIdempotencyKey`.
-    private let idempotencyKey: String?
+    let idempotencyKey: String?
     /// Called when a write gets the answer of an earlier one with the same key.
     private let onReplay: (@Sendable () -> Void)?
 

@@ -35,6 +35,22 @@ import Testing
         }
     }
 
+    @Test func `a claim under a key is repeated for its own session only`() async throws {
+        try await TestGateway.with { gateway in
+            _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"x"}"#)
+            func claim(_ token: String) async throws -> HTTPConnection.Response {
+                try await gateway.post("/v1/boards/b/claim", #"{"who":"w","session":"\#(token)"}"#, key: "c")
+            }
+            let old = try await Self.open(gateway)
+            let new = try await Self.open(gateway)
+            for _ in 1...2 { #expect(try await claim(old.token).status == 200) }
+            #expect(try await claim(new.token).status == 422)
+            _ = try await gateway.send("DELETE", "/v1/sessions/\(old.token)")
+            #expect(try await claim(new.token).status == 422)
+            #expect(try await claim(old.token).status == 410)
+        }
+    }
+
     @Test func `a claim has a lease or a session, not both`() async throws {
         try await TestGateway.with { gateway in
             let session = try await Self.open(gateway)

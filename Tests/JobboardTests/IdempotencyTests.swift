@@ -60,6 +60,28 @@ import WireFormat
         }
     }
 
+    @Test func `a claim under a key can be repeated for its session, and is refused for another one`() async throws {
+        let cluster = JobboardTestCluster()
+        let client = cluster.makeClient(board: "b")
+        try await cluster.clock.passing {
+            let job = try await client.post(NewJob("invoice")).job
+            _ = try await client.post(NewJob("mail"))
+            let keyed = client.withIdempotencyKey("k")
+            let old = try await client.openSession(worker: "host", ttl: .seconds(86_400))
+            for _ in 0..<2 {
+                let certain = try await keyed.claim(job.id, worker: "w", session: old)
+                let next = try await keyed.claimNext(worker: "w", session: old)
+                #expect(certain.fence == 1 && next.first?.fence == 2)
+            }
+            try await client.closeSession(old)
+            let new = try await client.openSession(worker: "host", ttl: .seconds(86_400))
+            let certain = await #expect(throws: JobboardError.self) { try await keyed.claim(job.id, worker: "w", session: new) }
+            let next = await #expect(throws: JobboardError.self) { try await keyed.claimNext(worker: "w", session: new) }
+            #expect(certain?.code == .idempotencyKeyReused && next?.code == .idempotencyKeyReused)
+            await client.shutdown()
+        }
+    }
+
     /// A script that is run again must not stumble over what it has done before.
     @Test func `what is done to a job for good can be repeated under a key, and the answer says that it is gone`() async throws {
         let cluster = JobboardTestCluster()
