@@ -128,7 +128,7 @@ enum Schemas {
     private static let holder: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extend = Schema.object(
         holder + [
-            .optional("lease_ms", lease),
+            .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
             .optional(
                 "progress", .json(bytes: limits.progressBytes), "How far the work has come, for the next owner."),
         ])

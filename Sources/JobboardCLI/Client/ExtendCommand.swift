@@ -34,5 +34,12 @@ struct ExtendCommand: AsyncParsableCommand {
             try await $0.extend(holder.job, worker: holder.who, fence: holder.fence, lease: lease, progressJSON: json)
         }
         try JobPrinter.printOne(job, output.format)
+        if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }
+    }
+
+    /// Why a lease that was asked for is not given. That is no error: a script need not know how its job was claimed.
+    static func note(lease: Duration?, session: UInt64?) -> String? {
+        guard lease != nil, let session else { return nil }
+        return "--lease has no effect: this claim lasts as long as session \(session), which owns it"
     }
 }
