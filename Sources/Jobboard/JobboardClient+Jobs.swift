@@ -109,7 +109,7 @@ extension JobboardClient {
     }
 
     /// Finishes a claimed job: it leaves the board for good. With its fence the call can be repeated at any time: while the job
-    /// is remembered, the answer is the same if the follow-up jobs have the same ids.
+    /// is remembered, the answer is the same if the follow-up jobs have the same ids. The first result stays.
     /// - Parameters:
     ///   - fence: as for `extend`.
     ///   - resultJSON: a result to keep with the job, as JSON text of at most 256 KiB.

@@ -118,6 +118,8 @@ import Testing
         fixture.session = fixture.openSession()
         fixture.sequence = 0
         #expect(fixture.run(consume) == first && fixture.events.isEmpty, "nothing is posted again")
+        #expect(fixture.run(.consume(holder, result: Array("2".utf8), followUps: [newJob(2)])) == first)
+        #expect(fixture.machine.job(jobID(1))?.result == Array("1".utf8), "the first result stays")
         #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w2", fence: 1), result: nil, followUps: [])).code == .notClaimed)
         #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1", fence: 2), result: nil, followUps: [])).code == .notClaimed)
         #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1"), result: nil, followUps: [])).code == .notClaimed)

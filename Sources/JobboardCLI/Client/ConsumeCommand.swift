@@ -15,7 +15,8 @@ struct ConsumeCommand: AsyncParsableCommand {
               ./resize.sh | jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --result -
               jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --post '{"name":"publish"}'
 
-            With --fence the command can be repeated: while the job is remembered, the answer is the same.
+            With --fence the command can be repeated: while the job is remembered, the answer is the same, and the \
+            first result stays.
             """)
 
     @OptionGroup var holder: HolderOptions
