@@ -168,6 +168,13 @@ import Testing
         #expect(fixture.machine.nextBulk(after: 0, at: fixture.machine.now) == nil)
     }
 
+    @Test func `a step changes a thousand jobs at most, whatever it says`() throws {
+        var fixture = Self.fixture(1001)
+        let operation = try #require(fixture.run(.startBulk(try Self.want(.trash))).bulk)
+        _ = fixture.run(.stepBulk(operation.id, changes: UInt32.max))
+        #expect(fixture.machine.count(board: "default", state: .trashed) == 1000)
+    }
+
     @Test func `few run at once, and few that have ended are remembered`() throws {
         var limits = BoardLimits()
         (limits.bulkOperations, limits.endedBulkOperations) = (2, 2)

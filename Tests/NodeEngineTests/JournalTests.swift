@@ -164,6 +164,25 @@ import WireFormat
         }
     }
 
+    @Test func `only so many histories wait for the journal`() throws {
+        var node = try LoneEngine(on: SimulatedDisk(), journal: journal()) {
+            $0.rememberedEvents = 300
+            $0.journalHistories = 2
+        }
+        let query = HistoryQuery(board: "default", job: try extended(&node), limit: 100)
+        node.journalIsStalled = true
+        let histories = (0..<3).map { _ in node.request(1, .read(.history(query), fresh: true)) }
+        try node.turn(histories)
+        #expect(error(node.takeReplies(), of: histories[2].client)?.code == .overloaded)
+        #expect(node.refused(.journalHistories) == 1)
+        node.journalIsStalled = false
+        try node.turn([])
+        let later = node.request(1, .read(.history(query), fresh: true))
+        try node.turn([later])
+        let replies = node.takeReplies()
+        for history in [histories[0], histories[1], later] { #expect(page(replies, of: history.client)?.events.count == 22) }
+    }
+
     @Test func `a damaged journal costs old events and nothing else`() throws {
         let disk = SimulatedDisk()
         let service = try journal(disk)
