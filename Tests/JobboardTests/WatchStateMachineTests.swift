@@ -95,14 +95,38 @@ import WireFormat
         #expect(ask(&watch, connection: 2) == [.send(.watch(board: nil, after: cursor("5")))])
     }
 
-    @Test func `positions that are gone end the watch`() {
+    private func gone(before oldest: UInt64) -> JobboardError { JobboardError(.compacted, "gone", oldest: oldest) }
+
+    @Test(arguments: [[9, 20], [20, 9]] as [[UInt64]])
+    func `positions that are gone at all nodes end the watch with the oldest that one keeps`(oldest: [UInt64]) {
         var watch = machine(after: "5")
         _ = watch.start()
         _ = ask(&watch, connection: 1)
-        let actions = watch.received(.failed(JobboardError(.compacted, "gone", oldest: 9)), on: 1, now: now)
-        guard case .finish(let error) = actions.last else { return #expect(Bool(false), "still going") }
-        #expect(error.code == .compacted && error.oldest == 9)
-        #expect(watch.disconnected(1, now: now) == [])
+        _ = watch.received(.failed(gone(before: oldest[0])), on: 1, now: now)
+        _ = ask(&watch, connection: 2)
+        let actions = watch.received(.failed(gone(before: oldest[1])), on: 2, now: now)
+        #expect(actions == [.close(connection: 2), .finish(gone(before: 9))])
+        #expect(watch.disconnected(2, now: now) == [])
+    }
+
+    @Test func `events that one node lacks come from another`() {
+        var watch = WatchStateMachine(
+            nodes: ["a:1"], board: nil, after: cursor("5"), cluster: "", greeting: .milliseconds(1000), seed: 3)
+        _ = watch.start()
+        _ = watch.connected(1, now: now)
+        _ = watch.greeted(ClientHello(cluster: "test", node: 1, leader: nil, members: ["a:1", "b:1"]), on: 1, now: now)
+        let actions = watch.received(.failed(gone(before: 9)), on: 1, now: now)
+        #expect(actions == [.close(connection: 1), .connect(node: "b:1", connection: 2)])
+        #expect(ask(&watch, connection: 2) == [.send(.watch(board: nil, after: cursor("5")))])
+        _ = watch.received(.watching(after: cursor("5")), on: 2, now: now)
+        #expect(watch.received(events(6, after: "5", through: "6"), on: 2, now: now) == [.deliver([event(6)])])
+        #expect(watch.disconnected(2, now: now) == [.connect(node: "a:1", connection: 3)], "the refusal is forgotten")
+    }
+
+    @Test func `a node that is down is not waited for when another has said that the events are gone`() {
+        var watch = streaming(after: "5")
+        _ = watch.received(.failed(gone(before: 9)), on: 1, now: now)
+        #expect(watch.disconnected(2, now: now) == [.finish(gone(before: 9))])
     }
 
     @Test func `a node that has no time makes it try the next, and pause when all have been tried`() {

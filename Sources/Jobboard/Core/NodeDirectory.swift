@@ -33,6 +33,9 @@ package struct NodeDirectory: Sendable {
     /// The number of nodes to try before a pause.
     package var count: Int { known.count }
 
+    /// All other nodes that are known.
+    func nodes(except node: String) -> [String] { known.filter { $0 != node } }
+
     /// The node to connect to: the leader if we know one, else the next in turn.
     package mutating func choose() -> String {
         if let leader { return leader }

@@ -30,6 +30,12 @@ package struct WatchStateMachine: Sendable {
         case ended
     }
 
+    private struct Search: Sendable {
+        /// Of the refusals so far, the one that names the oldest position.
+        var refusal: JobboardError
+        var untried: [String]
+    }
+
     private var state = State.idle
     private var connection: UInt64 = 0
     private var directory: NodeDirectory
@@ -43,6 +49,8 @@ package struct WatchStateMachine: Sendable {
     private let learnsNodes: Bool
     /// Where the watch continues; nil until a node has reported where it begins. Only nodes read its text.
     private var cursor: JobEvent.Cursor?
+    /// Set while other nodes are asked for events that one no longer keeps: each has a journal of its own.
+    private var search: Search?
 
     /// - Parameters:
     ///   - board: nil for all boards.
@@ -104,9 +112,14 @@ package struct WatchStateMachine: Sendable {
             return deliver(batch)
         case (.asking, .elsewhere(let elsewhere)):
             return leave(for: elsewhere.addresses.first { directory.trusts($0, now: now) }, now: now)
-        case (.asking, .failed(let error)), (.streaming, .failed(let error)):
+        case (.asking(let node, _), .failed(let error)), (.streaming(let node), .failed(let error)):
             switch error.code {
             case .unavailable, .overloaded, .closed: return leave(now: now)
+            case .compacted:
+                var found = search ?? Search(refusal: error, untried: directory.nodes(except: node))
+                if (error.oldest ?? UInt64.max) < (found.refusal.oldest ?? UInt64.max) { found.refusal = error }
+                search = found
+                return leave(now: now)
             default: return end(error)
             }
         case (.asking, _), (.streaming, _):
@@ -149,6 +162,7 @@ package struct WatchStateMachine: Sendable {
     /// Delivers the next events. The node has said that there are none between these and the ones before.
     private mutating func deliver(_ batch: EventBatch) -> [Action] {
         cursor = batch.through
+        search = nil
         failures = 0
         backoff.reset()
         return batch.events.isEmpty ? [] : [.deliver(batch.events)]
@@ -172,9 +186,18 @@ package struct WatchStateMachine: Sendable {
         }
     }
 
-    /// Connects to the next node: at once while there are untried ones, then after a pause.
+    /// Connects to the next node: at once while there are untried ones, then after a pause. A search for old events
+    /// ends the watch when each node has been tried once.
     private mutating func retry(after node: String, hint: String? = nil, now: Moment) -> [Action] {
         directory.failed(node, now: now)
+        if let refusal = search?.refusal {
+            guard let next = search?.untried.popLast() else {
+                state = .ended
+                return [.finish(refusal)]
+            }
+            directory.learned(leader: next)
+            return [connect()]
+        }
         if let hint, hint != node { directory.learned(leader: hint) }
         failures += 1
         if failures <= directory.count { return [connect()] }
