@@ -31,12 +31,14 @@ extension BoardMachine {
             if want.name == nil, board.unpaused != nil { explanation.reasons.append(WaitReason(.paused)) }
             // A claim that takes any job leaves only those with a paused name.
             let takesAny = want.name == nil && want.priorities.isEmpty
-            if board.ready > 0, !takesAny { explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready)) }
+            if board.ready > 0, !takesAny, explanation.isComplete {
+                explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready))
+            }
         }
         let delayed = board.counts.unclaimed - board.ready
         if delayed > 0 { explanation.reasons.append(WaitReason(.delayed, until: firstDelayEnd(index), jobs: delayed)) }
         if board.counts.claimed > 0 { explanation.reasons.append(WaitReason(.claimed, jobs: board.counts.claimed)) }
-        if explanation.reasons.isEmpty { explanation.reasons = [WaitReason(.noJobs)] }
+        if explanation.reasons.isEmpty, explanation.isComplete { explanation.reasons = [WaitReason(.noJobs)] }
         return explanation
     }
 

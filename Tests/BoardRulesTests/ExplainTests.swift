@@ -117,5 +117,6 @@ import Testing
         for number in 0..<10 as Range<UInt64> { fixture.post(newJob(number, number == 9 ? "last" : "first")) }
         let explanation = fixture.machine.explain(ClaimNext(board: "default", who: "w", name: "last"))
         #expect(explanation.job == nil && !explanation.isComplete)
+        #expect(explanation.reasons.isEmpty, "nothing is known about the jobs further back")
     }
 }
