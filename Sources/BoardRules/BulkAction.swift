@@ -3,7 +3,7 @@
     /// Puts jobs from the trash back on the board, like `restore` of a single job.
     case restore
     /// Lets jobs run again that have failed: those in the trash are restored, and those that wait after a failure or a lost claim
-    /// can be claimed at once. Jobs that were delayed on purpose keep waiting.
+    /// can be claimed at once, even if they were given another delay since. Other delayed jobs keep waiting.
     case retry
     /// Moves unclaimed jobs to the trash.
     case trash

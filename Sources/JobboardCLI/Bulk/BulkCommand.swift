@@ -44,8 +44,8 @@ struct BulkRetryCommand: AsyncParsableCommand {
         commandName: "retry",
         abstract: "Run matching jobs again: out of the trash, or without the rest of their pause.",
         discussion: """
-            Jobs in the trash are restored. Jobs that wait after a failure or a lost claim can be claimed at once. Jobs that \
-            were delayed on purpose keep waiting.
+            Jobs in the trash are restored. Jobs that wait and have ever failed or lost a claim can be claimed at once, even \
+            if they were given another delay since. Other delayed jobs keep waiting.
 
             Example:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait
