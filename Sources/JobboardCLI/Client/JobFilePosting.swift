@@ -41,6 +41,9 @@ struct JobFilePosting {
     private struct Posted: Sendable {
         var answers: [PostedJob] = []
         var refusals: [Refusal] = []
+        /// Why the batch was not finished, and the first line that was not posted. Lines before it may have been, if the batch
+        /// was halved.
+        var stop: (error: JobboardError, line: Int)?
     }
 
     private struct Tally {
@@ -70,7 +73,8 @@ struct JobFilePosting {
 
     let path: String
     let batchSize: Int
-    let client: JobboardClient
+    /// Posts jobs, all or none.
+    let send: @Sendable ([NewJob]) async throws -> [PostedJob]
     /// The file for refused lines; nil to stop at the first one.
     let refused: RefusedLines?
     /// Prints the posted jobs; nil to print none.
@@ -125,13 +129,15 @@ struct JobFilePosting {
             }
             let posted = try await posting
             tally.add(posted)
-            tally.nextLine = batch.next
+            let nextLine = posted.stop?.line ?? batch.next
+            tally.nextLine = nextLine
             tally.end = batch.end
             if printer != nil { bar.clear() }
             for answer in posted.answers { try printer?.add(answer.job, duplicate: answer.duplicate) }
-            let due = (posted.refusals + refusals).filter { $0.number < batch.next }.sorted { $0.number < $1.number }
-            refusals.removeAll { $0.number < batch.next }
+            let due = (posted.refusals + refusals).filter { $0.number < nextLine }.sorted { $0.number < $1.number }
+            refusals.removeAll { $0.number < nextLine }
             for refusal in due { try put(refusal, &tally, &bar) }
+            if let stop = posted.stop { throw stop.error }
             show(tally, size, &bar)
             batch = try next.get()
             if batch.next == batch.start { return }
@@ -194,15 +200,16 @@ struct JobFilePosting {
     /// Posts all of these lines at once. If they are refused and refused lines are to be skipped, posts each half on its own,
     /// down to single lines.
     private func post(_ lines: ArraySlice<Line>, _ posted: inout Posted) async throws {
-        guard let first = lines.first, let last = lines.last else { return }
-        do throws(JobboardError) {
+        guard posted.stop == nil, let first = lines.first, let last = lines.last else { return }
+        do {
             posted.answers += try await tryToPost(lines.map(\.job))
-        } catch {
+        } catch let error as JobboardError {
             guard refused != nil, Self.isRefusal(error) else {
                 var error = error
                 let which = lines.count == 1 ? "line \(first.number)" : "lines \(first.number) to \(last.number)"
                 error.message = "\(path), \(which): \(error.message)"
-                throw error
+                posted.stop = (error: error, line: first.number)
+                return
             }
             guard lines.count > 1 else {
                 return posted.refusals.append(Refusal(number: first.number, text: first.text, reason: "\(error)"))
@@ -214,14 +221,19 @@ struct JobFilePosting {
     }
 
     /// Posts jobs, and tries again after errors that may be temporary.
-    private func tryToPost(_ jobs: [NewJob]) async throws(JobboardError) -> [PostedJob] {
+    private func tryToPost(_ jobs: [NewJob]) async throws -> [PostedJob] {
         var attempt = 1
+        var isInDoubt = false
         while true {
-            do throws(JobboardError) {
-                return try await client.post(jobs)
-            } catch {
+            do {
+                return try await send(jobs)
+            } catch let error as JobboardError {
+                if error.outcome == .unknown { isInDoubt = true }
                 guard attempt < Self.tries, Self.isPassing(error), (try? await Task.sleep(for: Self.pause)) != nil else {
-                    throw error
+                    // That the last attempt was not applied says nothing about an earlier one.
+                    var failure = error
+                    if isInDoubt, !Self.isRefusal(error) { failure.outcome = .unknown }
+                    throw failure
                 }
             }
             attempt += 1

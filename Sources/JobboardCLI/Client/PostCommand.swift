@@ -122,7 +122,10 @@ struct PostCommand: AsyncParsableCommand {
             let refused = try skipBad.map { path throws(CommandFailure) in try RefusedLines(path: path) }
             return try await cluster.withClient(board: board.board) { client in
                 let printer = output.output.map { JobPrinter($0, isList: true) }
-                try await JobFilePosting(path: from, batchSize: batch, client: client, refused: refused, printer: printer).run()
+                let posting = JobFilePosting(
+                    path: from, batchSize: batch, send: { jobs in try await client.post(jobs) }, refused: refused,
+                    printer: printer)
+                try await posting.run()
             }
         }
         let job = try newJob()
