@@ -136,6 +136,17 @@ import Testing
         #expect(job.state == .unclaimed && job.failures == 0)
     }
 
+    @Test func `a standard error that is not read holds up neither a verdict nor the end of the worker`() async throws {
+        let id = try await post()
+        let result = try await run(
+            """
+            mkfifo "$2"; exec 3<> "$2"
+            timeout -s KILL 60 "$0" work --nodes $1 --who w --max-run 500ms --until-idle 1s -- sh -c 'yes >&2' 2> "$2"
+            """, cluster.folder.appending(path: "unread").path)
+        #expect(result.status == 0)
+        #expect(try await client.job(id).state == .trashed)
+    }
+
     @Test func `a hangup that is ignored does not end the worker`() async throws {
         let id = try await post()
         let result = try await run(

@@ -30,8 +30,8 @@ package enum Console {
     /// The queue for lines on standard error, if `queueNotes` was called.
     private static let queue = Mutex<LogQueue?>(nil)
 
-    /// From now on a thread writes the lines for standard error, and lines are dropped if its queue is full. For nodes, which
-    /// must not block when the reader of their log is slow.
+    /// From now on a thread writes the lines for standard error, and lines are dropped if its queue is full. For nodes and
+    /// workers, which must not block when the reader of their log is slow.
     package static func queueNotes() -> LogQueue {
         let made = LogQueue(file: STDERR_FILENO) { LineLogHandler.line(.now, .warning, "\($0) log lines were dropped", [:]) }
         queue.withLock { $0 = made }

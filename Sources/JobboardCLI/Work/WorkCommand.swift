@@ -94,6 +94,8 @@ struct WorkCommand: AsyncParsableCommand {
         let ignoresHangup = Hangup.isIgnored
         let words = SystemText.lastArguments(command)
         if let program = words.first, Spawn.find(program) == nil { throw CommandFailure.usage("can't run \(command[0])") }
+        // A log line that waits for the reader of standard error would hold up a job's verdict, and the end of the worker.
+        _ = Console.queueNotes()
         let thread = try CommandThread()
         var logger = Logger(label: "jobboard.work", factory: { _ in LineLogHandler() })
         logger.logLevel = .warning
