@@ -14,6 +14,24 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations: {summary: "Cluster c has no majority: nothing can be posted, claimed or consumed."}
+  # No node of c is left, and neither is the only one of d; e still has a majority.
+  - interval: 30s
+    input_series:
+      - {series: 'up{job="jobboard", cluster="c", instance="a"}', values: "1 1 0x18"}
+      - {series: 'up{job="jobboard", cluster="c", instance="b"}', values: "1 1 0x18"}
+      - {series: 'up{job="jobboard", cluster="c", instance="c"}', values: "1 1 0x18"}
+      - {series: 'up{job="jobboard", cluster="d", instance="d"}', values: "1 1 0x18"}
+      - {series: 'up{job="jobboard", cluster="e", instance="e"}', values: "1 1 0x18"}
+      - {series: 'up{job="jobboard", cluster="e", instance="f"}', values: "1x20"}
+      - {series: 'up{job="jobboard", cluster="e", instance="g"}', values: "1x20"}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: JobboardQuorumLost
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Cluster c has no majority: nothing can be posted, claimed or consumed."}
+          - exp_labels: {cluster: d, severity: critical}
+            exp_annotations: {summary: "Cluster d has no majority: nothing can be posted, claimed or consumed."}
   - interval: 1m
     input_series:
       - {series: 'jobboard_raft_leader_changes_total{cluster="c", node="1", reason="silence"}', values: "0+1x30"}

@@ -8,7 +8,7 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not answer."}
       - alert: JobboardQuorumLost
-        expr: count by (cluster) (up{job="jobboard"} == 1) < (count by (cluster) (up{job="jobboard"}) + 1) / 2
+        expr: sum by (cluster) (up{job="jobboard"}) < (count by (cluster) (up{job="jobboard"}) + 1) / 2
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Cluster {{ $labels.cluster }} has no majority: nothing can be posted, claimed or consumed."}
