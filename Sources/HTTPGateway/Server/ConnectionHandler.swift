@@ -14,7 +14,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     let connection = Connection()
     private let limits: GatewayLimits
     private let meters: GatewayMeters
-    /// Requests that have arrived and are not answered yet.
+    /// Requests that have arrived and are not answered yet; -1 while one that was refused by its head is still arriving.
     private var unanswered = 0
     /// The head of a request has arrived, and its end has not.
     private var isArriving = false
@@ -80,7 +80,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        if case .end = unwrapOutboundIn(data) { unanswered = max(0, unanswered - 1) }
+        if case .end = unwrapOutboundIn(data) { unanswered -= 1 }
         context.write(data, promise: promise)
     }
 
