@@ -88,6 +88,21 @@ import Testing
         }
     }
 
+    /// Otherwise they would take all descriptors of the node.
+    @Test func `connections too many are closed although they ask nothing`() async throws {
+        try await TestGateway.with(isReady: false) {
+            $0.limits.connections = 0
+            $0.limits.requestTime = .milliseconds(300)
+        } _: { gateway in
+            let began = ContinuousClock.now
+            var silent: [HTTPConnection] = []
+            for _ in 0..<40 { silent.append(try await HTTPConnection.open(gateway.port)) }
+            for connection in silent { try await connection.waitForEnd() }
+            // The time for idle connections is longer.
+            #expect(.now - began < .seconds(60))
+        }
+    }
+
     @Test func `connections count among the node's descriptors`() async throws {
         try await TestGateway.with { gateway in
             func descriptors() async throws -> Int {

@@ -44,9 +44,10 @@ import WireFormat
         let meters = GatewayMeters()
         let own = (1...100).map { _ in meters.connected(from: "a", limit: 100) }
         #expect(own == Array(repeating: true, count: 90) + Array(repeating: false, count: 10))
-        for _ in 1...10 { meters.disconnected(from: "a") }
+        // Its surplus ones take nothing from others, although they are still open.
         #expect((1...11).map { _ in meters.connected(from: "b", limit: 100) } == Array(repeating: true, count: 10) + [false])
-        #expect(meters.reading.connections == 101)
+        for _ in 1...10 { meters.disconnected(from: "a", wasSurplus: true) }
+        #expect(meters.reading.connections == 101 && meters.reading.surplus == 1)
     }
 
     @Test func `a histogram counts what took no longer than each bound`() {

@@ -5,7 +5,9 @@ import WireFormat
 final class GatewayMeters: Sendable {
     struct Counts: Sendable {
         var connections = 0
-        /// The same by the client's address.
+        /// Those of them that can't stay.
+        var surplus = 0
+        /// Those that can, by the client's address.
         var addresses: [String: Int] = [:]
         var bodyBytes = 0
         /// How long requests took, by the route's operation; waits and streams are not in it, since they last as long as the
@@ -35,14 +37,19 @@ final class GatewayMeters: Sendable {
         counts.withLockedValue { counts in
             counts.connections += 1
             let own = counts.addresses[address, default: 0] + 1
-            counts.addresses[address] = own
-            return counts.connections <= (own > limit / 2 ? limit - limit / 10 : limit)
+            let canStay = counts.connections - counts.surplus <= (own > limit / 2 ? limit - limit / 10 : limit)
+            if canStay { counts.addresses[address] = own } else { counts.surplus += 1 }
+            return canStay
         }
     }
 
-    func disconnected(from address: String) {
+    func disconnected(from address: String, wasSurplus: Bool) {
         counts.withLockedValue { counts in
             counts.connections -= 1
+            guard !wasSurplus else {
+                counts.surplus -= 1
+                return
+            }
             let left = counts.addresses[address, default: 1] - 1
             counts.addresses[address] = left > 0 ? left : nil
         }

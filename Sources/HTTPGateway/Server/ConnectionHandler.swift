@@ -40,8 +40,18 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
             context.close(promise: nil)
         }
         let address = context.channel.remoteAddress?.ipAddress ?? ""
-        if !meters.connected(from: address, limit: limits.connections) { connection.refuse() }
-        context.channel.closeFuture.whenComplete { [meters] _ in meters.disconnected(from: address) }
+        let isSurplus = !meters.connected(from: address, limit: limits.connections)
+        if isSurplus { refuse(context.channel) }
+        context.channel.closeFuture.whenComplete { [meters] _ in meters.disconnected(from: address, wasSurplus: isSurplus) }
+    }
+
+    /// A connection too many stays only to hear that. In a crowd it has only a moment for it, since each takes a descriptor.
+    private func refuse(_ channel: any Channel) {
+        connection.refuse()
+        let isCrowd = meters.reading.surplus > max(16, limits.connections / 8)
+        let time: TimeAmount = isCrowd ? .milliseconds(10) : limits.requestTime
+        let end = channel.eventLoop.scheduleTask(in: time) { channel.close(promise: nil) }
+        channel.closeFuture.whenComplete { _ in end.cancel() }
     }
 
     private func bytesArrived(_ channel: any Channel) {
