@@ -25,6 +25,16 @@ import WireFormat
         }
     }
 
+    @Test func `trashed jobs of a board are counted from zero on`() async throws {
+        try await TestGateway.with { gateway in
+            // Events are counted from the moment that the gateway follows them.
+            _ = try await gateway.get("/v1/events")
+            _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"}"#)
+            _ = try await gateway.get("/v1/events?from=1&wait_ms=30000")
+            #expect(try await gateway.get("/metrics").text.contains(#"board="b",event="TRASHED"} 0"#))
+        }
+    }
+
     @Test func `the busiest boards have rows of their own, and the others one together`() {
         let boards = (0..<300).map { number in
             var board = BoardsPage.Board(name: "b\(1000 + number)")

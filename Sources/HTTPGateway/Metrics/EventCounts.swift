@@ -19,10 +19,11 @@ struct EventCounts: Sendable {
     /// Of all boards.
     func total(_ kind: JobEvent.Kind) -> UInt64 { totals[kind] ?? 0 }
 
-    /// In the order of the boards' names.
+    /// In the order of the boards' names. TRASHED is there from zero on: Prometheus sees no increase in the first value of a
+    /// series, so the alert would miss many jobs that fail at once.
     var lines: [(board: String, kind: JobEvent.Kind, count: UInt64)] {
         counts.sorted { $0.key < $1.key }.flatMap { board, kinds in
-            JobEvent.Kind.allCases.compactMap { kind in kinds[kind].map { (board, kind, $0) } }
+            JobEvent.Kind.allCases.filter { kinds[$0] != nil || $0 == .trashed }.map { (board, $0, kinds[$0] ?? 0) }
         }
     }
 }
