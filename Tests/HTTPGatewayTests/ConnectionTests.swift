@@ -132,6 +132,19 @@ import Testing
         }
     }
 
+    @Test func `a read of a job that does not ask to wait is no wait, and its time is measured`() async throws {
+        try await TestGateway.with {
+            $0.limits.waits = 0
+        } _: { gateway in
+            let posted = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"}"#)
+            let job = try #require(posted.headers["location"])
+            #expect(try await gateway.get(job).status == 200)
+            #expect(try await gateway.get("\(job)?wait_ms=1000").status == 429)
+            #expect(try await gateway.get("/v1/events", ["Accept": "text/event-stream"]).status == 429)
+            #expect(try await gateway.get("/metrics").text.contains(#"op="getJob""#))
+        }
+    }
+
     /// An open stream would hold up a server that waits for its answers to end.
     @Test func `a shutdown ends streams and waits at once`() async throws {
         let (began, first) = try await TestGateway.with { gateway in

@@ -31,11 +31,18 @@ struct Route: Sendable {
     let answers: [Answer]
     /// The codes of errors that this route gives, beside those that any can.
     var refusals: [String] = []
-    /// It lasts on purpose: it counts as a wait, and ends when the client goes away or the node shuts down.
+    /// It can last on purpose: then it counts as a wait, and ends when the client goes away or the node shuts down.
     var waits = false
     /// Why a POST takes no idempotency key.
     var noKeyBecause: String?
     let handler: Handler
+
+    /// Whether this request counts as a wait. A plain read does only if it asks to wait. Claims and reads of events always do,
+    /// since they must end with their client.
+    func isWait(_ request: RouteRequest) -> Bool {
+        guard waits, method == .get, !mediaTypes.contains("text/event-stream") else { return waits }
+        return (request.number("wait_ms") ?? 0) > 0
+    }
 
     /// Whether a client can repeat it under an idempotency key.
     var takesIdempotencyKey: Bool { method == .post && noKeyBecause == nil }

@@ -25,17 +25,17 @@ struct Responder: Sendable {
     func respond(to request: HummingbirdCore.Request, _ writer: consuming ResponseWriter, _ connection: Connection) async throws {
         let began = ContinuousClock.now
         let requestID = Self.requestID(request)
-        var route: Route?
+        var operation: String?
         var response: RouteResponse
         do throws(Problem) {
             guard !connection.isSurplus else { throw .overloaded("there are too many connections") }
-            response = try await answer(request, connection) { route = $0 }
+            response = try await answer(request, connection) { operation = $0 }
         } catch {
             response = Self.response(to: error, request, requestID)
         }
         if response.hasTag { addTag(to: &response, request) }
         let time = ContinuousClock.now - began
-        services.meters.answered(response.status, operation: route.flatMap { $0.waits ? nil : $0.operation }, in: time)
+        services.meters.answered(response.status, operation: operation, in: time)
         let head = head(of: response, request, requestID, time)
         do {
             try await write(response, head, request.method, writer, connection)
@@ -48,8 +48,9 @@ struct Responder: Sendable {
         if connection.isSurplus { throw CancellationError() }
     }
 
+    /// `timed`: told under which operation the request's time counts; nil for one that lasts as long as its client wants.
     private func answer(
-        _ request: HummingbirdCore.Request, _ connection: Connection, found: (Route) -> Void
+        _ request: HummingbirdCore.Request, _ connection: Connection, timed: (String?) -> Void
     ) async throws(Problem) -> RouteResponse {
         try callers.check(request.head)
         let text = request.head.path ?? "/"
@@ -69,8 +70,9 @@ struct Responder: Sendable {
             problem.headers = [("Allow", methods.joined(separator: ", "))]
             throw problem
         case .found(let route, let path):
-            found(route)
+            timed(route.operation)
             let parsed = try await parser.parse(request, address, route, path, connection)
+            if route.isWait(parsed) { timed(nil) }
             return try await run(route, parsed)
         }
     }
@@ -90,7 +92,7 @@ struct Responder: Sendable {
     }
 
     private func run(_ route: Route, _ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
-        guard route.waits else { return try await route.handler(request, services) }
+        guard route.isWait(request) else { return try await route.handler(request, services) }
         return try await services.activity.run(for: request.connection) { () async -> Result<RouteResponse, Problem> in
             do throws(Problem) {
                 return .success(try await route.handler(request, services))
