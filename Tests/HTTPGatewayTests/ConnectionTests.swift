@@ -66,6 +66,17 @@ import Testing
         }
     }
 
+    @Test func `a client that does not read its answers loses its connection`() async throws {
+        try await TestGateway.with {
+            $0.limits.readTime = .milliseconds(300)
+        } _: { gateway in
+            let slow = try await HTTPConnection.open(gateway.port, reads: false)
+            // Far more than the buffers of both sockets hold.
+            try await slow.write(String(repeating: gateway.request("GET", "/openapi.json"), count: 200) + "GET /v1/version?")
+            try await eventually("the connection is closed") { (try? await slow.write("x")) == nil ? true : nil }
+        }
+    }
+
     @Test func `one connection too many is told so`() async throws {
         try await TestGateway.with {
             $0.limits.connections = 2

@@ -31,10 +31,12 @@ final class HTTPConnection: Sendable {
     deinit { channel.close(promise: nil) }
 
     /// `staysOpen`: it can go on writing when the other side has ended its own direction.
-    static func open(_ port: Int, staysOpen: Bool = false) async throws -> HTTPConnection {
+    /// `reads`: whether it takes anything from its socket.
+    static func open(_ port: Int, staysOpen: Bool = false, reads: Bool = true) async throws -> HTTPConnection {
         let (stream, continuation) = AsyncStream.makeStream(of: [UInt8].self)
         let channel = try await ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .channelOption(.allowRemoteHalfClosure, value: staysOpen)
+            .channelOption(.autoRead, value: reads)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(Receiver(continuation))
