@@ -60,6 +60,7 @@ struct GatewayCommand: AsyncParsableCommand {
         settings.hosts = hosts
         settings.origins = origins
         settings.version = RootCommand.number
+        settings.limits.connections = min(settings.limits.connections, Descriptors.raiseLimit() / 4)
         try await ServiceGroup(
             services: [Gateway(settings, logger: logger)], gracefulShutdownSignals: [.sigint, .sigterm], logger: logger
         ).run()
