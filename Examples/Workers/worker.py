@@ -2,6 +2,8 @@
 """A worker for jobboard that needs nothing but Python: worker.py NAME [http://HOST:PORT] [BOARD]"""
 import json, sys, threading, time, urllib.request
 
+if not 2 <= len(sys.argv) <= 4:
+    sys.exit(__doc__)
 who, base, board = sys.argv[1:] + ["http://127.0.0.1:7301", "default"][len(sys.argv) - 2:]
 LEASE = 30_000
 
