@@ -4,12 +4,20 @@ package struct FilterMatcher: Sendable {
     private let terms: [JobFilter.Term]
     private let texts: [TextSearch]
     private let now: JobTimestamp
+    /// How many records each job or event counts for. Texts that are not ASCII can be slow to compare, since spellings that
+    /// Unicode calls equivalent are equal.
+    private let weight: Int
 
     /// `now`: the time up to which a job's age counts.
     package init(_ filter: JobFilter, now: JobTimestamp) {
         terms = filter.terms.filter { $0.field != .failure }
         texts = filter.terms.filter { $0.field == .failure }.compactMap { $0.value.map { TextSearch($0) } }
         self.now = now
+        var bytes = 0
+        for term in filter.terms where term.field != .failure {
+            if let text = term.value, text.utf8.contains(where: { $0 >= 0x80 }) { bytes += text.utf8.count }
+        }
+        weight = 1 + bytes / 16
     }
 
     package func takes(_ job: Job) -> Bool {
@@ -36,7 +44,7 @@ package struct FilterMatcher: Sendable {
 
     /// How many records a job or event with this failure counts for: to search a long text takes as long as to examine many.
     package func records(toSearch failure: String?) -> Int {
-        texts.isEmpty ? 1 : 1 + texts.count * (failure?.utf8.count ?? 0) / 256
+        texts.isEmpty ? weight : weight + texts.count * (failure?.utf8.count ?? 0) / 256
     }
 
     // MARK: Events

@@ -14,7 +14,7 @@ extension JobFilter {
             if !term.field.takesSeveral, terms.contains(where: { $0.field == term.field }) {
                 throw parser.error("the filter has \(term.field.symbol) twice, and all conditions must hold")
             }
-            guard !terms.contains(term) else { throw parser.error("the filter has this condition twice") }
+            guard !repeats(term) else { throw parser.error("the filter has this condition twice") }
             insert(term)
             guard terms.count <= Self.limits.filterTerms else {
                 throw parser.error("a filter has at most \(Self.limits.filterTerms) conditions")

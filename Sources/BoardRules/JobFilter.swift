@@ -50,9 +50,13 @@ public struct JobFilter: Sendable, Equatable {
     /// Adds a condition, and removes the one that it replaces.
     mutating func insert(_ term: Term) {
         if !term.field.takesSeveral { remove(term.field) }
-        guard !term.isMetByAll, !terms.contains(term) else { return }
+        guard !term.isMetByAll, !repeats(term) else { return }
         terms.insert(term, at: terms.firstIndex { term < $0 } ?? terms.count)
     }
+
+    /// Whether the filter has a condition about this field with the same bytes. Tags and failures are matched by their bytes, and
+    /// to compare texts as Unicode can take a thousand times as long.
+    func repeats(_ term: Term) -> Bool { terms.contains { !($0 < term) && !(term < $0) } }
 
     /// Adds a condition that was given apart from the filter's text, such as by an option.
     /// - Throws: `invalid_argument` if the filter has one about the same field.

@@ -83,7 +83,9 @@ extension BoardMachine {
                 page.next = last
                 return false
             }
-            for entity in session.entities where board == nil || entity.content.board == nil || entity.content.board == board {
+            for entity in session.entities {
+                // By bytes: names of boards are ASCII, and what is asked for may be slow to compare as Unicode.
+                if let board, let own = entity.content.board, !own.utf8.elementsEqual(board.utf8) { continue }
                 page.entities.append(entity)
                 bytes += entity.content.textBytes
             }

@@ -5,8 +5,9 @@ package import BoardRules
 enum RequestBounds {
     private static let limits = BoardLimits()
 
-    /// The maximum length of a board's, job's or logbook's name, of a key and of a `who`, in bytes.
-    static let nameBytes = 16 * limits.nameBytes
+    /// The maximum length of a board's, job's or logbook's name, of a key and of a `who`, in bytes. Close to the board's limit,
+    /// since the time to hash or compare a text of combining marks grows with the square of its length.
+    static let nameBytes = 2 * limits.nameBytes
     static let failureBytes = 2 * limits.failureBytes
     static let tags = 4 * limits.tags
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.

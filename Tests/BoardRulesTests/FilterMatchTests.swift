@@ -149,6 +149,24 @@ import Testing
         #expect(try ListingTests.walk(fixture.machine, query).isEmpty)
     }
 
+    @Test func `a name that is slow to compare ends a page sooner`() throws {
+        var limits = BoardLimits()
+        limits.pageScan = 100
+        var fixture = BoardFixture(limits: limits)
+        for number in 0..<50 as Range<UInt64> { fixture.post(newJob(number)) }
+        let plain = try fixture.machine.jobs(JobsQuery(board: "default", name: String(repeating: "x", count: 240)))
+        #expect(plain.cursor == nil)
+        let query = JobsQuery(board: "default", name: String(repeating: "\u{301}\u{316}", count: 60))
+        let page = try fixture.machine.jobs(query)
+        #expect(page.cursor != nil)
+        #expect(try ListingTests.walk(fixture.machine, query).isEmpty)
+    }
+
+    @Test func `texts of failures are told apart by their bytes, as they are searched`() {
+        let terms: [JobFilter.Term] = [.failure(containing: "\u{e9}"), .failure(containing: "e\u{301}")]
+        #expect(JobFilter(terms + terms).terms.count == 2)
+    }
+
     @Test func `an age counts up to the present time, although nothing was written since`() throws {
         var fixture = BoardFixture()
         fixture.post(newJob(1))

@@ -103,6 +103,18 @@ struct HostileBytesTests {
     }
 
     /// Requests with a list or a text far above the limits are refused, here with five million bytes.
+    @Test func `a name that would be slow to compare is not decoded`() {
+        let marks = String(repeating: "\u{301}\u{316}", count: 128)
+        let requests: [Request] = [
+            .read(.jobs(JobsQuery(board: "b", name: marks)), fresh: true), .read(.count(board: marks, state: nil), fresh: true),
+            write(.startBulk(BulkRequest(board: "b", filter: JobFilter([.name(marks)]), action: .trash))),
+        ]
+        for request in requests {
+            #expect(refusal(ofRequest: body(of: request))?.hasPrefix("a text of 512 bytes; the maximum is") == true)
+            #expect(request.refusal?.code == .invalidArgument)
+        }
+    }
+
     @Test func `what a request may announce is bounded before it is read`() {
         let job = JobID(high: 1, low: 2)
         let long = String(repeating: "n", count: 5_000_000)
