@@ -86,7 +86,7 @@ extension BulkRequest {
     var tags: [String] { if case .set(let changes) = action { changes.tags ?? [] } else { [] } }
 
     /// The length of its texts in bytes, with 16 for each condition of the filter.
-    var textBytes: Int {
+    package var textBytes: Int {
         var bytes = board.utf8.count + (worker?.utf8.count ?? 0) + (reason?.utf8.count ?? 0)
         for term in filter.terms { bytes += 16 + (term.value?.utf8.count ?? 0) }
         return bytes + tags.textBytes

@@ -98,6 +98,8 @@ extension Engine {
         }
         var events: [JobEvent] = []
         let matcher = FilterMatcher(slice.filter, now: state.machine.now)
+        // Preparing a long filter takes as long as examining many events.
+        let preparation = slice.filter.byteCount / 64
         var (next, bytes, records) = (slice.from, 0, 0)
         while next < state.history.nextPosition, bytes < Self.sliceBytes, records < Self.sliceRecords {
             let event = state.history[next]
@@ -107,7 +109,7 @@ extension Engine {
             events.append(event)
             bytes += event.byteCount
         }
-        send(events, next: next, records: records, to: slice)
+        send(events, next: next, records: preparation + records, to: slice)
     }
 
     /// `next`: the first position that was not examined. `records`: what it took of the turn's budget to examine the others.

@@ -76,6 +76,14 @@ import WireFormat
         #expect(small.takeReplies().filter(\.isOverloaded).count == 1)
     }
 
+    @Test func `a dry run counts for its texts while it waits`() throws {
+        var node = try LoneEngine { $0.pendingReadBytes = 10_000 }
+        var want = BulkRequest(board: "default", filter: JobFilter(), action: .trash)
+        want.reason = String(repeating: "x", count: 20_000)
+        try node.turn([node.request(1, .read(.bulkPreview(want, from: nil), fresh: true))])
+        #expect(node.takeReplies().filter(\.isOverloaded).count == 1)
+    }
+
     @Test func `one digest is computed at a time, and shared for a second`() throws {
         var node = try filled { _ in }
         let ask = Request.read(.digest, fresh: false)

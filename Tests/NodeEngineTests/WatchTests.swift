@@ -102,6 +102,16 @@ import WireFormat
         }
     }
 
+    @Test func `watches with long filters are served over several turns`() throws {
+        var node = try LoneEngine { $0.scannedRecordsPerTurn = 100 }
+        let filter = JobFilter((0..<8).map { JobFilter.Term.failure(containing: String(repeating: "\($0)", count: 250)) })
+        for _ in 0..<50 { try node.turn([node.request(1, .watch(board: nil, after: nil, filter: filter))]) }
+        try node.turn([node.post()], finishing: false)
+        #expect(node.engine.hasDeferredWork)
+        try node.turn([])
+        #expect(node.engine.parkedCount == 50)
+    }
+
     @Test func `a filter that no event can meet is refused`() throws {
         var node = try LoneEngine()
         try node.turn([node.request(1, .watch(board: nil, after: nil, filter: try JobFilter("tag=t")))])

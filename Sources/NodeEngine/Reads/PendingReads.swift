@@ -189,6 +189,7 @@ extension Read.Kind {
             .query(.owner(let board, _)), .query(.entities(let board?, _, _)), .query(.explain(let board, _)):
             256 + board.utf8.count
         case .query(.history(let query)): 256 + query.board.utf8.count
+        case .query(.bulkPreview(let want, _)): 256 + want.textBytes
         case .query, .heartbeat: 256
         case .settled(let outcome): max(256, outcome.answerBytes)
         case .repeated(let settled): max(1024, settled.outcome.answerBytes)
