@@ -13,10 +13,12 @@ package final class Gateway: Service {
     /// The port that it listens on, once it does.
     private let bound = NIOLockedValueBox<Int?>(nil)
     private let meters = GatewayMeters()
+    private let unsent: UnsentAnswers
 
     package init(_ settings: GatewaySettings, logger: Logger) {
         self.settings = settings
         self.logger = logger
+        unsent = UnsentAnswers(limit: settings.limits.unsentBytes)
     }
 
     /// Nil until it listens.
@@ -124,9 +126,9 @@ package final class Gateway: Service {
         _ services: Services, _ group: MultiThreadedEventLoopGroup, _ closed: AsyncStream<Void>.Continuation
     ) -> Server<HTTP1Channel> {
         let responder = Responder(RouteTable.all, services: services, logger: logger)
-        let limits = settings.limits
+        let (limits, unsent) = (settings.limits, self.unsent)
         let configuration = HTTP1Channel.Configuration(
-            additionalChannelHandlers: [ConnectionHandler(limits: limits, meters: services.meters)],
+            additionalChannelHandlers: [ConnectionHandler(limits: limits, meters: services.meters, unsent: unsent)],
             idleTimeout: limits.idleTime,
             httpDecoderConfiguration: .init(
                 maxHeaderFieldSize: limits.headerBytes, maxHeaderListSize: limits.headerBytes,

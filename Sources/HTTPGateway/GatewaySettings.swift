@@ -32,6 +32,8 @@ package struct GatewayLimits: Sendable {
     package var bodyBytes = 5 << 20
     /// Of all requests that are being read.
     package var bodyBytesInAll = 64 << 20
+    /// Of all answers that their clients have not read yet.
+    package var unsentBytes = 128 << 20
     package var headerBytes = 16 << 10
     package var headerFields = 100
     package var addressBytes = 8 << 10

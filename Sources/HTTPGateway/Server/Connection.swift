@@ -9,6 +9,14 @@ final class Connection: Sendable {
     }
 
     private let state = NIOLockedValueBox(State())
+    private let unsent: UnsentAnswers
+
+    init(_ unsent: UnsentAnswers) {
+        self.unsent = unsent
+    }
+
+    /// Counts bytes of an answer that wait for the client; negative when they no longer do.
+    func addUnsent(_ bytes: Int) { unsent.add(bytes, of: self) }
 
     /// There are too many: it is answered with 429 and closed.
     var isSurplus: Bool { state.withLockedValue { $0.isSurplus } }

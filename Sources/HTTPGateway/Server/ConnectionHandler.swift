@@ -11,7 +11,8 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     typealias OutboundIn = HTTPResponsePart
     typealias OutboundOut = HTTPResponsePart
 
-    let connection = Connection()
+    let connection: Connection
+    private let unsent: UnsentAnswers
     private let limits: GatewayLimits
     private let meters: GatewayMeters
     /// Requests that have arrived and are not answered yet; -1 while one that was refused by its head is still arriving.
@@ -23,7 +24,9 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var arrival: Scheduled<Void>?
     private var reading: Scheduled<Void>?
 
-    init(limits: GatewayLimits, meters: GatewayMeters) {
+    init(limits: GatewayLimits, meters: GatewayMeters, unsent: UnsentAnswers) {
+        connection = Connection(unsent)
+        self.unsent = unsent
         self.limits = limits
         self.meters = meters
     }
@@ -40,9 +43,15 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
             context.close(promise: nil)
         }
         let address = context.channel.remoteAddress?.ipAddress ?? ""
+        let channel = context.channel
         let isSurplus = !meters.connected(from: address, limit: limits.connections)
-        if isSurplus { refuse(context.channel) }
-        context.channel.closeFuture.whenComplete { [meters] _ in meters.disconnected(from: address, wasSurplus: isSurplus) }
+        if isSurplus { refuse(channel) }
+        // It is closed later, since its own write may be the caller.
+        unsent.opened(connection) { channel.eventLoop.execute { channel.close(promise: nil) } }
+        channel.closeFuture.whenComplete { [meters, unsent, connection] _ in
+            meters.disconnected(from: address, wasSurplus: isSurplus)
+            unsent.closed(connection)
+        }
     }
 
     /// A connection too many stays only to hear that. In a crowd it has only a moment for it, since each takes a descriptor.
@@ -90,8 +99,14 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        if case .end = unwrapOutboundIn(data) { unanswered -= 1 }
-        context.write(data, promise: promise)
+        let part = unwrapOutboundIn(data)
+        if case .end = part { unanswered -= 1 }
+        guard case .body(let buffer) = part else { return context.write(data, promise: promise) }
+        let bytes = buffer.readableBytes
+        let written = promise ?? context.eventLoop.makePromise(of: Void.self)
+        connection.addUnsent(bytes)
+        written.futureResult.whenComplete { [connection] _ in connection.addUnsent(-bytes) }
+        context.write(data, promise: written)
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {

@@ -112,11 +112,14 @@ struct Responder: Sendable {
         switch response.body {
         case .bytes(let bytes):
             guard method != .head, !bytes.isEmpty else { return try await writer.writeResponse(head) }
+            // The write waits while the client has not read earlier answers.
+            connection.addUnsent(bytes.count)
+            defer { connection.addUnsent(-bytes.count) }
             try await writer.write(response: head, body: ResponseBody(byteBuffer: ByteBuffer(bytes: bytes)))
         case .stream(let stream):
             guard method != .head else { return try await writer.writeResponse(head) }
             let writer = try await writer.writeHead(head)
-            let shared = StreamWriter(writer)
+            let shared = StreamWriter(writer, connection)
             let last = try await services.activity.run(for: connection) { () async -> Result<[UInt8], any Error> in
                 do {
                     return .success(try await stream(shared))
