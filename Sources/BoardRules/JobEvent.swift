@@ -49,6 +49,9 @@ extension JobEvent {
     /// Where a watch continues after this event.
     public var cursor: Cursor { Cursor(after: position) }
 
+    /// The length of the texts that its job, its owner and its failure give it, in bytes.
+    package var textBytes: Int { (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (failure?.utf8.count ?? 0) }
+
     /// Where a watch continues. Only the node that is asked reads its text, and refuses it with `invalid_argument` if no event
     /// had it.
     public struct Cursor: Hashable, Sendable {

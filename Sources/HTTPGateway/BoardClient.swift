@@ -202,7 +202,8 @@ struct BoardClient: Sendable {
 
     func history(of id: JobID, on board: String, limit: Int, fresh: Bool) async throws(Problem) -> JobHistory {
         try await Self.ask {
-            try await reader(fresh).history(of: id, limit: limit, board: board, consistency: Self.consistency(fresh))
+            try await reader(fresh).history(
+                of: id, limit: limit, textBytes: 1 << 20, board: board, consistency: Self.consistency(fresh), timeout: nil)
         }
     }
 

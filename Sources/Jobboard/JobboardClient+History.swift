@@ -14,16 +14,25 @@ extension JobboardClient {
         of id: JobID, limit: Int = 1000, board: String? = nil, consistency: ReadConsistency = .linearizable,
         timeout: Duration? = nil
     ) async throws(JobboardError) -> JobHistory {
+        try await history(of: id, limit: limit, textBytes: .max, board: board, consistency: consistency, timeout: timeout)
+    }
+
+    /// `textBytes`: no older events are asked for once the texts of those found are this long.
+    package func history(
+        of id: JobID, limit: Int, textBytes: Int, board: String?, consistency: ReadConsistency, timeout: Duration?
+    ) async throws(JobboardError) -> JobHistory {
         guard limit > 0 else { throw JobboardError(.invalidArgument, "a history has a limit from 1 on") }
         var query = HistoryQuery(board: board ?? self.board, job: id, limit: 0)
         var newestFirst: [JobEvent] = []
+        var bytes = 0
         while true {
             query.limit = UInt32(clamping: limit - newestFirst.count)
             guard case .history(let page) = try await read(.history(query), consistency, timeout) else {
                 throw Self.unexpectedResponse
             }
             newestFirst += page.events.reversed()
-            guard !page.isLast, newestFirst.count < limit, let next = page.events.first?.previous else {
+            for event in page.events { bytes += event.textBytes }
+            guard !page.isLast, newestFirst.count < limit, bytes < textBytes, let next = page.events.first?.previous else {
                 return JobHistory(events: newestFirst.reversed())
             }
             query.from = next

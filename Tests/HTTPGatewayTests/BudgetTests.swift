@@ -41,4 +41,26 @@ import Testing
             #expect(.now - began < .seconds(60))
         }
     }
+
+    @Test func `long failures end a history and a page of events sooner`() async throws {
+        try await TestGateway.with { gateway in
+            let posted = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"}"#)
+            let path = try #require(posted.headers["location"])
+            let reason = String(repeating: "x", count: 16_000)
+            for _ in 0..<100 {
+                _ = try await gateway.post("\(path)/trash", #"{"who":"w","reason":"\#(reason)"}"#)
+                _ = try await gateway.post("\(path)/restore", "{}")
+            }
+            let history = try await gateway.get("\(path)/history")
+            #expect(history.status == 200 && history.body.count < 1_500_000)
+            #expect(try history.json()["complete"] as? Bool == false)
+            var next = 1
+            while next <= 201 {
+                let page = try await gateway.get("/v1/events?from=\(next)&limit=1000&wait_ms=10000")
+                let events = try #require(try page.json()["events"] as? [[String: Any]])
+                try #require(page.body.count < 600_000 && events.first?["position"] as? Int == next)
+                next += events.count
+            }
+        }
+    }
 }

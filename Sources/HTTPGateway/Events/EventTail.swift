@@ -10,6 +10,8 @@ import WireFormat
 final class EventTail: Sendable {
     /// Events kept. A reader that is further behind has a watch of its own until it has caught up.
     private static let kept = 8192
+    /// A slice, and a page of events, end when their texts are this long. A single failure can have 16 KiB.
+    static let sliceBytes = 256 << 10
 
     enum Slice {
         case events([JobEvent])
@@ -117,7 +119,12 @@ final class EventTail: Sendable {
                 let middle = (start + end) / 2
                 if state.events[middle].position <= position { start = middle + 1 } else { end = middle }
             }
-            return .events(Array(state.events[start..<min(start + limit, state.events.count)]))
+            var bytes = 0
+            while end < min(start + limit, state.events.count), bytes < Self.sliceBytes {
+                bytes += state.events[end].textBytes
+                end += 1
+            }
+            return .events(Array(state.events[start..<end]))
         }
     }
 

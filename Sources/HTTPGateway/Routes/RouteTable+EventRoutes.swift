@@ -80,12 +80,15 @@ extension RouteTable {
         let limit = Int(min(request.number("limit") ?? 100, 1000))
         let end = ContinuousClock.now + request.wait(request.number("wait_ms"))
         var found: [JobEvent] = []
-        var examined = 0
-        while found.count < limit, examined < mostExamined {
+        var (examined, bytes) = (0, 0)
+        while found.count < limit, examined < mostExamined, bytes < EventTail.sliceBytes {
             let rest = found.isEmpty ? max(.zero, end - .now) : .zero
             let events = try await reader.next(limit: limit - found.count, wait: rest)
             examined += events.count
-            found += events.filter(filter.takes)
+            for event in events where filter.takes(event) {
+                found.append(event)
+                bytes += event.textBytes
+            }
             if events.isEmpty, rest == .zero || Task.isCancelled { break }
         }
         return .json { [found, reader] json in
