@@ -30,7 +30,7 @@ package struct GatewaySettings: Sendable {
 /// What clients may take of the gateway.
 package struct GatewayLimits: Sendable {
     package var bodyBytes = 5 << 20
-    /// Of all requests that are being read.
+    /// Of all requests that are being read, or wait for the cluster to answer.
     package var bodyBytesInAll = 64 << 20
     /// Of all answers that their clients have not read yet.
     package var unsentBytes = 128 << 20

@@ -63,4 +63,12 @@ import Testing
             }
         }
     }
+
+    @Test func `a request that may wait has a small body`() async throws {
+        try await TestGateway.with { gateway in
+            let blanks = String(repeating: " ", count: 20_000)
+            #expect(try await gateway.post("/v1/boards/b/claim", #"{"who":"w"\#(blanks)}"#).status == 413)
+            #expect(try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"\#(blanks)}"#).status == 201)
+        }
+    }
 }

@@ -27,6 +27,9 @@ struct RequestParser: Sendable {
             query: query, body: try await body(of: request, route))
     }
 
+    /// The largest body of a request that may wait. Thousands of them are kept for as long as they do.
+    private static let waitingBodyBytes = 16 << 10
+
     /// What clients may fill with JSON of their own.
     private static let opaque: Set<String> = ["details", "result", "progress"]
 
@@ -77,8 +80,9 @@ struct RequestParser: Sendable {
                 "invalid_argument", "the body must be application/json, and the header field Content-Type must say so",
                 key: "Content-Type", status: 415)
         }
-        if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > limits.bodyBytes { throw tooLarge }
-        let text = try await read(request.body)
+        let most = route.waits ? min(Self.waitingBodyBytes, limits.bodyBytes) : limits.bodyBytes
+        if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > most { throw Self.tooLarge(most) }
+        let text = try await read(request.body, most: most)
         let value: JSONValue
         do throws(WireError) {
             value = try JSONReader.read(text, deepest: limits.jsonDepth, most: limits.jsonValues, opaque: Self.opaque)
@@ -94,12 +98,12 @@ struct RequestParser: Sendable {
         return request.headers[.transferEncoding] != nil || request.headers[.contentLength].map { $0 != "0" } ?? false
     }
 
-    private func read(_ body: RequestBody) async throws(Problem) -> [UInt8] {
+    private func read(_ body: RequestBody, most: Int) async throws(Problem) -> [UInt8] {
         var text: [UInt8] = []
         defer { meters.giveBackBody(text.count) }
         do {
             for try await part in body {
-                guard text.count + part.readableBytes <= limits.bodyBytes else { throw tooLarge }
+                guard text.count + part.readableBytes <= most else { throw Self.tooLarge(most) }
                 guard meters.takeBody(part.readableBytes, limit: limits.bodyBytesInAll) else {
                     throw Problem.overloaded("too many large requests are being read")
                 }
@@ -113,7 +117,7 @@ struct RequestParser: Sendable {
         return text
     }
 
-    private var tooLarge: Problem { .tooLarge("a request's body has at most \(limits.bodyBytes) bytes", limit: limits.bodyBytes) }
+    private static func tooLarge(_ most: Int) -> Problem { .tooLarge("a request's body has at most \(most) bytes", limit: most) }
 }
 
 extension Substring {

@@ -73,6 +73,12 @@ struct Responder: Sendable {
             timed(route.operation)
             let parsed = try await parser.parse(request, address, route, path, connection)
             if route.isWait(parsed) { timed(nil) }
+            // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
+            let held = route.waits ? 0 : parsed.body.text.count
+            guard services.meters.takeBody(held, limit: services.settings.limits.bodyBytesInAll) else {
+                throw .overloaded("too many large requests are pending")
+            }
+            defer { services.meters.giveBackBody(held) }
             return try await run(route, parsed)
         }
     }
