@@ -70,9 +70,10 @@ struct Load {
         case 0..<20: post(known.count)
         case 20..<35: next()
         case 35..<60: .claim(board: "default", job: anyJob(), who: "worker-1", leaseMilliseconds: 600_000)
-        case 60..<70: .extend(Holder(board: "default", job: anyJob(), who: "worker-1"), leaseMilliseconds: 300_000)
-        case 70..<80: .abandon(Holder(board: "default", job: anyJob(), who: "worker-1"), delayMilliseconds: nil, failure: nil)
-        default: .consume(Holder(board: "default", job: anyJob(), who: "worker-1"), result: nil, followUps: [])
+        case 60..<70: .extend(ClaimCredential(board: "default", job: anyJob(), who: "worker-1"), leaseMilliseconds: 300_000)
+        case 70..<80:
+            .abandon(ClaimCredential(board: "default", job: anyJob(), who: "worker-1"), delayMilliseconds: nil, failure: nil)
+        default: .consume(ClaimCredential(board: "default", job: anyJob(), who: "worker-1"), result: nil, followUps: [])
         }
     }
 
@@ -88,7 +89,10 @@ struct Load {
             let ids = (0..<32).map { _ in JobID.random(using: &random) }
             apply(ids.map { call(.post(board: "default", jobs: [NewJob(id: $0, name: "resize", details: details)])) })
             apply(ids.map { call(.claim(board: "default", job: $0, who: "worker-1", leaseMilliseconds: nil)) })
-            apply(ids.map { call(.consume(Holder(board: "default", job: $0, who: "worker-1"), result: nil, followUps: [])) })
+            apply(
+                ids.map {
+                    call(.consume(ClaimCredential(board: "default", job: $0, who: "worker-1"), result: nil, followUps: []))
+                })
         }
     }
 }

@@ -19,7 +19,7 @@ enum Samples {
     }
 
     static func consume(_ id: JobID) -> Command {
-        .consume(Holder(board: "default", job: id, who: who), result: nil, followUps: [])
+        .consume(ClaimCredential(board: "default", job: id, who: who), result: nil, followUps: [])
     }
 
     static var openSession: SessionCommand {

@@ -41,7 +41,7 @@ extension Mixer {
         combine(operation.id)
         combine(operation.request.board)
         combine(operation.request.filter.description)
-        combine(operation.request.action.word)
+        combine(operation.request.action.name)
         if case .set(let changes) = operation.request.action {
             combine(changes.priority.map { UInt64($0.rawValue) })
             combine(changes.notBefore)

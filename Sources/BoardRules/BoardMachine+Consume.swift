@@ -4,9 +4,9 @@ extension BoardMachine {
     /// again, in any session. Without a fence the claim can't be recognised. The follow-ups must be the same: others would seem
     /// to be posted.
     @inline(__always)
-    func consumedBefore(_ holder: Holder, _ followUps: [NewJob]) -> Job? {
-        guard let fence = holder.fence, let board = boards.indexes[holder.board], let slot = ids[board, holder.job],
-            slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == holder.who,
+    func consumedBefore(_ credential: ClaimCredential, _ followUps: [NewJob]) -> Job? {
+        guard let fence = credential.fence, let board = boards.indexes[credential.board], let slot = ids[board, credential.job],
+            slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == credential.who,
             let posted = postedBefore(followUps, with: slot)
         else { return nil }
         return slots[slot].job.consumed(with: posted)

@@ -1,18 +1,18 @@
 /// The operations that need a claim.
 extension BoardMachine {
-    /// The slot of a job whose current claim matches `holder`. Throws `not_found`, `not_claimed`, `not_owner` or `stale_fence`.
+    /// The slot of a job whose current claim matches. Throws `not_found`, `not_claimed`, `not_owner` or `stale_fence`.
     @inline(__always)
-    func held(_ holder: Holder) throws(JobboardError) -> Int32 {
-        let slot = try claimed(holder.job, on: holder.board)
+    func held(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
+        let slot = try claimed(credential.job, on: credential.board)
         let owner = slots[slot].job.owner ?? ""
-        guard owner == holder.who else {
+        guard owner == credential.who else {
             throw JobboardError(
-                .notOwner, "job \(holder.job) is claimed by \(owner), not by \(holder.who)", owner: owner,
+                .notOwner, "job \(credential.job) is claimed by \(owner), not by \(credential.who)", owner: owner,
                 fence: slots[slot].job.fence, leaseUntil: slots[slot].job.leaseUntil)
         }
-        if let fence = holder.fence, let current = slots[slot].job.fence, fence != current {
+        if let fence = credential.fence, let current = slots[slot].job.fence, fence != current {
             throw JobboardError(
-                .staleFence, "fence \(fence) is not that of the current claim of job \(holder.job), which is \(current)",
+                .staleFence, "fence \(fence) is not that of the current claim of job \(credential.job), which is \(current)",
                 owner: owner, fence: current, leaseUntil: slots[slot].job.leaseUntil)
         }
         return slot

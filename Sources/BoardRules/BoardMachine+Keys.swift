@@ -39,7 +39,7 @@ extension BoardMachine {
         case (.replace, .job(let slot)) where state == .unclaimed: return .replace(slot)
         case (.extendDelay, .job(let slot)) where state == .unclaimed: return .delay(slot)
         default:
-            let isLate = job.onConflict == .refuse ? "" : ", which is \(state?.word ?? "gone") and can't be changed any more"
+            let isLate = job.onConflict == .refuse ? "" : ", which is \(state?.name ?? "gone") and can't be changed any more"
             throw JobboardError(.duplicate, "\(which())the key is that of job \(id)\(isLate)")
         }
     }

@@ -74,8 +74,8 @@ extension BoardMachine {
         case .claimNext(let want):
             _ = try sessionToOwn(want.session)
             return mayClaim(want) ? nil : .claimed([])
-        case .extend(let holder, _, _), .abandon(let holder, _, _): _ = try held(holder)
-        case .trash(let holder, _): _ = try trashable(holder)
+        case .extend(let credential, _, _), .abandon(let credential, _, _): _ = try held(credential)
+        case .trash(let credential, _): _ = try trashable(credential)
         case .restore(let board, let id): _ = try restorable(id, on: board)
         case .purge(let board, let id): _ = try purgeable(id, on: board)
         case .set(let board, let id, _): _ = try changeable(id, on: board)
@@ -84,9 +84,9 @@ extension BoardMachine {
         case .resume(let board, let name, let flow): return try resumable(board, name: name, flow) == nil ? .done : nil
         case .configure(let board, let settings, let resets):
             return try settingsToBe(of: board, settings, resets: resets) == currentSettings(of: board) ? .done : nil
-        case .consume(let holder, _, let followUps):
-            if let job = consumedBefore(holder, followUps) { return .changed(job) }
-            let slot = try held(holder)
+        case .consume(let credential, _, let followUps):
+            if let job = consumedBefore(credential, followUps) { return .changed(job) }
+            let slot = try held(credential)
             _ = try plan(followUps, on: slots[slot].job.board, leaving: slot)
         case .startBulk(let want): _ = try boardForBulk(want)
         case .cancelBulk(let id):

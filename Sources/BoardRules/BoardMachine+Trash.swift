@@ -2,10 +2,10 @@
 extension BoardMachine {
     /// The slot of a job that the caller may trash: an unclaimed one, or its own. Throws `not_found`, `not_claimed`,
     /// `not_owner` or `stale_fence`.
-    func trashable(_ holder: Holder) throws(JobboardError) -> Int32 {
-        let slot = try find(holder.job, on: holder.board)
+    func trashable(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
+        let slot = try find(credential.job, on: credential.board)
         // A fence stands for a claim, which must be the current one.
-        guard slots[slot].job.state == .unclaimed, holder.fence == nil else { return try held(holder) }
+        guard slots[slot].job.state == .unclaimed, credential.fence == nil else { return try held(credential) }
         return slot
     }
 

@@ -39,20 +39,20 @@ extension BoardMachine {
                 throw Self.outside("the number of jobs to claim", 1...limits.claimCount)
             }
             if let name = want.name { try check(name, "a job's name") }
-        case .extend(let holder, let lease, let progress):
-            try check(holder)
+        case .extend(let credential, let lease, let progress):
+            try check(credential)
             try check(lease: lease)
             if let progress { try check(json: progress, "the progress", atMost: limits.progressBytes) }
-        case .abandon(let holder, let delay, let failure):
-            try check(holder)
+        case .abandon(let credential, let delay, let failure):
+            try check(credential)
             try check(delay: delay, "the delay")
             try check(text: failure ?? "", "the text of a failure")
-        case .consume(let holder, let result, let followUps):
-            try check(holder)
+        case .consume(let credential, let result, let followUps):
+            try check(credential)
             if let result { try check(json: result, "the result") }
             try check(followUps)
-        case .trash(let holder, let reason):
-            try check(holder)
+        case .trash(let credential, let reason):
+            try check(credential)
             try check(text: reason ?? "", "the reason")
         case .restore(let board, _), .purge(let board, _): try check(board: board)
         case .set(let board, _, let changes):
@@ -164,9 +164,9 @@ extension BoardMachine {
         try check(who, "who")
     }
 
-    private func check(_ holder: Holder) throws(JobboardError) {
-        try check(board: holder.board)
-        try check(who: holder.who)
+    private func check(_ credential: ClaimCredential) throws(JobboardError) {
+        try check(board: credential.board)
+        try check(who: credential.who)
     }
 
     @inline(__always)

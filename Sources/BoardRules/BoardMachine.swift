@@ -144,15 +144,15 @@ package struct BoardMachine: Sendable {
             return .claimed([take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)])
         case .claimNext(let want):
             return .claimed(try claimNext(want, events: &events))
-        case .extend(let holder, let lease, let progress):
-            return .changed(extend(try held(holder), leaseMilliseconds: lease, progress: progress, events: &events))
-        case .abandon(let holder, let delay, let failure):
-            return .changed(abandon(try held(holder), delayMilliseconds: delay, failure: failure, events: &events))
-        case .consume(let holder, let result, let followUps):
-            if let job = consumedBefore(holder, followUps) { return .changed(job) }
-            return .changed(try consume(try held(holder), result: result, followUps: followUps, events: &events))
-        case .trash(let holder, let reason):
-            return .changed(trash(try trashable(holder), because: reason, into: &events))
+        case .extend(let credential, let lease, let progress):
+            return .changed(extend(try held(credential), leaseMilliseconds: lease, progress: progress, events: &events))
+        case .abandon(let credential, let delay, let failure):
+            return .changed(abandon(try held(credential), delayMilliseconds: delay, failure: failure, events: &events))
+        case .consume(let credential, let result, let followUps):
+            if let job = consumedBefore(credential, followUps) { return .changed(job) }
+            return .changed(try consume(try held(credential), result: result, followUps: followUps, events: &events))
+        case .trash(let credential, let reason):
+            return .changed(trash(try trashable(credential), because: reason, into: &events))
         case .restore(let board, let id): return .changed(restore(try restorable(id, on: board), into: &events))
         case .purge(let board, let id): return .changed(purge(try purgeable(id, on: board), into: &events))
         case .set(let board, let id, let changes):

@@ -16,13 +16,13 @@
     package static let plain: [BulkAction] = [.restore, .retry, .trash, .purge]
 
     /// The action of this name, unless it needs to be told what to change.
-    package init?(word: String) {
-        guard let action = Self.plain.first(where: { $0.word == word }) else { return nil }
+    package init?(name: String) {
+        guard let action = Self.plain.first(where: { $0.name == name }) else { return nil }
         self = action
     }
 
     /// The action's name in the CLI and in JSON.
-    public var word: String {
+    public var name: String {
         switch self {
         case .restore: "restore"
         case .retry: "retry"

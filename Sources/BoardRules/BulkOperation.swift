@@ -12,7 +12,7 @@ public struct BulkOperation: Sendable, Equatable {
         case cancelled = 3
 
         /// The state's name in the CLI and in JSON.
-        public var word: String {
+        public var name: String {
             switch self {
             case .running: "RUNNING"
             case .done: "DONE"

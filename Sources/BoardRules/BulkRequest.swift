@@ -64,10 +64,10 @@ extension BulkRequest {
         guard let wrong = JobState.allCases.first(where: { filter.states.contains($0) && !possible.contains($0) }) else {
             return nil
         }
-        let words = JobState.allCases.filter(possible.contains).map(\.word).joined(separator: " or ")
+        let words = JobState.allCases.filter(possible.contains).map(\.name).joined(separator: " or ")
         let hint = wrong == .claimed ? "; a bulk operation never touches claimed ones, which 'release' takes away one by one" : ""
         return JobboardError(
-            .invalidArgument, "the filter asks for \(wrong.word) jobs, but '\(action.word)' takes only \(words) ones\(hint)")
+            .invalidArgument, "the filter asks for \(wrong.name) jobs, but '\(action.name)' takes only \(words) ones\(hint)")
     }
 
     /// The most that an operation, begun at `time`, adds to the size of each job that it changes, in bytes.

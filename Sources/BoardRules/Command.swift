@@ -15,11 +15,11 @@ package indirect enum Command: Sendable, Equatable {
     case claim(board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil)
     case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
-    case extend(Holder, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil)
-    case abandon(Holder, delayMilliseconds: UInt64?, failure: String?)
-    case consume(Holder, result: [UInt8]?, followUps: [NewJob])
-    /// Moves a job to the trash: an unclaimed one, or the holder's own.
-    case trash(Holder, reason: String?)
+    case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil)
+    case abandon(ClaimCredential, delayMilliseconds: UInt64?, failure: String?)
+    case consume(ClaimCredential, result: [UInt8]?, followUps: [NewJob])
+    /// Moves a job to the trash: an unclaimed one, or one that the caller has claimed.
+    case trash(ClaimCredential, reason: String?)
     /// Puts a job from the trash back on the board.
     case restore(board: String, job: JobID)
     /// Deletes a trashed or complete job.
@@ -110,7 +110,7 @@ package struct ClaimNext: Sendable, Equatable {
 }
 
 /// Identifies a claim. The command is refused unless `who` made the job's current claim and `fence`, if given, is its fence.
-package struct Holder: Sendable, Equatable {
+package struct ClaimCredential: Sendable, Equatable {
     package var board: String
     package var job: JobID
     package var who: String

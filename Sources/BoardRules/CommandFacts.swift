@@ -64,15 +64,16 @@ extension Command {
         case .claimNext(let want):
             CommandFacts(
                 answer: .claimed(Int(want.count)), table: .claimsOfSession, board: want.board, who: want.who, name: want.name)
-        case .extend(let holder, _, let progress):
-            CommandFacts(holder, jsonBytes: progress?.count, fixedGrowth: progress == nil ? 0 : StateCost.rareFields)
-        case .abandon(let holder, let delay, let failure):
+        case .extend(let credential, _, let progress):
+            CommandFacts(credential, jsonBytes: progress?.count, fixedGrowth: progress == nil ? 0 : StateCost.rareFields)
+        case .abandon(let credential, let delay, let failure):
             CommandFacts(
-                holder, textBytes: failure?.utf8.count, fixedGrowth: delay == nil && failure == nil ? 0 : StateCost.rareFields)
-        case .consume(let holder, let result, let followUps):
-            CommandFacts(consuming: holder, result, followUps)
-        case .trash(let holder, let reason):
-            CommandFacts(holder, textBytes: reason?.utf8.count, fixedGrowth: reason == nil ? 0 : StateCost.rareFields)
+                credential, textBytes: failure?.utf8.count, fixedGrowth: delay == nil && failure == nil ? 0 : StateCost.rareFields
+            )
+        case .consume(let credential, let result, let followUps):
+            CommandFacts(consuming: credential, result, followUps)
+        case .trash(let credential, let reason):
+            CommandFacts(credential, textBytes: reason?.utf8.count, fixedGrowth: reason == nil ? 0 : StateCost.rareFields)
         case .restore(let board, let job), .purge(let board, let job): CommandFacts(answer: .changed, board: board, job: job)
         case .set(let board, let job, let changes):
             CommandFacts(
@@ -112,16 +113,17 @@ extension Command {
 extension CommandFacts {
     /// A command of the owner of a job.
     fileprivate init(
-        _ holder: Holder, newJobs: [NewJob] = [], textBytes: Int? = nil, jsonBytes: Int? = nil, fixedGrowth: Int = 0
+        _ credential: ClaimCredential, newJobs: [NewJob] = [], textBytes: Int? = nil, jsonBytes: Int? = nil, fixedGrowth: Int = 0
     ) {
         self.init(
-            answer: .changed, board: holder.board, job: holder.job, who: holder.who, newJobs: newJobs, textBytes: textBytes ?? 0,
+            answer: .changed, board: credential.board, job: credential.job, who: credential.who, newJobs: newJobs,
+            textBytes: textBytes ?? 0,
             jsonBytes: jsonBytes ?? 0, fixedGrowth: fixedGrowth)
     }
 
-    fileprivate init(consuming holder: Holder, _ result: [UInt8]?, _ followUps: [NewJob]) {
+    fileprivate init(consuming credential: ClaimCredential, _ result: [UInt8]?, _ followUps: [NewJob]) {
         self.init(
-            holder, newJobs: followUps, jsonBytes: result?.count,
+            credential, newJobs: followUps, jsonBytes: result?.count,
             fixedGrowth: result == nil && followUps.isEmpty
                 ? 0 : StateCost.rareFields + FollowUps.bytes(of: followUps.count))
         if !followUps.isEmpty { answer = .consumed(followUps.count) }

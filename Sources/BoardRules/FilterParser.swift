@@ -92,8 +92,8 @@ struct FilterParser {
 
     private func term(_ field: JobFilter.Field, _ value: String) throws(JobboardError) -> JobFilter.Term {
         switch field {
-        case .state: .state(JobStates(try words(value, "state", JobState.allCases.map { ($0.word, $0) })))
-        case .priority: .priority(JobPriorities(try words(value, "priority", JobPriority.allCases.map { ($0.word, $0) })))
+        case .state: .state(JobStates(try words(value, "state", JobState.allCases.map { ($0.name, $0) })))
+        case .priority: .priority(JobPriorities(try words(value, "priority", JobPriority.allCases.map { ($0.name, $0) })))
         case .failures: .failures(atLeast: try number(value))
         case .claims: .claims(atLeast: try number(value))
         case .position: .position(atMost: try number(value))
@@ -109,14 +109,14 @@ struct FilterParser {
     }
 
     /// Words with commas between them, in any case and with `-` for `_`.
-    private func words<Value>(_ value: String, _ what: String, _ all: [(word: String, value: Value)]) throws(JobboardError)
+    private func words<Value>(_ value: String, _ what: String, _ all: [(name: String, value: Value)]) throws(JobboardError)
         -> [Value]
     {
         var found: [Value] = []
         for piece in value.split(separator: ",", omittingEmptySubsequences: false) {
             let word = String(piece.uppercased().map { $0 == "-" ? "_" : $0 })
-            guard let value = all.first(where: { $0.word == word })?.value else {
-                throw error("a \(what) is one of \(all.map(\.word).joined(separator: ", "))")
+            guard let value = all.first(where: { $0.name == word })?.value else {
+                throw error("a \(what) is one of \(all.map(\.name).joined(separator: ", "))")
             }
             found.append(value)
         }

@@ -126,24 +126,24 @@ extension JobEvent {
         /// A bulk operation has ended. If it was ended early, `failure` is "cancelled".
         public static var bulkDone: Kind { Kind(rawValue: 16) }
 
-        /// The words of the known kinds, by number; the first has the number 1.
-        private static let words = [
+        /// The names of the known kinds, by number; the first has the number 1.
+        private static let names = [
             "POSTED", "CLAIMED", "EXTENDED", "ABANDONED", "FAILED", "LEASE_EXPIRED", "CONSUMED", "TRASHED", "RESTORED", "PURGED",
             "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE",
         ]
 
         /// The kinds that this version knows.
-        public static let allCases = words.indices.map { Kind(rawValue: UInt8($0 + 1)) }
+        public static let allCases = names.indices.map { Kind(rawValue: UInt8($0 + 1)) }
 
         /// Whether this version knows the kind.
-        public var isKnown: Bool { Self.words.indices.contains(Int(rawValue) - 1) }
+        public var isKnown: Bool { Self.names.indices.contains(Int(rawValue) - 1) }
 
         /// The event's name in the CLI, in JSON and in messages, such as `LEASE_EXPIRED`; `UNKNOWN_99` for an unknown kind.
-        public var word: String { isKnown ? Self.words[Int(rawValue) - 1] : "UNKNOWN_\(rawValue)" }
+        public var name: String { isKnown ? Self.names[Int(rawValue) - 1] : "UNKNOWN_\(rawValue)" }
 
-        /// The known kind that a word names; case matters.
-        public init?(word: some StringProtocol) {
-            guard let index = Self.words.firstIndex(where: { $0 == word }) else { return nil }
+        /// The known kind with this name; case matters.
+        public init?(name: some StringProtocol) {
+            guard let index = Self.names.firstIndex(where: { $0 == name }) else { return nil }
             self.init(rawValue: UInt8(index + 1))
         }
     }

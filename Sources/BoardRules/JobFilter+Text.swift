@@ -8,8 +8,8 @@ extension JobFilter.Term: CustomStringConvertible {
     public var description: String {
         let value =
             switch self {
-            case .state(let states): JobState.allCases.filter(states.contains).map(\.word).joined(separator: ",")
-            case .priority(let priorities): JobPriority.allCases.filter(priorities.contains).map(\.word).joined(separator: ",")
+            case .state(let states): JobState.allCases.filter(states.contains).map(\.name).joined(separator: ",")
+            case .priority(let priorities): JobPriority.allCases.filter(priorities.contains).map(\.name).joined(separator: ",")
             case .failures(let number), .claims(let number), .position(let number): String(number)
             case .age(let milliseconds): FilterAge.text(of: milliseconds)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),

@@ -12,7 +12,7 @@
     case veryLow = 4
 
     /// The priority's name in the CLI, in JSON and in messages, such as `VERY_HIGH`.
-    public var word: String {
+    public var name: String {
         switch self {
         case .veryHigh: "VERY_HIGH"
         case .high: "HIGH"
@@ -23,8 +23,8 @@
     }
 
     /// The priority with this name; nil if there is none. Case-sensitive.
-    public init?(word: some StringProtocol) {
-        guard let priority = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    public init?(name: some StringProtocol) {
+        guard let priority = Self.allCases.first(where: { $0.name == name }) else { return nil }
         self = priority
     }
 

@@ -10,7 +10,7 @@
     case trashed = 3
 
     /// The state's name in the CLI, in JSON and in messages, such as `UNCLAIMED`.
-    public var word: String {
+    public var name: String {
         switch self {
         case .unclaimed: "UNCLAIMED"
         case .claimed: "CLAIMED"
@@ -20,8 +20,8 @@
     }
 
     /// The state with this name; nil if there is none. Case-sensitive.
-    public init?(word: some StringProtocol) {
-        guard let state = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    public init?(name: some StringProtocol) {
+        guard let state = Self.allCases.first(where: { $0.name == name }) else { return nil }
         self = state
     }
 }

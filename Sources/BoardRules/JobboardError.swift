@@ -92,7 +92,7 @@ public struct JobboardError: Error, Sendable {
         case unknown = 2
 
         /// The outcome's name in the CLI, in JSON and in messages.
-        public var word: String {
+        public var name: String {
             switch self {
             case .notApplied: "not_applied"
             case .applied: "applied"

@@ -22,7 +22,7 @@
     case extendDelay = 3
 
     /// The name in the command line and in JSON.
-    public var word: String {
+    public var name: String {
         switch self {
         case .same: "same"
         case .refuse: "refuse"
@@ -31,9 +31,9 @@
         }
     }
 
-    /// The value that a word names.
-    public init?(word: some StringProtocol) {
-        guard let value = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    /// The value with this name.
+    public init?(name: some StringProtocol) {
+        guard let value = Self.allCases.first(where: { $0.name == name }) else { return nil }
         self = value
     }
 }

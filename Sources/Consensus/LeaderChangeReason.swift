@@ -16,7 +16,7 @@ package enum LeaderChangeReason: UInt8, Sendable, CaseIterable {
     case start = 6
 
     /// As metrics, logs and JSON name it.
-    package var word: String {
+    package var name: String {
         switch self {
         case .transfer: "transfer"
         case .slowDisk: "slow_disk"

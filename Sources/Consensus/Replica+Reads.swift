@@ -30,12 +30,12 @@ extension Replica {
             return
         }
         let open = commit >= leadership.termStart
-        let roundIsUnderWay = leadership.reads.contains { $0.round <= leadership.round }
+        let roundIsInFlight = leadership.reads.contains { $0.round <= leadership.round }
         leadership.reads.append(
             LeaderRead(origin: origin, index: open ? commit : nil, round: leadership.round + 1))
         role = .leader(leadership)
         // One round confirms all reads that arrived before it started. The next round starts when it is complete.
-        if !roundIsUnderWay { sendHeartbeats(&outputs) }
+        if !roundIsInFlight { sendHeartbeats(&outputs) }
     }
 
     /// Once the term's first entry is committed, reads that arrived earlier get the commit index.

@@ -99,40 +99,41 @@ struct BoardClient: Sendable {
     func giveBack(_ jobs: [Job], who: String) async {
         // In a separate task, which a cancellation does not reach.
         let giving = Task {
-            for job in jobs { _ = try? await abandon(job.id, on: job.board, Holder(who: who, fence: job.fence)) }
+            for job in jobs { _ = try? await abandon(job.id, on: job.board, Credential(who: who, fence: job.fence)) }
         }
         await giving.value
     }
 
     func extend(
-        _ id: JobID, on board: String, _ holder: Holder, lease: Duration?, progress: [UInt8]?
+        _ id: JobID, on board: String, _ credential: Credential, lease: Duration?, progress: [UInt8]?
     ) async throws(Problem) -> Job {
         try await Self.ask {
             try await leading.extend(
-                id, worker: holder.who, fence: holder.fence, lease: lease, progressJSON: progress, board: board)
+                id, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: progress, board: board)
         }
     }
 
     func abandon(
-        _ id: JobID, on board: String, _ holder: Holder, delay: Duration? = nil, failure: String? = nil
+        _ id: JobID, on board: String, _ credential: Credential, delay: Duration? = nil, failure: String? = nil
     ) async throws(Problem) -> Job {
         try await Self.ask {
-            try await leading.abandon(id, worker: holder.who, fence: holder.fence, delay: delay, failure: failure, board: board)
+            try await leading.abandon(
+                id, worker: credential.who, fence: credential.fence, delay: delay, failure: failure, board: board)
         }
     }
 
     func consume(
-        _ id: JobID, on board: String, _ holder: Holder, result: [UInt8]?, followUps: [NewJob]
+        _ id: JobID, on board: String, _ credential: Credential, result: [UInt8]?, followUps: [NewJob]
     ) async throws(Problem) -> Job {
         try await Self.ask {
             try await leading.consume(
-                id, worker: holder.who, fence: holder.fence, resultJSON: result, followUps: followUps, board: board)
+                id, worker: credential.who, fence: credential.fence, resultJSON: result, followUps: followUps, board: board)
         }
     }
 
-    func trash(_ id: JobID, on board: String, _ holder: Holder, reason: String?) async throws(Problem) -> Job {
+    func trash(_ id: JobID, on board: String, _ credential: Credential, reason: String?) async throws(Problem) -> Job {
         try await Self.ask {
-            try await leading.trash(id, worker: holder.who, fence: holder.fence, reason: reason, board: board)
+            try await leading.trash(id, worker: credential.who, fence: credential.fence, reason: reason, board: board)
         }
     }
 
@@ -184,7 +185,7 @@ struct BoardClient: Sendable {
     }
 
     /// The name that a caller claims under, and the fence of the claim where it gives one.
-    struct Holder: Sendable {
+    struct Credential: Sendable {
         var who: String
         var fence: UInt64?
     }
@@ -306,7 +307,7 @@ extension Problem {
             let code = error.code.rawValue
             self.init(ErrorCode.find(code) == nil ? "internal" : code, error.message)
         }
-        outcome = error.outcome.word
+        outcome = error.outcome.name
         (owner, fence, leaseUntil) = (error.owner, error.fence, error.leaseUntil)
         (reason, oldest) = (error.reason?.rawValue, error.oldest)
     }

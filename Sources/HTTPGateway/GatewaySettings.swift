@@ -50,7 +50,7 @@ package struct GatewayLimits: Sendable {
     package var waits = 4096
     /// For the cluster to answer.
     package var answerTime = Duration.seconds(10)
-    /// For answers under way, at a shutdown.
+    /// For answers in flight, at a shutdown.
     package var drainTime = Duration.seconds(5)
 
     package init() {}

@@ -75,7 +75,7 @@ extension JobboardClient {
         board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
         try await change(
-            .extend(holder(id, worker, fence, board), leaseMilliseconds: Self.lease(lease), progress: progressJSON),
+            .extend(credential(id, worker, fence, board), leaseMilliseconds: Self.lease(lease), progress: progressJSON),
             timeout: timeout)
     }
 
@@ -104,7 +104,7 @@ extension JobboardClient {
     ) async throws(JobboardError) -> Job {
         try await change(
             .abandon(
-                holder(id, worker, fence, board), delayMilliseconds: delay?.clampedMilliseconds, failure: failure),
+                credential(id, worker, fence, board), delayMilliseconds: delay?.clampedMilliseconds, failure: failure),
             timeout: timeout)
     }
 
@@ -123,7 +123,7 @@ extension JobboardClient {
         board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
         try await change(
-            .consume(holder(id, worker, fence, board), result: resultJSON, followUps: followUps), timeout: timeout)
+            .consume(credential(id, worker, fence, board), result: resultJSON, followUps: followUps), timeout: timeout)
     }
 
     /// Finishes a claimed job and keeps `result` with it, encoded as JSON.
@@ -138,8 +138,8 @@ extension JobboardClient {
             id, worker: worker, fence: fence, resultJSON: json, followUps: followUps, board: board, timeout: timeout)
     }
 
-    func holder(_ job: JobID, _ worker: String, _ fence: UInt64?, _ board: String?) -> Holder {
-        Holder(board: board ?? self.board, job: job, who: worker, fence: fence)
+    func credential(_ job: JobID, _ worker: String, _ fence: UInt64?, _ board: String?) -> ClaimCredential {
+        ClaimCredential(board: board ?? self.board, job: job, who: worker, fence: fence)
     }
 
     func change(_ command: Command, timeout: Duration?) async throws(JobboardError) -> Job {

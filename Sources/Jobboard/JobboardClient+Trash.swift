@@ -13,7 +13,7 @@ extension JobboardClient {
     public func trash(
         _ id: JobID, worker: String, fence: UInt64? = nil, reason: String? = nil, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
-        try await change(.trash(holder(id, worker, fence, board), reason: reason), timeout: timeout)
+        try await change(.trash(credential(id, worker, fence, board), reason: reason), timeout: timeout)
     }
 
     /// Puts a job from the trash back on the board, at its old place and claimable at once. Its failures and lost claims are

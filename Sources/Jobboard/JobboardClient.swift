@@ -131,7 +131,7 @@ public final class JobboardClient: Sendable {
         let name = watches.withLockedValue { $0.newName() }
         let machine = WatchStateMachine(
             nodes: configuration.endpoints.map(\.description), board: board, after: cursor, filter: filter,
-            cluster: configuration.cluster ?? "", greeting: configuration.timeouts.connect.clampedNanoseconds,
+            cluster: configuration.cluster ?? "", handshakeTimeout: configuration.timeouts.connect.clampedNanoseconds,
             backoff: configuration.backoff, learnsNodes: configuration.learnsNodes,
             seed: .random(in: 0 ... .max))
         let (events, stop) = transport.startWatch(machine, configuration) { [watches] in

@@ -50,8 +50,8 @@ extension InMemoryJobBoard {
     public func extend(
         _ id: JobID, worker: String, fence: UInt64?, lease: Duration?, board: String?, timeout: Duration?
     ) async throws(JobboardError) -> Job {
-        let holder = Holder(board: board ?? name, job: id, who: worker, fence: fence)
-        return try change(.extend(holder, leaseMilliseconds: milliseconds(lease)))
+        let credential = ClaimCredential(board: board ?? name, job: id, who: worker, fence: fence)
+        return try change(.extend(credential, leaseMilliseconds: milliseconds(lease)))
     }
 
     /// Gives a claimed job back; see `JobBoard`.
@@ -59,8 +59,8 @@ extension InMemoryJobBoard {
     public func abandon(
         _ id: JobID, worker: String, fence: UInt64?, delay: Duration?, failure: String?, board: String?, timeout: Duration?
     ) async throws(JobboardError) -> Job {
-        let holder = Holder(board: board ?? name, job: id, who: worker, fence: fence)
-        return try change(.abandon(holder, delayMilliseconds: delay?.clampedMilliseconds, failure: failure))
+        let credential = ClaimCredential(board: board ?? name, job: id, who: worker, fence: fence)
+        return try change(.abandon(credential, delayMilliseconds: delay?.clampedMilliseconds, failure: failure))
     }
 
     /// Finishes a claimed job; see `JobBoard`.
@@ -69,8 +69,8 @@ extension InMemoryJobBoard {
         _ id: JobID, worker: String, fence: UInt64?, resultJSON: [UInt8]?, followUps: [NewJob], board: String?,
         timeout: Duration?
     ) async throws(JobboardError) -> Job {
-        let holder = Holder(board: board ?? name, job: id, who: worker, fence: fence)
-        return try change(.consume(holder, result: resultJSON, followUps: followUps))
+        let credential = ClaimCredential(board: board ?? name, job: id, who: worker, fence: fence)
+        return try change(.consume(credential, result: resultJSON, followUps: followUps))
     }
 
     /// The job with this id. A consumed job is remembered for a while, without its details.

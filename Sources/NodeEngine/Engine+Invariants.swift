@@ -7,17 +7,17 @@ extension Engine {
         invariant(!isDriving && !reads.hasUnstarted, "a turn leaves nothing half done")
         leader.checkInvariants(leads: replica.isLeader ? replica.term : 0, applied: state.index)
         invariant(
-            reads.count <= settings.pendingReads && reads.byteCount <= settings.pendingReadBytes, "too many reads are under way")
+            reads.count <= settings.pendingReads && reads.byteCount <= settings.pendingReadBytes, "too many reads are in flight")
         invariant(
             parkedCount <= settings.parkedRequests && parkedBytes <= settings.parkedBytes, "too many requests are parked")
     }
 
     /// Recounts all pending requests, which takes time. Runs in debug builds and in simulation.
-    package func checkUnderWay() {
+    package func checkInFlight() {
         leader.writes.recount()
         let unapplied = leader.writes.unapplied
         let growth = unapplied.reduce(0) { $0 + $1.call.command.facts.growth }
-        invariant(headroom.memory.underWay == UInt64(growth), "the memory under way differs from a recount")
+        invariant(headroom.memory.inFlight == UInt64(growth), "the memory in flight differs from a recount")
         leader.claims.recount(unapplied, in: state.machine, mayServe: replica.isTermStartCommitted && turn.acceptsWrites)
         parked.waits.checkInvariants()
         parked.watches.checkInvariants(nextPosition: state.history.nextPosition)

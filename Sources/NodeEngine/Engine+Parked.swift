@@ -123,7 +123,7 @@ extension Engine {
     mutating func cancel(_ client: ClientReference) {
         if parked.cancel(client) { return }
         guard let write = leader.claims.cancel(client) else {
-            // A read or a write that is still under way here.
+            // A read or a write that is still in flight here.
             reads.cancel(client)
             return leader.writes.cancel(client)
         }

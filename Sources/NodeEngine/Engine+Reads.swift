@@ -18,7 +18,7 @@ extension Engine {
     }
 
     private mutating func refuse(_ read: Read, over budget: Budget) {
-        let text = "too many reads are under way; try again in a moment"
+        let text = "too many reads are in flight; try again in a moment"
         refuse(read.client, JobboardError(.overloaded, text, outcome: read.kind.outcome), over: budget)
     }
 

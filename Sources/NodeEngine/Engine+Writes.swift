@@ -138,7 +138,7 @@ extension Engine {
         let unknown = JobboardError(
             .unavailable, "the leader changed before this was decided; a retry in the session tells", outcome: .unknown)
         for client in ended.proposed { effects.append(.reply(client, .failed(unknown))) }
-        headroom.memory.nothingIsUnderWay()
+        headroom.memory.nothingIsInFlight()
         for read in reads.endRepeated() where reads.finish(read) { redirectToLeader(read.client) }
         for client in ended.waiting { redirectToLeader(client) }
     }

@@ -69,7 +69,7 @@ package struct Engine: Sendable {
         replica.checkInvariants()
         checkInvariants()
         #if DEBUG
-            checkUnderWay()
+            checkInFlight()
         #endif
     }
 

@@ -12,8 +12,8 @@ struct MemoryHeadroom: Sendable {
     private(set) var limit: UInt64?
     /// The calculated size of the state.
     private(set) var used: UInt64 = 0
-    /// The bytes that commands under way can add to the state.
-    private(set) var underWay: UInt64 = 0
+    /// The bytes that commands in flight can add to the state.
+    private(set) var inFlight: UInt64 = 0
     /// Posts are refused. This ends slightly below the limit at which it begins, so that it does not change with each job.
     private(set) var isShort = false
 
@@ -25,14 +25,14 @@ struct MemoryHeadroom: Sendable {
         isShort = total >= (isShort ? Self.part(limit, 875) : Self.part(limit, 900))
     }
 
-    /// Why a command that can add `growth` bytes is refused; nil if it is accepted, and then it counts as under way.
+    /// Why a command that can add `growth` bytes is refused; nil if it is accepted, and then it counts as in flight.
     mutating func refusal(of command: CommandFacts, growth: UInt64) -> JobboardError? {
         guard growth > 0 else { return nil }
         if let limit, let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit) {
             if command.onlyAddsWork { isShort = true }
             return JobboardError(.readOnly, reason)
         }
-        underWay += growth
+        inFlight += growth
         return nil
     }
 
@@ -47,18 +47,18 @@ struct MemoryHeadroom: Sendable {
         return "the jobs take all of the memory that the nodes have for them (\(limit) bytes)"
     }
 
-    /// Whether a command of the leader itself may add `growth` bytes. It does not count as under way.
+    /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.
     func hasRoom(for growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= $0 } ?? true }
 
     /// A command that can add `growth` bytes was applied, or will not be.
     mutating func settled(_ growth: UInt64) {
-        invariant(growth <= underWay, "more memory is settled than was under way")
-        underWay -= growth
+        invariant(growth <= inFlight, "more memory is settled than was in flight")
+        inFlight -= growth
     }
 
-    mutating func nothingIsUnderWay() { underWay = 0 }
+    mutating func nothingIsInFlight() { inFlight = 0 }
 
-    private var total: UInt64 { used + underWay }
+    private var total: UInt64 { used + inFlight }
 
     private static func part(_ limit: UInt64, _ thousandths: UInt64) -> UInt64 {
         limit / 1000 * thousandths + limit % 1000 * thousandths / 1000

@@ -197,7 +197,7 @@ package struct NoOpAnswers: Sendable {
 
 extension Engine {
     /// Answers a request that has no effect, and remembers that. The answer is sent once the node has confirmed that it still
-    /// leads. If an earlier copy may be under way, its outcome comes first.
+    /// leads. If an earlier copy may be in flight, its outcome comes first.
     mutating func answerNoOp(_ write: Write, _ outcome: Outcome) {
         let outcome = countRefusal(outcome, of: write.call)
         remember(outcome, of: write.call)
@@ -247,7 +247,7 @@ extension Engine {
     }
 }
 
-/// The answer to a repeated request, while an earlier copy may be under way.
+/// The answer to a repeated request, while an earlier copy may be in flight.
 struct SettledRepeat: Sendable {
     let outcome: Outcome
     let request: RepeatedRequest

@@ -40,7 +40,7 @@ package struct SnapshotFetch: Sendable {
     private var stage: Stage
     private var peers: Deque<NodeID>
     private var missing: Deque<UInt32> = []
-    private var underWay: [Question] = []
+    private var inFlight: [Question] = []
     private var storing = 0
     /// Refusals since the last useful answer.
     private var refusals = 0
@@ -71,8 +71,8 @@ package struct SnapshotFetch: Sendable {
             stage = .opening
             actions.append(.open(table: table))
         case .chunk(snapshot, let number, let bytes):
-            guard let offset = underWay.firstIndex(where: { $0.number == number }) else { return }
-            underWay.remove(at: offset)
+            guard let offset = inFlight.firstIndex(where: { $0.number == number }) else { return }
+            inFlight.remove(at: offset)
             refusals = 0
             storing += 1
             actions.append(.store(number: number, bytes: bytes))
@@ -122,8 +122,8 @@ package struct SnapshotFetch: Sendable {
         case .askingContents: askContents(now, &actions)
         case .opening, .finishing: break
         case .chunks:
-            for question in underWay { missing.append(question.number) }
-            underWay.removeAll()
+            for question in inFlight { missing.append(question.number) }
+            inFlight.removeAll()
             askChunks(now, &actions)
         }
     }
@@ -131,18 +131,18 @@ package struct SnapshotFetch: Sendable {
     package mutating func tick(now: UInt64, _ actions: inout [Action]) {
         switch stage {
         case .askingContents(let askedAt) where now - askedAt > Self.requestTimeout: askAnother(now, &actions)
-        case .chunks where underWay.contains { now - $0.askedAt > Self.requestTimeout }: askAnother(now, &actions)
+        case .chunks where inFlight.contains { now - $0.askedAt > Self.requestTimeout }: askAnother(now, &actions)
         case .askingContents, .opening, .chunks, .finishing: break
         }
     }
 
     private mutating func askChunks(_ now: UInt64, _ actions: inout [Action]) {
         guard case .chunks = stage else { return }
-        while underWay.count < Self.window, let number = missing.popFirst() {
-            underWay.append(Question(number: number, askedAt: now))
+        while inFlight.count < Self.window, let number = missing.popFirst() {
+            inFlight.append(Question(number: number, askedAt: now))
             actions.append(.ask(peers[0], .askChunk(snapshot, number: number)))
         }
-        guard underWay.isEmpty, missing.isEmpty, storing == 0 else { return }
+        guard inFlight.isEmpty, missing.isEmpty, storing == 0 else { return }
         stage = .finishing
         actions.append(.finish)
     }

@@ -20,7 +20,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var context: ChannelHandlerContext?
     private var splitter = FrameSplitter()
     private var hasGreeted = false
-    private var greetingTimer: Scheduled<Void>?
+    private var handshakeTimer: Scheduled<Void>?
     private var output: [UInt8] = []
     private var unsent = UnsentBytes()
     private var requests = OpenRequests()
@@ -42,14 +42,14 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         self.context = context
         connection = node.add(self)
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
-        greetingTimer = context.eventLoop.scheduleTask(in: .milliseconds(Int64(budgets[.greetingTime]))) {
+        handshakeTimer = context.eventLoop.scheduleTask(in: .milliseconds(Int64(budgets[.handshakeTime]))) {
             bound.value.refuse("no handshake in time")
         }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
         self.context = nil
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         splitter = FrameSplitter()
         node.remove(client: connection)
     }
@@ -138,7 +138,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         }
         let hello = try ClientCodec.decodeHello(body)
         hasGreeted = true
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
         if let leader = hello.unreachable, leader == node.hello.leader, node.hello.term == 0, splitter.count == 0, let context,
             node.connections.beginRelay()

@@ -45,15 +45,15 @@ final class ConnectionRegistry: @unchecked Sendable {
 
     /// A long log has many open files, which leave fewer descriptors for connections.
     private static func limits(_ budgets: Budgets, _ descriptorLimit: Int, _ others: OtherConnections) -> ConnectionTable.Limits {
-        let peerGreeting = max(1, min(budgets[.peerGreetingConnections], descriptorLimit / 8))
+        let peerHandshakes = max(1, min(budgets[.peerHandshakes], descriptorLimit / 8))
         let possible = Descriptors.connections(
-            limit: descriptorLimit - others.limit, files: PosixDisk.openDescriptors, peerGreeting: peerGreeting)
+            limit: descriptorLimit - others.limit, files: PosixDisk.openDescriptors, peerHandshakes: peerHandshakes)
         let total = min(budgets[.connections], possible)
-        let greeting = max(1, min(budgets[.greetingConnections], total / 4))
+        let greeting = max(1, min(budgets[.handshakes], total / 4))
         return ConnectionTable.Limits(
             total: total, greeting: greeting,
-            greetingPerAddress: max(1, min(budgets[.greetingConnectionsPerAddress], greeting / 2)),
-            peerGreeting: peerGreeting, peerGreetingPerAddress: max(1, peerGreeting / 2))
+            handshakesPerAddress: max(1, min(budgets[.handshakesPerAddress], greeting / 2)),
+            peerHandshakes: peerHandshakes, peerHandshakesPerAddress: max(1, peerHandshakes / 2))
     }
 
     /// Counts the open descriptors, once. Afterwards only files and connections come and go, and those are tracked.
@@ -74,7 +74,7 @@ final class ConnectionRegistry: @unchecked Sendable {
         let number = connection.number
         channel.closeFuture.whenComplete { [weak self] _ in self?.closed(number) }
         if let victim {
-            shed(victim, for: port == .client ? .greetingConnections : .peerGreetingConnections)
+            shed(victim, for: port == .client ? .handshakes : .peerHandshakes)
         }
         return connection
     }
@@ -180,8 +180,8 @@ final class ConnectionRegistry: @unchecked Sendable {
         return [
             reading(.descriptors, used: descriptors, limit: descriptorLimit),
             reading(.connections, used: table.clients, limit: table.limits.total),
-            reading(.greetingConnections, used: table.greetingClients, limit: table.limits.greeting),
-            reading(.peerGreetingConnections, used: table.greetingPeers, limit: table.limits.peerGreeting),
+            reading(.handshakes, used: table.greetingClients, limit: table.limits.greeting),
+            reading(.peerHandshakes, used: table.greetingPeers, limit: table.limits.peerHandshakes),
             reading(.receivedBytes, used: received.total, limit: received.limit),
             reading(.frameTime, used: 0, limit: budgets[.frameTime]),
             reading(.unsentBytesPerConnection, used: unsent.most, limit: budgets[.unsentBytesPerConnection]),

@@ -10,10 +10,10 @@ struct ConnectionTable {
         var total: Int
         /// Client connections that have not completed their handshake.
         var greeting: Int
-        var greetingPerAddress: Int
+        var handshakesPerAddress: Int
         /// Connections on the peer port that have not completed their handshake. Clients can't use up this limit.
-        var peerGreeting: Int
-        var peerGreetingPerAddress: Int
+        var peerHandshakes: Int
+        var peerHandshakesPerAddress: Int
 
         /// Client connections that have completed their handshake. The rest of the total is reserved for those that have not.
         var greeted: Int { max(1, total - greeting) }
@@ -37,8 +37,8 @@ struct ConnectionTable {
     /// Connections to the leader that are open or being made for clients.
     var relays = 0
     private var entries: [UInt64: Entry] = [:]
-    private var clientsGreeting = GreetingQueue()
-    private var peersGreeting = GreetingQueue()
+    private var clientHandshakes = HandshakeQueue()
+    private var peerHandshakes = HandshakeQueue()
     private var connectionsByAddress = ConnectionsByAddress()
     private var peerCount = 0
 
@@ -48,8 +48,8 @@ struct ConnectionTable {
 
     /// All client connections.
     var clients: Int { entries.count - peerCount }
-    var greetingClients: Int { clientsGreeting.count }
-    var greetingPeers: Int { peersGreeting.count }
+    var greetingClients: Int { clientHandshakes.count }
+    var greetingPeers: Int { peerHandshakes.count }
     /// All connections, on both ports.
     var count: Int { entries.count }
 
@@ -58,12 +58,12 @@ struct ConnectionTable {
         entries[number] = Entry(port: port, address: address)
         switch port {
         case .client:
-            return clientsGreeting.add(
-                number, from: address, limit: limits.greeting, perAddress: limits.greetingPerAddress)
+            return clientHandshakes.add(
+                number, from: address, limit: limits.greeting, perAddress: limits.handshakesPerAddress)
         case .peer:
             peerCount += 1
-            return peersGreeting.add(
-                number, from: address, limit: limits.peerGreeting, perAddress: limits.peerGreetingPerAddress)
+            return peerHandshakes.add(
+                number, from: address, limit: limits.peerHandshakes, perAddress: limits.peerHandshakesPerAddress)
         }
     }
 
@@ -74,7 +74,7 @@ struct ConnectionTable {
     mutating func greet(_ number: UInt64, isIdle: (UInt64) -> Bool) -> Verdict {
         guard let entry = entries[number], !entry.hasGreeted else { return .welcome(shedding: nil) }
         guard entry.port == .client else {
-            peersGreeting.remove(number)
+            peerHandshakes.remove(number)
             entries[number]?.hasGreeted = true
             return .welcome(shedding: nil)
         }
@@ -86,7 +86,7 @@ struct ConnectionTable {
                 of: largest.address, evenBusy: isFull, isOpen: { entries[$0] != nil }, isIdle: isIdle)
         }
         guard victim != nil || !isFull else { return .refused }
-        clientsGreeting.remove(number)
+        clientHandshakes.remove(number)
         self.entries[number]?.hasGreeted = true
         let entries = self.entries
         connectionsByAddress.add(number, from: entry.address) { entries[$0] != nil }
@@ -99,8 +99,8 @@ struct ConnectionTable {
         if entry.hasGreeted, entry.port == .client { connectionsByAddress.remove(from: entry.address) }
         if !entry.hasGreeted {
             switch entry.port {
-            case .client: clientsGreeting.remove(number)
-            case .peer: peersGreeting.remove(number)
+            case .client: clientHandshakes.remove(number)
+            case .peer: peerHandshakes.remove(number)
             }
         }
     }

@@ -25,8 +25,8 @@ package enum Descriptors {
     private static let kept = 128
 
     /// How many client connections are possible while `files` descriptors are open for files.
-    static func connections(limit: Int, files: Int, peerGreeting: Int) -> Int {
-        max(16, limit - kept - peerGreeting - files)
+    static func connections(limit: Int, files: Int, peerHandshakes: Int) -> Int {
+        max(16, limit - kept - peerHandshakes - files)
     }
 
     /// Counts the open descriptors.

@@ -10,9 +10,9 @@ struct NoticeLog {
         switch notice {
         case .leader(let leader?, let term, let reason):
             logger.info(
-                "leader known", metadata: [LogKey.leader: "\(leader)", LogKey.term: "\(term)", LogKey.change: "\(reason.word)"])
+                "leader known", metadata: [LogKey.leader: "\(leader)", LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .leader(nil, let term, let reason):
-            logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.word)"])
+            logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .fetchesSnapshot(let index, let peer):
             logger.info("fetching a snapshot", metadata: [LogKey.snapshot: "\(index)", LogKey.peer: "\(peer)"])
         case .blocksMissing(0): logger.info("all corrupt blocks of the log are repaired")

@@ -25,7 +25,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     private var input = StreamInput()
     private var splitter = FrameSplitter()
     private var state: State
-    private var greetingTimer: Scheduled<Void>?
+    private var handshakeTimer: Scheduled<Void>?
     private var channel: ChannelHandlerContext?
     private let accepted: AcceptedConnection
 
@@ -40,7 +40,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     func channelActive(context channel: ChannelHandlerContext) {
         self.channel = channel
         let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)
-        greetingTimer = channel.eventLoop.scheduleTask(in: context.greetingTime) { bound.value.isLate() }
+        handshakeTimer = channel.eventLoop.scheduleTask(in: context.handshakeTime) { bound.value.isLate() }
     }
 
     func channelInactive(context channel: ChannelHandlerContext) {
@@ -125,7 +125,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     /// Sends the proof and opens the stream. The dialler sends no records before it has the proof.
     private func open(_ peer: NodeID, _ proof: [UInt8], _ keys: StreamKeys) {
         guard case .meeting = state, let link = node.links[peer] else { return }
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         write(proof)
         input.begin(keys.receiving)
         state = .open(peer, RecordSealer(keys.sending), StreamMonitor(now: PeerContext.now(), budgets: context.budgets))
@@ -164,7 +164,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
 
     /// Closes the stream. Data that arrives afterwards is ignored.
     func end() {
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         channel?.close(promise: nil)
         guard case .open(let peer, _, _) = state else { return state = .closed }
         state = .closed

@@ -49,7 +49,7 @@ struct PeerContext: Sendable {
     }
 
     /// How long a handshake may take.
-    var greetingTime: TimeAmount { .milliseconds(Int64(budgets[.greetingTime])) }
+    var handshakeTime: TimeAmount { .milliseconds(Int64(budgets[.handshakeTime])) }
     /// A stream whose bytes the other side has not acknowledged for this long is dead (TCP_USER_TIMEOUT, RFC 5482).
     static let deadAfterMilliseconds = 4000
     static let userTimeout = ChannelOptions.Types.SocketOption(level: .tcp, name: NIOBSDSocket.Option(rawValue: TCP_USER_TIMEOUT))

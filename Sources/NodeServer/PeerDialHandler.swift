@@ -23,7 +23,7 @@ final class PeerDialHandler: ChannelInboundHandler {
     private let node: any PeerListener
     private var input = StreamInput()
     private var state: State
-    private var greetingTimer: Scheduled<Void>?
+    private var handshakeTimer: Scheduled<Void>?
     private var channel: ChannelHandlerContext?
 
     init(link: PeerLink, peer: NodeID, context: PeerContext, node: any PeerListener) {
@@ -37,14 +37,14 @@ final class PeerDialHandler: ChannelInboundHandler {
     func channelActive(context channel: ChannelHandlerContext) {
         self.channel = channel
         let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)
-        greetingTimer = channel.eventLoop.scheduleTask(in: context.greetingTime) { bound.value.isLate() }
+        handshakeTimer = channel.eventLoop.scheduleTask(in: context.handshakeTime) { bound.value.isLate() }
         if case .greeting(let handshake) = state { write(handshake.greeting) }
     }
 
     func channelInactive(context channel: ChannelHandlerContext) {
         self.channel = nil
         state = .closed
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         link.closed(announce: true)
     }
 
@@ -105,7 +105,7 @@ final class PeerDialHandler: ChannelInboundHandler {
 
     private func open(_ keys: StreamKeys) {
         guard case .meeting = state else { return }
-        greetingTimer?.cancel()
+        handshakeTimer?.cancel()
         input.begin(keys.receiving)
         state = .open(RecordSealer(keys.sending), StreamMonitor(now: PeerContext.now(), budgets: context.budgets))
         link.opened(self)

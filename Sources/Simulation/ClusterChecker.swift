@@ -41,7 +41,7 @@ struct ClusterChecker {
     ) throws(Violation) {
         let replica = engine.replica
         // `Engine.step` has run the cheap invariants already; this one recounts everything that is pending.
-        engine.checkUnderWay()
+        engine.checkInFlight()
         guard replica.term >= before.term else {
             throw Violation("node \(replica.id) went back from term \(before.term) to \(replica.term)")
         }
@@ -238,9 +238,9 @@ struct ClusterChecker {
             guard let state = engines[0].state.machine.job(job, on: SimulatedClient.board)?.state else {
                 throw Violation("acknowledged job \(job) is missing")
             }
-            if consumedBy[job] != nil, state != .complete { throw Violation("consumed job \(job) is \(state.word)") }
+            if consumedBy[job] != nil, state != .complete { throw Violation("consumed job \(job) is \(state.name)") }
             guard state == .complete || state == .trashed else {
-                throw Violation("acknowledged job \(job) was \(state.word) when nothing was left to claim")
+                throw Violation("acknowledged job \(job) was \(state.name) when nothing was left to claim")
             }
         }
         for engine in engines { engine.state.machine.checkInvariants() }

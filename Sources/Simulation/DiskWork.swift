@@ -14,7 +14,7 @@ struct DiskWork {
     var headroom = DiskHeadroom.ample
 
     /// The writes that the running sync makes durable.
-    var underWay: [LogWrite] { Array(writes.prefix(covered)) }
+    var inFlight: [LogWrite] { Array(writes.prefix(covered)) }
 
     mutating func order(_ write: LogWrite) { writes.append(write) }
 
@@ -30,7 +30,7 @@ struct DiskWork {
 
     /// The first writes are durable. The sync goes on if it covers more.
     mutating func finish(_ count: Int) {
-        isSyncing = count < underWay.count
+        isSyncing = count < inFlight.count
         writes.removeFirst(count)
     }
 

@@ -54,7 +54,7 @@ package enum HistoryText {
             if let owner { writer.field("owner", owner) }
         case .done(let state):
             writer.field("answer", "ok")
-            if let state { writer.field("state", state.word) }
+            if let state { writer.field("state", state.name) }
         case .posted(let duplicates):
             writer.field("answer", "ok")
             writer.key("duplicates")
@@ -74,7 +74,7 @@ package enum HistoryText {
             writer.endArray()
         case .seen(let state, let owner, let fence):
             writer.field("answer", "ok")
-            if let state { writer.field("state", state.word) }
+            if let state { writer.field("state", state.name) }
             writer.field("owner", owner)
             if let fence { writer.field("claim_fence", fence) }
         }
@@ -186,7 +186,7 @@ private struct Fields {
 
     func state() throws(WireError) -> JobState? {
         guard let word = try optionalText("state") else { return nil }
-        guard let state = JobState(word: word) else { throw WireError("there is no state \"\(word)\"") }
+        guard let state = JobState(name: word) else { throw WireError("there is no state \"\(word)\"") }
         return state
     }
 

@@ -88,14 +88,14 @@ extension Operation: CustomStringConvertible {
         text += " (called \(called), " + (returned.map { "returned \($0)" } ?? "never returned") + "): "
         switch answer {
         case .unknown: return text + "unknown"
-        case .done(let state): return text + "done" + (state.map { ", now \($0.word)" } ?? "")
+        case .done(let state): return text + "done" + (state.map { ", now \($0.name)" } ?? "")
         case .posted(let duplicates):
             return text + (duplicates.allSatisfy(\.self) && !duplicates.isEmpty ? "already posted" : "posted")
         case .claimed(let claims):
             return text + (claims.isEmpty ? "nothing" : "fence " + claims.map { "\($0.fence)" }.joined(separator: ", "))
         case .seen(let state, let owner, let fence):
             return text
-                + [state?.word, owner.map { "owned by \($0)" } ?? "no owner", fence.map { "fence \($0)" }]
+                + [state?.name, owner.map { "owned by \($0)" } ?? "no owner", fence.map { "fence \($0)" }]
                 .compactMap(\.self).joined(separator: ", ")
         case .refused(let code, let owner): return text + code + (owner.map { ", owned by \($0)" } ?? "")
         }

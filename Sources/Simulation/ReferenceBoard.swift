@@ -158,7 +158,7 @@ struct ReferenceBoard {
 
     private mutating func endClaim(of job: JobID, _ event: JobEvent) throws(Violation) {
         guard let fence = event.fence, live.removeValue(forKey: job) == fence else {
-            throw Violation("event \(event.position) (\(event.kind.word)) ends a claim of job \(job) that is not live")
+            throw Violation("event \(event.position) (\(event.kind.name)) ends a claim of job \(job) that is not live")
         }
     }
 

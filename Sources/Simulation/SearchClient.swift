@@ -112,8 +112,8 @@ extension SearchWorld {
         if holdsPayload(replica, from: 1, through: replica.commit) { return [.wasDone] }
         var answers: [SearchClient.Answer] = []
         if replica.acceptsWrites, !client.remembers(copy.node) { answers.append(.isProposed) }
-        let isUnderWay = holdsPayload(replica, from: replica.commit + 1, through: replica.log.lastIndex)
-        if !isUnderWay || !copy.isRepeated || bounds.answersTooSoon {
+        let isInFlight = holdsPayload(replica, from: replica.commit + 1, through: replica.log.lastIndex)
+        if !isInFlight || !copy.isRepeated || bounds.answersTooSoon {
             answers.append(.isRefused)
             if copy.isNewest, !client.isAnswered { answers.append(.isRefusedAndHeard) }
         }

@@ -11,7 +11,7 @@ struct SimulatedBulk {
     /// Begins a bulk operation now and then, and cancels one of them.
     mutating func command() -> Command? {
         guard let dice = random?.below(150) else { return nil }
-        // At once, while its steps are under way.
+        // At once, while its steps are in flight.
         if let last = last.take(), dice < 50 { return .cancelBulk(last) }
         guard dice < 2 else { return nil }
         let number = random?.next() ?? 0

@@ -287,16 +287,18 @@ struct SimulatedClient {
                     board: Self.board, who: name, count: count, leaseMilliseconds: lease, name: wanted, session: owning?.secret))
         case .extend(let job, let fence, let lease, let progress):
             command = .extend(
-                Holder(board: Self.board, job: job, who: name, fence: fence), leaseMilliseconds: lease, progress: progress)
+                ClaimCredential(board: Self.board, job: job, who: name, fence: fence), leaseMilliseconds: lease,
+                progress: progress)
         case .abandon(let job, let fence, let delay, let failure):
             command = .abandon(
-                Holder(board: Self.board, job: job, who: name, fence: fence), delayMilliseconds: delay, failure: failure)
+                ClaimCredential(board: Self.board, job: job, who: name, fence: fence), delayMilliseconds: delay, failure: failure)
         case .consume(let job, let fence, let followUp):
             command = .consume(
-                Holder(board: Self.board, job: job, who: name, fence: fence), result: nil, followUps: followUp.map { [$0] } ?? [])
+                ClaimCredential(board: Self.board, job: job, who: name, fence: fence), result: nil,
+                followUps: followUp.map { [$0] } ?? [])
         case .board(let wanted): command = wanted
         case .trash(let job, let fence):
-            command = .trash(Holder(board: Self.board, job: job, who: name, fence: fence), reason: "no use")
+            command = .trash(ClaimCredential(board: Self.board, job: job, who: name, fence: fence), reason: "no use")
         case .restore(let job): command = .restore(board: Self.board, job: job)
         case .purge(let job): command = .purge(board: Self.board, job: job)
         case .set(let job, let priority):

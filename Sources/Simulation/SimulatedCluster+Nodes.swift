@@ -246,7 +246,7 @@ extension SimulatedCluster {
         if nodes[node].faults.losesPowerInNextWrite, phase == .faulty, isWorthTearing(nodes[node].work.writes) {
             return try loseProcess(node, withPower: true, tearing: true)
         }
-        let writes = nodes[node].work.underWay
+        let writes = nodes[node].work.inFlight
         let done: Int
         do throws(EventLogError) {
             done = try nodes[node].log!.appendFitting(writes)

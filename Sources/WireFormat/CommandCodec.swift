@@ -87,20 +87,20 @@ package enum CommandCodec {
             if let session { writer.sessionKey(session) }
         case .claimNext(let claim):
             append(claim, to: &writer)
-        case .extend(let holder, let leaseMilliseconds, let progress):
-            append(holder, flag(leaseMilliseconds != nil, 1) | flag(progress != nil, 2), to: &writer)
+        case .extend(let credential, let leaseMilliseconds, let progress):
+            append(credential, flag(leaseMilliseconds != nil, 1) | flag(progress != nil, 2), to: &writer)
             if let leaseMilliseconds { writer.varint(UInt64(leaseMilliseconds)) }
             if let progress { writer.byteString(progress) }
-        case .abandon(let holder, let delayMilliseconds, let failure):
-            append(holder, flag(delayMilliseconds != nil, 1) | flag(failure != nil, 2), to: &writer)
+        case .abandon(let credential, let delayMilliseconds, let failure):
+            append(credential, flag(delayMilliseconds != nil, 1) | flag(failure != nil, 2), to: &writer)
             if let delayMilliseconds { writer.varint(delayMilliseconds) }
             if let failure { writer.string(failure) }
-        case .consume(let holder, let result, let followUps):
-            append(holder, flag(result != nil, 1) | flag(!followUps.isEmpty, 2), to: &writer)
+        case .consume(let credential, let result, let followUps):
+            append(credential, flag(result != nil, 1) | flag(!followUps.isEmpty, 2), to: &writer)
             if let result { writer.byteString(result) }
             if !followUps.isEmpty { writer.newJobs(followUps) }
-        case .trash(let holder, let reason):
-            append(holder, flag(reason != nil, 1), to: &writer)
+        case .trash(let credential, let reason):
+            append(credential, flag(reason != nil, 1), to: &writer)
             if let reason { writer.string(reason) }
         case .restore(let board, let job), .purge(let board, let job):
             writer.string(board)
@@ -203,27 +203,27 @@ package enum CommandCodec {
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
             let flags = try reader.flags(known: 0b111)
-            let holder = try decodeHolder(flags, &reader)
+            let credential = try decodeCredential(flags, &reader)
             return .extend(
-                holder, leaseMilliseconds: try flags.has(1) ? reader.varint32() : nil,
+                credential, leaseMilliseconds: try flags.has(1) ? reader.varint32() : nil,
                 progress: try flags.has(2) ? reader.byteString() : nil)
         case .abandon:
             let flags = try reader.flags(known: 0b111)
-            let holder = try decodeHolder(flags, &reader)
+            let credential = try decodeCredential(flags, &reader)
             return .abandon(
-                holder, delayMilliseconds: try flags.has(1) ? reader.varint() : nil,
+                credential, delayMilliseconds: try flags.has(1) ? reader.varint() : nil,
                 failure: try flags.has(2) ? reader.string(maximum: RequestBounds.failureBytes) : nil)
         case .consume:
             let flags = try reader.flags(known: 0b111)
-            let holder = try decodeHolder(flags, &reader)
+            let credential = try decodeCredential(flags, &reader)
             let result = try flags.has(1) ? reader.byteString() : nil
             let followUps = try flags.has(2) ? reader.newJobs() : []
             guard flags.has(2) == !followUps.isEmpty else { throw WireError("an empty list of follow-up jobs") }
-            return .consume(holder, result: result, followUps: followUps)
+            return .consume(credential, result: result, followUps: followUps)
         case .trash:
             let flags = try reader.flags(known: 0b11)
-            let holder = try decodeHolder(flags, &reader)
-            return .trash(holder, reason: try flags.has(1) ? reader.string(maximum: RequestBounds.failureBytes) : nil)
+            let credential = try decodeCredential(flags, &reader)
+            return .trash(credential, reason: try flags.has(1) ? reader.string(maximum: RequestBounds.failureBytes) : nil)
         case .restore:
             return .restore(board: try reader.name(), job: try reader.jobID())
         case .purge:
@@ -258,17 +258,17 @@ package enum CommandCodec {
         }
     }
 
-    /// Bit 0 of the flags says whether the holder has a fence; the other bits belong to the command.
-    private static func append(_ holder: Holder, _ flags: UInt64, to writer: inout ByteWriter) {
-        writer.varint(flags | flag(holder.fence != nil, 0))
-        writer.string(holder.board)
-        writer.jobID(holder.job)
-        writer.string(holder.who)
-        if let fence = holder.fence { writer.varint(fence) }
+    /// Bit 0 of the flags says whether the credential has a fence; the other bits belong to the command.
+    private static func append(_ credential: ClaimCredential, _ flags: UInt64, to writer: inout ByteWriter) {
+        writer.varint(flags | flag(credential.fence != nil, 0))
+        writer.string(credential.board)
+        writer.jobID(credential.job)
+        writer.string(credential.who)
+        if let fence = credential.fence { writer.varint(fence) }
     }
 
-    private static func decodeHolder(_ flags: UInt64, _ reader: inout ByteReader) throws(WireError) -> Holder {
-        Holder(
+    private static func decodeCredential(_ flags: UInt64, _ reader: inout ByteReader) throws(WireError) -> ClaimCredential {
+        ClaimCredential(
             board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
             fence: try flags.has(0) ? reader.varint() : nil)
     }

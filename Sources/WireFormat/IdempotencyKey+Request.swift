@@ -37,8 +37,8 @@ extension Command {
             claim.session = nil
             return .claimNext(claim)
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
-        case .consume(let holder, let result, let followUps):
-            return .consume(holder, result: result, followUps: followUps.map(\.normalized))
+        case .consume(let credential, let result, let followUps):
+            return .consume(credential, result: result, followUps: followUps.map(\.normalized))
         default: return self
         }
     }

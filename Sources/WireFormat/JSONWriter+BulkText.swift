@@ -9,11 +9,11 @@ extension JSONWriter {
         beginObject()
         field("id", operation.id)
         field("board", want.board)
-        field("action", want.action.word)
+        field("action", want.action.name)
         field("filter", want.filter.description)
         key("changes")
         if case .set(let changes) = want.action { write(changes) } else { null() }
-        field("state", operation.state.word)
+        field("state", operation.state.name)
         field("examined", UInt64(operation.examined))
         field("expected", UInt64(operation.expected))
         field("matched", UInt64(operation.matched))
@@ -47,7 +47,7 @@ extension JSONWriter {
 
     private mutating func write(_ changes: JobChanges) {
         beginObject()
-        field("priority", changes.priority?.word)
+        field("priority", changes.priority?.name)
         field("not_before", changes.notBefore.map(RFC3339.text))
         key("tags")
         if let tags = changes.tags {

@@ -11,8 +11,8 @@ extension JSONWriter {
         field("uuid", job.id.description)
         field("board", job.board)
         field("name", isKnown ? job.name : nil)
-        field("state", job.state.word)
-        field("priority", isKnown ? job.priority.word : nil)
+        field("state", job.state.name)
+        field("priority", isKnown ? job.priority.name : nil)
         key("details")
         raw(job.details)
         key("book")
@@ -59,7 +59,7 @@ extension JSONWriter {
     package mutating func write(_ event: JobEvent) {
         beginObject()
         field("position", event.position)
-        field("event", event.kind.word)
+        field("event", event.kind.name)
         field("at", event.time)
         field("board", event.board)
         field("uuid", event.job?.description)
@@ -114,7 +114,7 @@ extension JSONWriter {
         beginObject()
         field("code", error.code.rawValue)
         field("message", error.message)
-        field("outcome", error.outcome.word)
+        field("outcome", error.outcome.name)
         field("owner", error.owner)
         if let fence = error.fence { field("fence", fence) }
         if let end = error.leaseUntil { field("lease_until", end) }
@@ -177,7 +177,7 @@ extension JSONWriter {
             field("at", JobTimestamp(milliseconds: Int64(clamping: change.at)))
             field("term", change.term)
             field("leader", change.leader)
-            field("reason", change.reason.word)
+            field("reason", change.reason.name)
             endObject()
         }
         endArray()

@@ -102,8 +102,8 @@ package enum NewJobJSON {
     }
 
     private static func priority(_ value: JSONValue) throws(JobboardError) -> JobPriority {
-        guard let text = value.string, let priority = JobPriority(word: text) else {
-            let words = JobPriority.allCases.map(\.word).joined(separator: ", ")
+        guard let text = value.string, let priority = JobPriority(name: text) else {
+            let words = JobPriority.allCases.map(\.name).joined(separator: ", ")
             throw invalid("\"priority\" must be one of \(words)")
         }
         return priority
@@ -117,8 +117,8 @@ package enum NewJobJSON {
     }
 
     private static func conflict(_ value: JSONValue) throws(JobboardError) -> KeyConflict {
-        guard let conflict = value.string.flatMap({ KeyConflict(word: $0) }) else {
-            let words = KeyConflict.allCases.map(\.word).joined(separator: ", ")
+        guard let conflict = value.string.flatMap({ KeyConflict(name: $0) }) else {
+            let words = KeyConflict.allCases.map(\.name).joined(separator: ", ")
             throw invalid("\"on_conflict\" must be one of \(words)")
         }
         return conflict

@@ -83,12 +83,13 @@ struct BoardFixture {
     mutating func abandon(_ job: JobID, delay: UInt64? = nil, failure: String? = nil, fence: UInt64? = nil) -> Outcome {
         run(
             .abandon(
-                Holder(board: board(of: job), job: job, who: "w1", fence: fence), delayMilliseconds: delay, failure: failure))
+                ClaimCredential(board: board(of: job), job: job, who: "w1", fence: fence), delayMilliseconds: delay,
+                failure: failure))
     }
 
     mutating func consume(_ job: JobID, result: String? = nil, followUps: [NewJob] = []) -> Outcome {
-        let holder = Holder(board: board(of: job), job: job, who: "w1")
-        return run(.consume(holder, result: result.map { Array($0.utf8) }, followUps: followUps))
+        let credential = ClaimCredential(board: board(of: job), job: job, who: "w1")
+        return run(.consume(credential, result: result.map { Array($0.utf8) }, followUps: followUps))
     }
 
     private func board(of job: JobID) -> String { machine.job(job)?.board ?? "default" }
@@ -114,7 +115,7 @@ func newJob(_ number: UInt64, _ name: String = "n", _ change: (inout NewJob) -> 
 }
 
 // Most tests use one board.
-extension Holder {
+extension ClaimCredential {
     init(job: JobID, who: String, fence: UInt64? = nil) {
         self.init(board: "default", job: job, who: who, fence: fence)
     }

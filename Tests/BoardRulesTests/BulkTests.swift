@@ -7,7 +7,7 @@ import Testing
         var fixture = BoardFixture(limits: limits)
         for number in 1...UInt64(jobs) { fixture.post(newJob(number, number % 2 == 0 ? "even" : "odd")) }
         for number in 1...UInt64(max(1, trashed)) where trashed > 0 {
-            _ = fixture.run(.trash(Holder(job: jobID(number), who: "w1"), reason: "broke \(number)"))
+            _ = fixture.run(.trash(ClaimCredential(job: jobID(number), who: "w1"), reason: "broke \(number)"))
         }
         return fixture
     }
@@ -112,7 +112,7 @@ import Testing
         var fixture = BoardFixture()
         for number in 1...3 as ClosedRange<UInt64> {
             fixture.post(newJob(number) { $0.key = number == 3 ? "b" : "a" })
-            _ = fixture.run(.trash(Holder(job: jobID(number), who: "w1"), reason: nil))
+            _ = fixture.run(.trash(ClaimCredential(job: jobID(number), who: "w1"), reason: nil))
         }
         fixture.post(newJob(4) { $0.key = "b" })
         let (end, _) = try Self.carryOut(try Self.want(.restore), &fixture)

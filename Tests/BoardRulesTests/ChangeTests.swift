@@ -55,7 +55,7 @@ import Testing
         _ = fixture.consume(jobID(1))
         #expect(fixture.run(set).error?.reason == .complete)
         fixture.post(newJob(2))
-        _ = fixture.run(.trash(Holder(job: jobID(2), who: "w1"), reason: nil))
+        _ = fixture.run(.trash(ClaimCredential(job: jobID(2), who: "w1"), reason: nil))
         #expect(fixture.run(Self.set(2) { $0.priority = .high }).error?.reason == .trashed)
     }
 }

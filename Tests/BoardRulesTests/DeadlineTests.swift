@@ -12,11 +12,14 @@ import Testing
         fixture.wait(1)
         #expect(fixture.kinds == [.leaseExpired] && fixture.events[0].owner == "w1" && fixture.events[0].fence == 1)
         #expect(fixture.events[0].time.milliseconds == fixture.time)
-        #expect(fixture.run(.extend(Holder(job: jobID(1), who: "w1", fence: 1), leaseMilliseconds: nil)).code == .notClaimed)
+        #expect(
+            fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1", fence: 1), leaseMilliseconds: nil)).code == .notClaimed)
         #expect(fixture.next(who: "w2").map(\.id) == [jobID(2)], "the first one pauses for a second")
         fixture.wait(1000)
         #expect(fixture.next(who: "w2").map(\.id) == [jobID(1)])
-        #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1", fence: 1), result: nil, followUps: [])).code == .notOwner)
+        #expect(
+            fixture.run(.consume(ClaimCredential(job: jobID(1), who: "w1", fence: 1), result: nil, followUps: [])).code
+                == .notOwner)
     }
 
     @Test func `a lease that ends counts, and the pause after it doubles`() {
@@ -100,8 +103,9 @@ import Testing
         fixture.post(newJob(1) { $0.expiresAfterMilliseconds = 100 })
         _ = fixture.claim(jobID(1), lease: 1000)
         fixture.wait(200)
-        #expect(fixture.run(.extend(Holder(job: jobID(1), who: "w1"), leaseMilliseconds: 1000)).job?.state == .claimed)
-        #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1"), result: nil, followUps: [])).job?.state == .complete)
+        #expect(fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1"), leaseMilliseconds: 1000)).job?.state == .claimed)
+        #expect(
+            fixture.run(.consume(ClaimCredential(job: jobID(1), who: "w1"), result: nil, followUps: [])).job?.state == .complete)
     }
 
     @Test func `what is due together happens by deadline, then kind, then posting order`() {
@@ -140,7 +144,7 @@ import Testing
         #expect(fixture.machine.nextDeadline == nil, "the end of a session is nothing to wait for")
         fixture.post(newJob(1), newJob(2) { $0.delayMilliseconds = 50_000 })
         _ = fixture.claim(jobID(1))
-        _ = fixture.run(.extend(Holder(job: jobID(1), who: "w1"), leaseMilliseconds: 40_000))
+        _ = fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1"), leaseMilliseconds: 40_000))
         #expect(fixture.machine.nextDeadline?.milliseconds == fixture.time + 40_000)
         _ = fixture.consume(jobID(1))
         #expect(fixture.machine.nextDeadline?.milliseconds == fixture.time + 50_000)

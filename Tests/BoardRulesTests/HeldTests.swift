@@ -3,10 +3,10 @@ import Testing
 
 @Suite struct HeldTests {
     static func held(_ job: UInt64 = 1, who: String = "w1", fence: UInt64? = nil) -> [Command] {
-        let holder = Holder(job: jobID(job), who: who, fence: fence)
+        let credential = ClaimCredential(job: jobID(job), who: who, fence: fence)
         return [
-            .extend(holder, leaseMilliseconds: nil), .abandon(holder, delayMilliseconds: nil, failure: nil),
-            .consume(holder, result: nil, followUps: []),
+            .extend(credential, leaseMilliseconds: nil), .abandon(credential, delayMilliseconds: nil, failure: nil),
+            .consume(credential, result: nil, followUps: []),
         ]
     }
 
@@ -46,7 +46,9 @@ import Testing
         #expect(fixture.run(claim).error?.message == "there is no job \(jobID(1)) on board default")
         _ = fixture.claim(jobID(1))
         for command in [claim] + Self.held() { #expect(fixture.run(command).code == .notFound) }
-        #expect(fixture.run(.extend(Holder(board: "none", job: jobID(1), who: "w1"), leaseMilliseconds: nil)).code == .notFound)
+        #expect(
+            fixture.run(.extend(ClaimCredential(board: "none", job: jobID(1), who: "w1"), leaseMilliseconds: nil)).code
+                == .notFound)
         #expect(fixture.consume(jobID(1)).job?.board == "b")
     }
 
@@ -55,11 +57,11 @@ import Testing
         fixture.post(newJob(1))
         _ = fixture.claim(jobID(1))
         fixture.wait(20_000)
-        let longer = fixture.run(.extend(Holder(job: jobID(1), who: "w1", fence: 1), leaseMilliseconds: 60_000)).job
+        let longer = fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1", fence: 1), leaseMilliseconds: 60_000)).job
         #expect(longer?.leaseUntil?.milliseconds == fixture.time + 60_000 && fixture.kinds == [.extended] && longer?.fence == 1)
         fixture.wait(15_000)
         #expect(fixture.events.isEmpty, "the first lease's end no longer counts")
-        _ = fixture.run(.extend(Holder(job: jobID(1), who: "w1"), leaseMilliseconds: 1000))
+        _ = fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1"), leaseMilliseconds: 1000))
         #expect(fixture.machine.nextDeadline?.milliseconds == fixture.time + 1000)
         fixture.wait(1000)
         #expect(fixture.kinds == [.leaseExpired])

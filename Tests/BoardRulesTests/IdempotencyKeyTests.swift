@@ -55,7 +55,7 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(newJob(1, "first"))
         let claim = Command.claim(job: jobID(1), who: "w", leaseMilliseconds: nil)
-        let consume = Command.consume(Holder(job: jobID(1), who: "w"), result: nil, followUps: [])
+        let consume = Command.consume(ClaimCredential(job: jobID(1), who: "w"), result: nil, followUps: [])
         let answers = [fixture.run(claim, key: Self.key(1)), fixture.run(consume, key: Self.key(2))]
         _ = fixture.run(.purge(board: "default", job: jobID(1)))
         fixture.post(newJob(1, "second"))
@@ -100,7 +100,7 @@ import Testing
         urgent.priority = .high
         let commands: [Command] = [
             .release(board: "default", job: jobID(1), reason: "r", toTrash: false), .set(board: "default", job: jobID(1), urgent),
-            .trash(Holder(job: jobID(1), who: "w"), reason: nil), .restore(board: "default", job: jobID(1)),
+            .trash(ClaimCredential(job: jobID(1), who: "w"), reason: nil), .restore(board: "default", job: jobID(1)),
         ]
         let purge = Command.purge(board: "default", job: jobID(1))
         var answers: [Outcome] = []
@@ -117,7 +117,7 @@ import Testing
             #expect(answers.last?.error == nil && fixture.events.count == 1)
             repeatAll()
         }
-        _ = fixture.run(.trash(Holder(job: jobID(1), who: "w"), reason: nil))
+        _ = fixture.run(.trash(ClaimCredential(job: jobID(1), who: "w"), reason: nil))
         answers.append(fixture.run(purge, key: Self.key(4)))
         #expect(answers.last?.job?.isGone == false)
         repeatAll()

@@ -22,7 +22,7 @@ import Testing
         _ = fixture.claim(jobID(1))
         _ = fixture.consume(jobID(1))
         #expect(fixture.post(job(3)).first?.id == jobID(2))
-        _ = fixture.run(.trash(Holder(job: jobID(2), who: "w"), reason: nil))
+        _ = fixture.run(.trash(ClaimCredential(job: jobID(2), who: "w"), reason: nil))
         #expect(fixture.post(job(3)).first?.id == jobID(3))
         fixture.machine.checkInvariants()
     }

@@ -42,8 +42,9 @@ struct Model {
 
         var isOnBoard: Bool { state == .unclaimed || state == .claimed }
 
-        func matches(_ holder: Holder) -> Bool {
-            new.id == holder.job && board == holder.board && owner == holder.who && (holder.fence == nil || holder.fence == fence)
+        func matches(_ credential: ClaimCredential) -> Bool {
+            new.id == credential.job && board == credential.board && owner == credential.who
+                && (credential.fence == nil || credential.fence == fence)
         }
     }
 
@@ -177,8 +178,8 @@ struct Model {
         }
     }
 
-    func index(_ holder: Holder) -> Int? {
-        items.firstIndex { $0.state == .claimed && $0.matches(holder) }
+    func index(_ credential: ClaimCredential) -> Int? {
+        items.firstIndex { $0.state == .claimed && $0.matches(credential) }
     }
 
     mutating func abandon(_ index: Int, delay: UInt64?, failure: Bool) {
@@ -245,29 +246,29 @@ struct Model {
             let ids = claim(ClaimNext(board: board, who: who, leaseMilliseconds: lease, session: session))
             for index in items.indices where index != wanted { items[index].ready = others[index] }
             #expect(ids == [id] && outcome.job?.fence == fence)
-        case .extend(let holder, let lease, let progress):
-            guard let index = index(holder) else { return false }
+        case .extend(let credential, let lease, let progress):
+            guard let index = index(credential) else { return false }
             if let progress { items[index].progress.append((items[index].fence, progress)) }
             position += 1
             items[index].leaseUntil = now + Int64(lease ?? items[index].new.leaseMilliseconds ?? 30_000)
-        case .abandon(let holder, let delay, let failure):
-            guard let index = index(holder) else { return false }
+        case .abandon(let credential, let delay, let failure):
+            guard let index = index(credential) else { return false }
             abandon(index, delay: delay, failure: failure != nil)
-        case .consume(let holder, _, let followUps):
-            let consumed = items.first { $0.state == .complete && $0.matches(holder) }
-            if holder.fence != nil, let consumed {
-                if consumed.followUps == followUps || followUps.allSatisfy({ isKnown($0, holder.board) }) { return true }
+        case .consume(let credential, _, let followUps):
+            let consumed = items.first { $0.state == .complete && $0.matches(credential) }
+            if credential.fence != nil, let consumed {
+                if consumed.followUps == followUps || followUps.allSatisfy({ isKnown($0, credential.board) }) { return true }
             }
-            guard let index = index(holder), !clashes(followUps, items[index].board),
+            guard let index = index(credential), !clashes(followUps, items[index].board),
                 let steps = plan(followUps, items[index].board, leaving: items[index].position)
             else { return false }
             items[index].followUps = followUps
             consume(index, steps)
-        case .trash(let holder, _):
+        case .trash(let credential, _):
             let unclaimed = items.firstIndex {
-                $0.new.id == holder.job && $0.board == holder.board && $0.state == .unclaimed && holder.fence == nil
+                $0.new.id == credential.job && $0.board == credential.board && $0.state == .unclaimed && credential.fence == nil
             }
-            guard let index = unclaimed ?? index(holder) else { return false }
+            guard let index = unclaimed ?? index(credential) else { return false }
             move(index, to: .trashed)
         case .restore(let board, let id):
             guard let index = index(id, board, { $0 == .trashed }), canRestore(items[index]) else { return false }

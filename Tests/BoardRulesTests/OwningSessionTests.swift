@@ -64,7 +64,7 @@ import Testing
         _ = fixture.run(Self.claim(3))
         #expect(fixture.consume(jobID(1)).job?.state == .complete)
         #expect(fixture.abandon(jobID(2)).job?.session == nil)
-        let extended = fixture.run(.extend(Holder(job: jobID(3), who: "w1", fence: 3), leaseMilliseconds: 100)).job
+        let extended = fixture.run(.extend(ClaimCredential(job: jobID(3), who: "w1", fence: 3), leaseMilliseconds: 100)).job
         #expect(extended?.session == session && extended?.leaseUntil == nil, "an extend leaves it to the session")
         #expect(fixture.machine.liveSession(in: 0)?.claims == 1)
         fixture.machine.checkInvariants()

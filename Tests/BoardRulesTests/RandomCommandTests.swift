@@ -156,7 +156,7 @@ struct CommandMaker {
     var random: SeededRandom
     var nextID: UInt64 = 1
     /// The job that was asked to be trashed last.
-    private var trashed: Holder?
+    private var trashed: ClaimCredential?
     private var consume: Command?
     /// The bulk operations that the machine knows.
     var operations: [UInt64] = []
@@ -173,7 +173,7 @@ struct CommandMaker {
         case 22..<45: .claimNext(want())
         case 45..<55: claim(live)
         case 55..<62:
-            .extend(holder(live), leaseMilliseconds: lease(), progress: random.chance(20) ? Array("[\(nextID)]".utf8) : nil)
+            .extend(credential(live), leaseMilliseconds: lease(), progress: random.chance(20) ? Array("[\(nextID)]".utf8) : nil)
         case 86..<89: trash(live)
         case 89..<92: restore()
         case 92..<94: purge()
@@ -184,7 +184,7 @@ struct CommandMaker {
         case 98..<100: boardCommand()
         case 62..<74:
             .abandon(
-                holder(live), delayMilliseconds: random.chance(50) ? UInt64(random.below(3000)) : nil,
+                credential(live), delayMilliseconds: random.chance(50) ? UInt64(random.below(3000)) : nil,
                 failure: random.chance(50) ? "failed" : nil)
         default: consume(live)
         }
@@ -194,7 +194,7 @@ struct CommandMaker {
     private mutating func consume(_ live: [Job]) -> Command {
         if let consume, random.chance(15) { return consume }
         let command = Command.consume(
-            holder(live), result: random.chance(20) ? Array(random.chance(90) ? "1".utf8 : "{".utf8) : nil,
+            credential(live), result: random.chance(20) ? Array(random.chance(90) ? "1".utf8 : "{".utf8) : nil,
             followUps: random.chance(30) ? (0...random.below(2)).map { _ in job() } : [])
         consume = command
         return command
@@ -257,9 +257,9 @@ struct CommandMaker {
     private mutating func any() -> JobID { jobID(nextID - UInt64(random.below(min(Int(nextID), 40)))) }
 
     private mutating func trash(_ live: [Job]) -> Command {
-        let holder = holder(live)
-        trashed = holder
-        return .trash(holder, reason: random.chance(50) ? "no use" : nil)
+        let credential = credential(live)
+        trashed = credential
+        return .trash(credential, reason: random.chance(50) ? "no use" : nil)
     }
 
     private mutating func purge() -> Command {
@@ -289,14 +289,14 @@ struct CommandMaker {
     }
 
     /// Usually the current owner of a claimed job, so that most commands succeed.
-    private mutating func holder(_ live: [Job]) -> Holder {
+    private mutating func credential(_ live: [Job]) -> ClaimCredential {
         let claimed = live.filter { $0.state == .claimed }
         guard !claimed.isEmpty, random.chance(85) else {
             let (board, job) = known(live)
-            return Holder(board: board, job: job, who: who(), fence: nil)
+            return ClaimCredential(board: board, job: job, who: who(), fence: nil)
         }
         let job = random.pick(claimed)
-        return Holder(
+        return ClaimCredential(
             board: random.chance(98) ? job.board : board(), job: job.id, who: random.chance(95) ? job.owner ?? "" : who(),
             fence: random.chance(50) ? nil : random.chance(90) ? job.fence : 1)
     }

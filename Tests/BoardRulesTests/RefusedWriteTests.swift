@@ -8,7 +8,7 @@ import Testing
         var changes = JobChanges()
         changes.priority = .high
         return [
-            .trash(Holder(board: board, job: jobID(1), who: "w1"), reason: nil),
+            .trash(ClaimCredential(board: board, job: jobID(1), who: "w1"), reason: nil),
             .restore(board: board, job: jobID(1)),
             .purge(board: board, job: jobID(1)),
             .set(board: board, job: jobID(1), changes),

@@ -7,7 +7,7 @@ import Testing
     private let details = Array("[1]".utf8)
 
     private func consume(_ number: UInt64, fence: UInt64 = 1, _ followUps: NewJob...) -> Command {
-        .consume(Holder(job: jobID(number), who: "w1", fence: fence), result: nil, followUps: followUps)
+        .consume(ClaimCredential(job: jobID(number), who: "w1", fence: fence), result: nil, followUps: followUps)
     }
 
     /// A board with a claimed job 1 and unclaimed jobs with keys.
@@ -40,7 +40,7 @@ import Testing
         var fixture = begun()
         let first = fixture.run(consume(1, newJob(2), newJob(3)))
         for number in [2, 3] as [UInt64] {
-            _ = fixture.run(.trash(Holder(job: jobID(number), who: "w1"), reason: nil))
+            _ = fixture.run(.trash(ClaimCredential(job: jobID(number), who: "w1"), reason: nil))
             _ = fixture.run(.purge(board: "default", job: jobID(number)))
         }
         #expect(fixture.run(consume(1, newJob(2), newJob(3))) == first && first.job?.followUps == [2, 3].map(jobID))

@@ -15,7 +15,7 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(newJob(1) { $0.details = Array("[1]".utf8) })
         _ = fixture.claim(jobID(1))
-        let extended = fixture.run(.extend(Holder(job: jobID(1), who: "w1"), leaseMilliseconds: 5000)).job
+        let extended = fixture.run(.extend(ClaimCredential(job: jobID(1), who: "w1"), leaseMilliseconds: 5000)).job
         #expect(extended?.details == [] && extended?.state == .claimed && extended?.isPartial == false)
         #expect(fixture.abandon(jobID(1)).job?.details == [])
         #expect(fixture.claim(jobID(1)).job?.details == Array("[1]".utf8))
@@ -47,12 +47,12 @@ import Testing
         let posted = fixture.send(post)
         let claim = call(fixture, 2, .claim(job: jobID(1), who: "w1", leaseMilliseconds: nil))
         let claimed = fixture.send(claim)
-        let consume = call(fixture, 3, .consume(Holder(job: jobID(1), who: "w1"), result: [0x32], followUps: []))
+        let consume = call(fixture, 3, .consume(ClaimCredential(job: jobID(1), who: "w1"), result: [0x32], followUps: []))
         let consumed = fixture.send(consume)
         var again = try #require(fixture.send(claim).job)
         #expect(again.isPartial && again.details == [] && again.state == .claimed && again.fence == claimed.job?.fence)
         _ = fixture.send(call(fixture, 4, .claim(job: jobID(2), who: "w1", leaseMilliseconds: nil)))
-        _ = fixture.send(call(fixture, 5, .consume(Holder(job: jobID(2), who: "w1"), result: nil, followUps: [])))
+        _ = fixture.send(call(fixture, 5, .consume(ClaimCredential(job: jobID(2), who: "w1"), result: nil, followUps: [])))
         #expect(fixture.machine.job(jobID(1)) == nil)
         for (request, answer) in [(post, posted), (claim, claimed), (consume, consumed)] {
             let repeated = fixture.send(request)
@@ -68,7 +68,7 @@ import Testing
         let post = call(fixture, 1, .post(board: "default", jobs: [newJob(1), newJob(2)]))
         let claim = call(fixture, 2, .claim(job: jobID(1), who: "w1", leaseMilliseconds: 1000))
         let (posted, claimed) = (fixture.send(post), fixture.send(claim))
-        let trash = call(fixture, 3, .trash(Holder(job: jobID(1), who: "w1"), reason: nil))
+        let trash = call(fixture, 3, .trash(ClaimCredential(job: jobID(1), who: "w1"), reason: nil))
         let purge = call(fixture, 4, .purge(board: "default", job: jobID(1)))
         #expect(fixture.send(trash).job?.isGone == false && fixture.send(purge).job?.name == "n")
         for (request, answer) in [(post, posted), (claim, claimed)] {
@@ -107,7 +107,7 @@ import Testing
         var commands: [Command] = [
             .post(board: "default", jobs: [job]), .claim(job: job.id, who: "w", leaseMilliseconds: nil),
         ]
-        commands += Array(repeating: .extend(Holder(job: job.id, who: "w"), leaseMilliseconds: nil), count: 4090)
+        commands += Array(repeating: .extend(ClaimCredential(job: job.id, who: "w"), leaseMilliseconds: nil), count: 4090)
         let calls = commands.enumerated().map {
             SessionCommand(session: 1, sequence: UInt64($0 + 1), acknowledgedBelow: 1, command: $1)
         }

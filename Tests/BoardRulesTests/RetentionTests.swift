@@ -74,9 +74,11 @@ import Testing
         limits.forgottenAtOnce = 2
         var fixture = BoardFixture(limits: limits)
         fixture.post(newJob(1), newJob(2), newJob(3) { $0.priority = .low }, newJob(4), newJob(5))
-        for job in 1...3 as ClosedRange<UInt64> { _ = fixture.run(.trash(Holder(job: jobID(job), who: "w"), reason: nil)) }
+        for job in 1...3 as ClosedRange<UInt64> {
+            _ = fixture.run(.trash(ClaimCredential(job: jobID(job), who: "w"), reason: nil))
+        }
         fixture.wait(10_000)
-        _ = fixture.run(.trash(Holder(job: jobID(4), who: "w"), reason: nil))
+        _ = fixture.run(.trash(ClaimCredential(job: jobID(4), who: "w"), reason: nil))
         _ = fixture.run(Self.set { $0.keepTrashedFor = .seconds(10) })
         fixture.wait(1)
         #expect(fixture.kinds == [.purged, .purged] && fixture.machine.count(board: "default", state: .trashed) == 2)
@@ -87,7 +89,7 @@ import Testing
         fixture.machine.checkInvariants()
         fixture.wait(9997)
         #expect(fixture.events.map(\.job) == [jobID(4)] && fixture.machine.count(board: "default", state: .trashed) == 0)
-        _ = fixture.run(.trash(Holder(job: jobID(5), who: "w"), reason: nil))
+        _ = fixture.run(.trash(ClaimCredential(job: jobID(5), who: "w"), reason: nil))
         _ = fixture.run(Self.set(resets: true) { _ in })
         fixture.wait(100_000)
         #expect(fixture.events.isEmpty, "it stays for good again")

@@ -71,8 +71,8 @@ import Testing
         _ = fixture.apply([call(1, .post(board: "b", jobs: jobs))], at: 2000)
         _ = fixture.apply([call(2, .claimNext(ClaimNext(board: "b", who: "w", count: 200)))], at: 2001)
         for number in 1...100 as ClosedRange<UInt64> {
-            let holder = Holder(board: "b", job: jobID(number), who: "w")
-            _ = fixture.apply([call(2 + number, .consume(holder, result: nil, followUps: []))], at: 2002)
+            let credential = ClaimCredential(board: "b", job: jobID(number), who: "w")
+            _ = fixture.apply([call(2 + number, .consume(credential, result: nil, followUps: []))], at: 2002)
         }
         let bytes = fixture.bytes
         for pageBytes in [1, 20_000, 1 << 30] {
@@ -152,8 +152,8 @@ import Testing
         _ = fixture.apply([call(0, .openSession(sessionKey(1), ttlMilliseconds: 60_000))], at: 1000)
         _ = fixture.apply([call(1, .post(board: "jobs", jobs: [newJob(1, "a"), second, newJob(3, "c")]))], at: 2000)
         _ = fixture.apply([call(2, .claim(board: "jobs", job: jobID(1), who: "w", leaseMilliseconds: 5000))], at: 2001)
-        let holder = Holder(board: "jobs", job: jobID(1), who: "w")
-        _ = fixture.apply([call(3, .consume(holder, result: Array("true".utf8), followUps: []))], at: 2002)
+        let credential = ClaimCredential(board: "jobs", job: jobID(1), who: "w")
+        _ = fixture.apply([call(3, .consume(credential, result: Array("true".utf8), followUps: []))], at: 2002)
         _ = fixture.apply([call(4, .claim(board: "jobs", job: jobID(2), who: "w", leaseMilliseconds: 5000))], at: 2003)
         #expect(fixture.bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() == Self.golden)
         #expect(try SnapshotService.read(fixture.bytes).machine.job(jobID(2))?.owner == "w")

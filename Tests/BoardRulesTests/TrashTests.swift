@@ -3,7 +3,7 @@ import Testing
 
 @Suite struct TrashTests {
     private static func trash(_ job: UInt64, who: String = "w1", fence: UInt64? = nil, reason: String? = nil) -> Command {
-        .trash(Holder(job: jobID(job), who: who, fence: fence), reason: reason)
+        .trash(ClaimCredential(job: jobID(job), who: who, fence: fence), reason: reason)
     }
 
     private static func restore(_ job: UInt64) -> Command { .restore(board: "default", job: jobID(job)) }
@@ -111,19 +111,23 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(newJob(1))
         _ = fixture.claim(jobID(1))
-        let holder = Holder(job: jobID(1), who: "w1", fence: 1)
-        let consume = Command.consume(holder, result: Array("1".utf8), followUps: [newJob(2)])
+        let credential = ClaimCredential(job: jobID(1), who: "w1", fence: 1)
+        let consume = Command.consume(credential, result: Array("1".utf8), followUps: [newJob(2)])
         let first = fixture.run(consume)
         #expect(first.job?.owner == "w1" && first.job?.fence == 1 && fixture.events.count == 2)
         fixture.session = fixture.openSession()
         fixture.sequence = 0
         #expect(fixture.run(consume) == first && fixture.events.isEmpty, "nothing is posted again")
-        #expect(fixture.run(.consume(holder, result: Array("2".utf8), followUps: [newJob(2)])) == first)
+        #expect(fixture.run(.consume(credential, result: Array("2".utf8), followUps: [newJob(2)])) == first)
         #expect(fixture.machine.job(jobID(1))?.result == Array("1".utf8), "the first result stays")
-        #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w2", fence: 1), result: nil, followUps: [])).code == .notClaimed)
-        #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1", fence: 2), result: nil, followUps: [])).code == .notClaimed)
-        #expect(fixture.run(.consume(Holder(job: jobID(1), who: "w1"), result: nil, followUps: [])).code == .notClaimed)
-        let other = Command.consume(holder, result: nil, followUps: [newJob(3)])
+        #expect(
+            fixture.run(.consume(ClaimCredential(job: jobID(1), who: "w2", fence: 1), result: nil, followUps: [])).code
+                == .notClaimed)
+        #expect(
+            fixture.run(.consume(ClaimCredential(job: jobID(1), who: "w1", fence: 2), result: nil, followUps: [])).code
+                == .notClaimed)
+        #expect(fixture.run(.consume(ClaimCredential(job: jobID(1), who: "w1"), result: nil, followUps: [])).code == .notClaimed)
+        let other = Command.consume(credential, result: nil, followUps: [newJob(3)])
         #expect(fixture.run(other).code == .notClaimed, "else the new follow-up would seem to be posted")
         _ = fixture.run(Self.purge(1))
         #expect(fixture.run(consume).code == .notFound)
@@ -133,10 +137,11 @@ import Testing
         var fixture = BoardFixture()
         fixture.post(newJob(1))
         _ = fixture.claim(jobID(1))
-        let holder = Holder(job: jobID(1), who: "w1")
+        let credential = ClaimCredential(job: jobID(1), who: "w1")
         #expect(
-            fixture.run(.extend(holder, leaseMilliseconds: 1000, progress: Array("50".utf8))).job?.progress == Array("50".utf8))
-        #expect(fixture.run(.extend(holder, leaseMilliseconds: 1000)).job?.progress == Array("50".utf8), "it is kept")
+            fixture.run(.extend(credential, leaseMilliseconds: 1000, progress: Array("50".utf8))).job?.progress
+                == Array("50".utf8))
+        #expect(fixture.run(.extend(credential, leaseMilliseconds: 1000)).job?.progress == Array("50".utf8), "it is kept")
         fixture.wait(1000)
         fixture.wait(1000)
         let next = fixture.claim(jobID(1)).job

@@ -66,10 +66,10 @@ import Testing
         #expect(Self.post { $0.details = Self.json(256 << 10) } == nil)
         #expect(Self.post { $0.details = Self.json(256 << 10 + 1) } == .tooLarge)
         #expect(Self.post { $0.details = Array("{".utf8) } == .invalidArgument)
-        let holder = Holder(job: jobID(1), who: "w")
-        #expect(Self.code(.consume(holder, result: Self.json(256 << 10 + 1), followUps: [])) == .tooLarge)
-        #expect(Self.code(.consume(holder, result: [0xff], followUps: [])) == .invalidArgument)
-        #expect(Self.code(.consume(holder, result: [], followUps: [])) == nil)
+        let credential = ClaimCredential(job: jobID(1), who: "w")
+        #expect(Self.code(.consume(credential, result: Self.json(256 << 10 + 1), followUps: [])) == .tooLarge)
+        #expect(Self.code(.consume(credential, result: [0xff], followUps: [])) == .invalidArgument)
+        #expect(Self.code(.consume(credential, result: [], followUps: [])) == nil)
     }
 
     @Test func `a post has 1 to 4096 jobs and at most 4 MiB`() {
@@ -79,7 +79,7 @@ import Testing
         let big = (1...17).map { number in newJob(number) { $0.details = Self.json(256 << 10) } }
         #expect(Self.code(.post(board: "b", jobs: Array(big[..<15]))) == nil)
         #expect(Self.code(.post(board: "b", jobs: big)) == .tooLarge)
-        #expect(Self.code(.consume(Holder(job: jobID(1), who: "w"), result: nil, followUps: big)) == .tooLarge)
+        #expect(Self.code(.consume(ClaimCredential(job: jobID(1), who: "w"), result: nil, followUps: big)) == .tooLarge)
     }
 
     @Test(arguments: [[""], ["a b"], ["ä"], ["a,b"], ["a", "a"], [String(repeating: "x", count: 65)], (1...9).map(String.init)])
@@ -92,13 +92,13 @@ import Testing
     }
 
     @Test func `texts for people, progress and changes have their limits`() {
-        let holder = Holder(job: jobID(1), who: "w")
-        #expect(Self.code(.trash(holder, reason: Self.text(16_385))) == .tooLarge)
+        let credential = ClaimCredential(job: jobID(1), who: "w")
+        #expect(Self.code(.trash(credential, reason: Self.text(16_385))) == .tooLarge)
         #expect(Self.code(.release(board: "b", job: jobID(1), reason: Self.text(16_385), toTrash: false)) == .tooLarge)
         #expect(Self.code(.release(board: "b", job: jobID(1), reason: "", toTrash: false)) == .invalidArgument)
-        #expect(Self.code(.extend(holder, leaseMilliseconds: nil, progress: Self.json(1024))) == nil)
-        #expect(Self.code(.extend(holder, leaseMilliseconds: nil, progress: Self.json(1025))) == .tooLarge)
-        #expect(Self.code(.extend(holder, leaseMilliseconds: nil, progress: Array("{".utf8))) == .invalidArgument)
+        #expect(Self.code(.extend(credential, leaseMilliseconds: nil, progress: Self.json(1024))) == nil)
+        #expect(Self.code(.extend(credential, leaseMilliseconds: nil, progress: Self.json(1025))) == .tooLarge)
+        #expect(Self.code(.extend(credential, leaseMilliseconds: nil, progress: Array("{".utf8))) == .invalidArgument)
         #expect(Self.code(.set(board: "b", job: jobID(1), JobChanges())) == .invalidArgument)
         #expect(Self.post { $0.traceparent = "a\nb" } == .invalidArgument)
     }
@@ -112,8 +112,8 @@ import Testing
         ]
         for change in jobs {
             #expect(Self.post(change) == .invalidArgument)
-            let holder = Holder(job: jobID(1), who: "w")
-            #expect(Self.code(.consume(holder, result: nil, followUps: [newJob(2, "n", change)])) == .invalidArgument)
+            let credential = ClaimCredential(job: jobID(1), who: "w")
+            #expect(Self.code(.consume(credential, result: nil, followUps: [newJob(2, "n", change)])) == .invalidArgument)
         }
         #expect(Self.code(.pause(PauseRequest(board: "b", flow: .claims, until: moment, milliseconds: 5))) == .invalidArgument)
         #expect(Self.code(.pause(PauseRequest(board: "b", flow: .claims, until: moment))) == nil)
@@ -141,7 +141,7 @@ import Testing
         for (lease, good) in [(99, false), (100, true), (604_800_000, true), (604_800_001, false)] as [(UInt32, Bool)] {
             #expect((Self.code(.claim(job: jobID(1), who: "w", leaseMilliseconds: lease)) == nil) == good)
             #expect((Self.code(.claimNext(ClaimNext(board: "b", who: "w", leaseMilliseconds: lease))) == nil) == good)
-            #expect((Self.code(.extend(Holder(job: jobID(1), who: "w"), leaseMilliseconds: lease)) == nil) == good)
+            #expect((Self.code(.extend(ClaimCredential(job: jobID(1), who: "w"), leaseMilliseconds: lease)) == nil) == good)
             #expect((Self.post { $0.leaseMilliseconds = lease } == nil) == good)
         }
         for (ttl, good) in [(999, false), (1000, true), (3_600_000, true), (3_600_001, false)] as [(UInt32, Bool)] {
@@ -153,9 +153,9 @@ import Testing
         #expect(Self.post { $0.maxFailures = 0 } == .invalidArgument)
         #expect(Self.post { $0.notBefore = JobTimestamp(milliseconds: -1) } == .invalidArgument)
         #expect(Self.post { $0.notBefore = JobTimestamp(milliseconds: .max) } == .invalidArgument)
-        let holder = Holder(job: jobID(1), who: "w")
-        #expect(Self.code(.abandon(holder, delayMilliseconds: .max, failure: nil)) == .invalidArgument)
-        #expect(Self.code(.abandon(holder, delayMilliseconds: 0, failure: Self.text(16_384))) == nil)
-        #expect(Self.code(.abandon(holder, delayMilliseconds: 0, failure: Self.text(16_385))) == .tooLarge)
+        let credential = ClaimCredential(job: jobID(1), who: "w")
+        #expect(Self.code(.abandon(credential, delayMilliseconds: .max, failure: nil)) == .invalidArgument)
+        #expect(Self.code(.abandon(credential, delayMilliseconds: 0, failure: Self.text(16_384))) == nil)
+        #expect(Self.code(.abandon(credential, delayMilliseconds: 0, failure: Self.text(16_385))) == .tooLarge)
     }
 }

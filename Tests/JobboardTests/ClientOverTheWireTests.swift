@@ -95,7 +95,7 @@ import WireFormat
         let back = try #require(await requests.next())
         #expect(
             back.command?.command
-                == .abandon(Holder(board: "b", job: id, who: "w", fence: 5), delayMilliseconds: nil, failure: nil))
+                == .abandon(ClaimCredential(board: "b", job: id, who: "w", fence: 5), delayMilliseconds: nil, failure: nil))
         back.answer(.outcome(.changed(claimedJob())))
         await client.shutdown()
     }

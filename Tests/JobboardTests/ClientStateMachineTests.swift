@@ -148,7 +148,7 @@ import WireFormat
         #expect(again.command == sent.command && again.sending == Sending(term: 8))
     }
 
-    @Test func `several commands under way when the term changes all go again at once`() throws {
+    @Test func `several commands in flight when the term changes all go again at once`() throws {
         let harness = ClientHarness()
         harness.term = 7
         let first = try harness.open(1, .post("x"))

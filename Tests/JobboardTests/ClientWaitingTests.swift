@@ -51,8 +51,8 @@ import WireFormat
         #expect(cancelled.sends.map(\.request) == [.cancel(claim.number)])
         let opening = try #require(harness.answer(claim.number, .outcome(.claimed([claimedJob(2, fence: 5)]))).sends.first)
         let back = try #require(harness.answer(opening.number, .outcome(.sessionOpened(91))).sends.first)
-        let holder = Holder(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
-        #expect(back.command?.command == .abandon(holder, delayMilliseconds: nil, failure: nil))
+        let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
+        #expect(back.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
     }
 
     @Test func `a cancelled claim whose connection broke is asked for once more, to give back what it got`() throws {
@@ -80,8 +80,8 @@ import WireFormat
         let claim = try harness.open(1, .write(command), ticket: 9)
         harness.play { $0.cancel(tickets: [9], now: $1, actions: &$2) }
         let back = try #require(harness.answer(claim.number, .outcome(.claimed([claimedJob(2, fence: 5)]))).sends.first)
-        let holder = Holder(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
-        #expect(back.command?.command == .abandon(holder, delayMilliseconds: nil, failure: nil))
+        let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
+        #expect(back.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
     }
 
     @Test func `a claim that timed out is given back when it arrives after all`() throws {

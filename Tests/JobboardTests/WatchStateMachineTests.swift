@@ -23,7 +23,8 @@ import WireFormat
 
     private func machine(board: String? = nil, after text: String?) -> WatchStateMachine {
         WatchStateMachine(
-            nodes: ["a:1", "b:1"], board: board, after: text.map(cursor), cluster: "", greeting: .milliseconds(1000), seed: 3)
+            nodes: ["a:1", "b:1"], board: board, after: text.map(cursor), cluster: "", handshakeTimeout: .milliseconds(1000),
+            seed: 3)
     }
 
     /// Connects and completes the handshake. Returns the actions, which request the events.
@@ -72,7 +73,7 @@ import WireFormat
 
     @Test func `a watch that was given one node goes on at another that it named`() {
         var watch = WatchStateMachine(
-            nodes: ["a:1"], board: nil, after: cursor("x"), cluster: "", greeting: .milliseconds(1000), seed: 3)
+            nodes: ["a:1"], board: nil, after: cursor("x"), cluster: "", handshakeTimeout: .milliseconds(1000), seed: 3)
         _ = watch.start()
         _ = watch.connected(1, now: now)
         _ = watch.greeted(ClientHello(cluster: "test", node: 1, leader: nil, members: ["a:1", "b:1"]), on: 1, now: now)
@@ -111,7 +112,7 @@ import WireFormat
 
     @Test func `events that one node lacks come from another`() {
         var watch = WatchStateMachine(
-            nodes: ["a:1"], board: nil, after: cursor("5"), cluster: "", greeting: .milliseconds(1000), seed: 3)
+            nodes: ["a:1"], board: nil, after: cursor("5"), cluster: "", handshakeTimeout: .milliseconds(1000), seed: 3)
         _ = watch.start()
         _ = watch.connected(1, now: now)
         _ = watch.greeted(ClientHello(cluster: "test", node: 1, leader: nil, members: ["a:1", "b:1"]), on: 1, now: now)

@@ -17,7 +17,7 @@ extension FakeNode.Received {
 
 /// The time limit only catches hangs: on a busy machine with two cores, each of these tests can take minutes.
 @Suite(.timeLimit(.minutes(10))) struct WorkerTests {
-    private let holder = Holder(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
+    private let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
 
     /// Starts a worker that is connected to a fake node, and gives it its first job.
     private func start(
@@ -76,7 +76,7 @@ extension FakeNode.Received {
             return .consume(resultJSON: [49])
         }
         let received = try await running.next()
-        #expect(received.command?.command == .consume(holder, result: [49], followUps: []))
+        #expect(received.command?.command == .consume(credential, result: [49], followUps: []))
         received.answer(.outcome(.changed(claimedJob())))
         let next = try #require(await running.requests.next())
         guard case .claimNext = next.command?.command else { throw Unexpected() }
@@ -87,7 +87,7 @@ extension FakeNode.Received {
         var running = try await start { _ in throw JobboardError(.internal, "boom") }
         let received = try await running.next()
         #expect(
-            received.command?.command == .abandon(holder, delayMilliseconds: nil, failure: "internal: boom"))
+            received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: "internal: boom"))
         received.answer(.outcome(.changed(claimedJob())))
         try await running.end()
     }
@@ -161,7 +161,7 @@ extension FakeNode.Received {
         finish.finish()
         var last = try await running.next()
         while last.answersHeartbeat { last = try await running.next() }
-        #expect(last.command?.command == .consume(holder, result: nil, followUps: []))
+        #expect(last.command?.command == .consume(credential, result: nil, followUps: []))
         last.answer(.outcome(.changed(claimedJob())))
         try await running.end()
     }
@@ -178,7 +178,7 @@ extension FakeNode.Received {
         for await _ in begun {}
         await running.services.triggerGracefulShutdown()
         let received = try await running.next()
-        #expect(received.command?.command == .abandon(holder, delayMilliseconds: nil, failure: nil))
+        #expect(received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
         received.answer(.outcome(.changed(claimedJob())))
         try await running.run.value
         await running.client.shutdown()
@@ -196,7 +196,7 @@ extension FakeNode.Received {
         await running.services.triggerGracefulShutdown()
         finish.finish()
         let received = try await running.next()
-        #expect(received.command?.command == .consume(holder, result: nil, followUps: []))
+        #expect(received.command?.command == .consume(credential, result: nil, followUps: []))
         received.answer(.outcome(.changed(claimedJob())))
         try await running.run.value
         await running.client.shutdown()
@@ -216,7 +216,7 @@ extension FakeNode.Received {
                 continue
             }
             switch received.command?.command {
-            case .consume(holder, result: nil, followUps: []):
+            case .consume(credential, result: nil, followUps: []):
                 consumes += 1
                 received.answer(.outcome(.refused(JobboardError(.readOnly, "no room"))))
             case nil: break
@@ -225,7 +225,7 @@ extension FakeNode.Received {
         }
         var last = try await running.next()
         while last.answersHeartbeat { last = try await running.next() }
-        #expect(last.command?.command == .consume(holder, result: nil, followUps: []))
+        #expect(last.command?.command == .consume(credential, result: nil, followUps: []))
         last.answer(.outcome(.changed(claimedJob())))
         // The worker is done with the job and claims the next one. A heartbeat may still arrive first.
         while let next = await running.requests.next() {
@@ -265,7 +265,7 @@ extension FakeNode.Received {
     @Test func `a handler that could not begin gives its job back without a failure, and claims pause`() async throws {
         var running = try await start { _ in throw JobboardWorker.CannotRun("no memory", isPassing: true) }
         let received = try await running.next()
-        #expect(received.command?.command == .abandon(holder, delayMilliseconds: nil, failure: nil))
+        #expect(received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
         let answered = ContinuousClock.now
         received.answer(.outcome(.changed(claimedJob())))
         let next = try #require(await running.requests.next())
@@ -277,7 +277,7 @@ extension FakeNode.Received {
     @Test func `a worker whose handlers can't begin ends, its job given back`() async throws {
         var running = try await start { _ in throw JobboardWorker.CannotRun("no program", isPassing: false) }
         let received = try await running.next()
-        #expect(received.command?.command == .abandon(holder, delayMilliseconds: nil, failure: nil))
+        #expect(received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
         received.answer(.outcome(.changed(claimedJob())))
         await #expect(throws: JobboardWorker.CannotRun("no program", isPassing: false)) { try await running.run.value }
         await running.client.shutdown()

@@ -37,7 +37,7 @@ import WireFormat
         #expect(answers.count == 100 && answers.allSatisfy { $0.count == jobs })
     }
 
-    @Test func `copies that waited for the claim under way are answered within the budget too`() throws {
+    @Test func `copies that waited for the claim in flight are answered within the budget too`() throws {
         var node = try LoneEngine { $0.scannedRecordsPerTurn = 20 }
         try node.turn((0..<10).map { _ in node.post() })
         _ = node.takeReplies()
@@ -58,7 +58,7 @@ import WireFormat
 
     @Test func `another request under the number of a large claim is refused`() throws {
         var (node, call) = try stage()
-        call.command = .extend(Holder(board: "default", job: JobID(high: 8, low: 1), who: "w"), leaseMilliseconds: nil)
+        call.command = .extend(ClaimCredential(board: "default", job: JobID(high: 8, low: 1), who: "w"), leaseMilliseconds: nil)
         try node.turn(copies(1, of: call, to: &node))
         guard case .outcome(.refused(let error))? = node.takeReplies().first?.response else {
             throw JobboardError(.unavailable, "no refusal")
@@ -66,15 +66,15 @@ import WireFormat
         #expect(error.code == .invalidArgument && error.outcome == .unknown)
     }
 
-    /// The extend is proposed while the claim is under way, so that only the log's order tells that its number was used.
-    @Test func `another request under the number of a claim that is under way is refused by the log`() throws {
+    /// The extend is proposed while the claim is in flight, so that only the log's order tells that its number was used.
+    @Test func `another request under the number of a claim that is in flight is refused by the log`() throws {
         var (node, _) = try stage()
         try node.turn((0..<10).map { _ in node.post() })
         _ = node.takeReplies()
         node.diskIsStalled = true
         let claim = node.claim(count: 10)
         guard case .request(_, .write(var call, _)) = claim else { preconditionFailure("no write") }
-        call.command = .extend(Holder(board: "default", job: JobID(high: 8, low: 1), who: "w"), leaseMilliseconds: nil)
+        call.command = .extend(ClaimCredential(board: "default", job: JobID(high: 8, low: 1), who: "w"), leaseMilliseconds: nil)
         try node.turn([claim] + copies(3, of: call, to: &node))
         node.diskIsStalled = false
         try node.turn([])
@@ -88,7 +88,9 @@ import WireFormat
         try node.turn([node.post()])
         try node.turn([node.claim()])
         let job = try #require(node.takeReplies().compactMap(\.claimed).first?.first)
-        try node.turn([node.write(.consume(Holder(board: "default", job: job.id, who: "w"), result: large, followUps: []))])
+        try node.turn([
+            node.write(.consume(ClaimCredential(board: "default", job: job.id, who: "w"), result: large, followUps: []))
+        ])
         _ = node.takeReplies()
         try node.turn(
             (0..<50).map { _ in node.request(1, .waitForEnd(board: "default", job: job.id, milliseconds: 1000)) },

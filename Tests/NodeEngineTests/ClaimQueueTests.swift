@@ -44,25 +44,25 @@ import Testing
         }
     }
 
-    @Test func `a claim is proposed while claims under way leave a job, and parked otherwise`() {
+    @Test func `a claim is proposed while claims in flight leave a job, and parked otherwise`() {
         let machine = Self.machine(jobs: 1)
         var queue = ClaimQueue(Self.settings())
         #expect(admit(Self.write(10), to: &queue, in: machine) == "propose")
         queue.queued(Self.write(10), Self.want, in: machine)
-        #expect(queue.jobsUnderWay(on: "b") == 1 && !queue.hasSpareJobs(on: "b", in: machine))
+        #expect(queue.jobsInFlight(on: "b") == 1 && !queue.hasSpareJobs(on: "b", in: machine))
         #expect(admit(Self.write(11), to: &queue, in: machine) == "park behind others")
         #expect(admit(Self.write(12), to: &queue, in: Self.machine(jobs: 0)) == "park")
         #expect(admit(Self.write(13, waits: false), to: &queue, in: machine) == "propose")
     }
 
-    @Test func `copies of a claim under way wait for its outcome, up to a limit`() {
+    @Test func `copies of a claim in flight wait for its outcome, up to a limit`() {
         let machine = Self.machine(jobs: 1)
         var queue = ClaimQueue(Self.settings { $0.claimCopies = 1 })
         queue.queued(Self.write(10), Self.want, in: machine)
         #expect(admit(Self.write(10, request: 20), to: &queue, in: machine) == "wait")
         #expect(admit(Self.write(10, request: 21), to: &queue, in: machine) == "refuse: \(Budget.claimCopies.name)")
         queue.applied(Self.write(10))
-        #expect(queue.jobsUnderWay(on: "b") == 0)
+        #expect(queue.jobsInFlight(on: "b") == 0)
         let settlement = queue.settle(Self.write(10), Self.want, gotNothing: false, now: 0)
         let answered: [Write]? = if case .answer(let copies) = settlement { copies } else { nil }
         #expect(answered?.map(\.client.request) == [20])
@@ -83,7 +83,7 @@ import Testing
         }
     }
 
-    @Test func `a leader that is deposed hands back the claims that wait, and forgets those under way`() {
+    @Test func `a leader that is deposed hands back the claims that wait, and forgets those in flight`() {
         let machine = Self.machine(jobs: 1)
         var queue = ClaimQueue(Self.settings())
         queue.queued(Self.write(10), Self.want, in: machine)

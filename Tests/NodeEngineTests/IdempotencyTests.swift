@@ -44,7 +44,7 @@ import WireFormat
         #expect(answer(to: different, node.takeReplies())?.commandOutcome?.refusal?.code == .idempotencyKeyReused)
     }
 
-    @Test func `a request that comes while the first one is under way shares its outcome`() throws {
+    @Test func `a request that comes while the first one is in flight shares its outcome`() throws {
         var node = try LoneEngine()
         try openOther(&node)
         node.diskIsStalled = true

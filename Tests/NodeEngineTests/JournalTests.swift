@@ -114,7 +114,8 @@ import WireFormat
         for _ in 0..<20 {
             try post(100, to: &node)
             try node.turn([
-                node.write(.extend(Holder(board: "default", job: job.id, who: "w", fence: nil), leaseMilliseconds: 600_000))
+                node.write(
+                    .extend(ClaimCredential(board: "default", job: job.id, who: "w", fence: nil), leaseMilliseconds: 600_000))
             ])
         }
         _ = node.takeReplies()
@@ -214,8 +215,8 @@ import WireFormat
         var node = try node(journal(disk, maxBytes: 2 << 20))
         try node.turn([node.post("gone"), node.claim("gone")])
         let job = try #require(node.takeReplies().compactMap(\.claimed).first?.first)
-        let holder = Holder(board: "default", job: job.id, who: "w")
-        try node.turn([node.write(.consume(holder, result: nil, followUps: []))])
+        let credential = ClaimCredential(board: "default", job: job.id, who: "w")
+        try node.turn([node.write(.consume(credential, result: nil, followUps: []))])
         try node.turn([node.write(.purge(board: "default", job: job.id))])
         for posts in [0, 500, 20_000] {
             try post(posts, to: &node)

@@ -6,7 +6,7 @@ import Testing
 @Suite struct MemoryHeadroomTests {
     private let post = Command.post(
         board: "b", jobs: [NewJob(name: "n", details: Array("\"\(String(repeating: "x", count: 398))\"".utf8))])
-    private let holder = Holder(board: "default", job: JobID(high: 1, low: 1), who: "w")
+    private let credential = ClaimCredential(board: "default", job: JobID(high: 1, low: 1), who: "w")
 
     private func headroom(used: Int, limit: UInt64?) -> MemoryHeadroom {
         var headroom = MemoryHeadroom()
@@ -14,14 +14,14 @@ import Testing
         return headroom
     }
 
-    @Test func `posts are refused when they would take more than nine tenths, and what is under way counts`() {
+    @Test func `posts are refused when they would take more than nine tenths, and what is in flight counts`() {
         var headroom = headroom(used: 84_000, limit: 100_000)
         #expect(!headroom.isShort)
         var taken = 0
         while taken < 100, headroom.refusal(of: post) == nil { taken += 1 }
-        #expect(taken == 6000 / post.facts.growth && headroom.underWay == UInt64(taken * post.facts.growth))
+        #expect(taken == 6000 / post.facts.growth && headroom.inFlight == UInt64(taken * post.facts.growth))
         for _ in 0..<taken { headroom.settled(post) }
-        #expect(headroom.underWay == 0 && headroom.isShort, "a refused post begins a shortage")
+        #expect(headroom.inFlight == 0 && headroom.isShort, "a refused post begins a shortage")
         headroom.refresh(used: 84_000, limit: 100_000)
         #expect(!headroom.isShort && headroom.refusal(of: post) == nil)
     }
@@ -29,18 +29,18 @@ import Testing
     @Test func `results, failures and follow-ups draw on the reserve, and the rest is always taken`() {
         var headroom = headroom(used: 95_000, limit: 100_000)
         let job = NewJob(name: "n")
-        let withFollowUp = Command.consume(holder, result: nil, followUps: [job])
-        let withResult = Command.consume(holder, result: [0x31], followUps: [])
-        let failed = Command.abandon(holder, delayMilliseconds: nil, failure: "f")
+        let withFollowUp = Command.consume(credential, result: nil, followUps: [job])
+        let withResult = Command.consume(credential, result: [0x31], followUps: [])
+        let failed = Command.abandon(credential, delayMilliseconds: nil, failure: "f")
         #expect(headroom.isShort && headroom.refusal(of: post)?.code == .readOnly)
         for command in [withFollowUp, withResult, failed] { #expect(headroom.refusal(of: command) == nil) }
         headroom.refresh(used: 100_000, limit: 100_000)
         for command in [withFollowUp, withResult, failed] { #expect(headroom.refusal(of: command)?.code == .readOnly) }
         let plain: [Command] = [
-            .claim(board: "default", job: holder.job, who: "w", leaseMilliseconds: nil),
+            .claim(board: "default", job: credential.job, who: "w", leaseMilliseconds: nil),
             .claimNext(ClaimNext(board: "b", who: "w")),
-            .extend(holder, leaseMilliseconds: nil), .abandon(holder, delayMilliseconds: nil, failure: nil),
-            .consume(holder, result: nil, followUps: []), .closeSession, .purge(board: "default", job: holder.job),
+            .extend(credential, leaseMilliseconds: nil), .abandon(credential, delayMilliseconds: nil, failure: nil),
+            .consume(credential, result: nil, followUps: []), .closeSession, .purge(board: "default", job: credential.job),
             .startBulk(BulkRequest(board: "default", filter: JobFilter(), action: .purge)),
         ]
         for command in plain { #expect(headroom.refusal(of: command) == nil) }

@@ -71,7 +71,7 @@ import WireFormat
         let greedy = node.claim("rare", count: 100)
         let modest = node.claim("work")
         try node.turn([greedy, modest])
-        // The first job wakes the greedy claim; while that is under way, the others might go to it as well.
+        // The first job wakes the greedy claim; while that is in flight, the others might go to it as well.
         try node.turn([node.post("rare"), node.post("work"), node.post("work")])
         let served = node.takeReplies().filter { $0.claimed != nil }
         #expect(Set(served.map(\.client)) == [greedy.client, modest.client])

@@ -28,7 +28,8 @@ import WireFormat
         let wait = node.request(1, .waitForEnd(board: "default", job: job.id, milliseconds: 5000))
         try node.turn([wait])
         #expect(node.takeReplies().isEmpty)
-        try node.turn([node.write(.consume(Holder(board: "default", job: job.id, who: "w"), result: nil, followUps: []))])
+        try node.turn([node.write(.consume(ClaimCredential(board: "default", job: job.id, who: "w"), result: nil, followUps: []))]
+        )
         let ended = node.takeReplies().filter { $0.client == wait.client }
         guard case .job(let seen)? = ended.first?.response else { throw JobboardError(.unavailable, "no answer") }
         #expect(seen.state == .complete)

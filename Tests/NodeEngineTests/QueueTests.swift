@@ -98,7 +98,7 @@ import WireFormat
     }
 
     /// A block is applied in one turn, and a claim of 30 bytes may take 1,024 jobs.
-    @Test func `claims of many jobs are spread over blocks, one of which is under way at a time`() throws {
+    @Test func `claims of many jobs are spread over blocks, one of which is in flight at a time`() throws {
         var node = try LoneEngine { $0.claimedJobs = 10 }
         for _ in 0..<8 { try node.turn((0..<10).map { _ in node.post() }) }
         _ = node.takeReplies()

@@ -35,7 +35,7 @@ import WireFormat
         #expect(first.count + second.count + pages(node.takeReplies()).count == 21)
     }
 
-    @Test func `a connection may have a limited number of listings under way, and the rest is refused`() throws {
+    @Test func `a connection may have a limited number of listings in flight, and the rest is refused`() throws {
         var node = try filled { $0.listingsPerConnection = 4 }
         try node.turn([.connectionOpened(2)])
         try node.turn((0..<6).map { _ in node.request(1, list) } + [node.request(2, list)])

@@ -198,12 +198,12 @@ import WireFormat
     }
 
     @Test func `a client that says nothing has as long as the budget for a greeting`() throws {
-        let harness = try ClientHandlerHarness { $0[.greetingTime] = 700 }
+        let harness = try ClientHandlerHarness { $0[.handshakeTime] = 700 }
         harness.loop.advanceTime(by: .milliseconds(699))
         #expect(!harness.node.isGone)
         harness.loop.advanceTime(by: .milliseconds(1))
         #expect(harness.node.isGone)
-        let polite = try ClientHandlerHarness { $0[.greetingTime] = 700 }
+        let polite = try ClientHandlerHarness { $0[.handshakeTime] = 700 }
         try polite.greet()
         polite.loop.advanceTime(by: .seconds(60))
         #expect(!polite.node.isGone)

@@ -5,7 +5,7 @@ import Testing
 
 @Suite struct ConnectionTableTests {
     private let limits = ConnectionTable.Limits(
-        total: 130, greeting: 30, greetingPerAddress: 10, peerGreeting: 8, peerGreetingPerAddress: 4)
+        total: 130, greeting: 30, handshakesPerAddress: 10, peerHandshakes: 8, peerHandshakesPerAddress: 4)
 
     private func address(_ number: Int) throws -> ConnectionAddress {
         ConnectionAddress(try SocketAddress(ipAddress: "10.0.\(number / 256).\(number % 256)", port: 1))

@@ -73,7 +73,7 @@ import WireFormat
         }
         try channel.writeInbound(ByteBuffer(bytes: proof))
         #expect(node.met == [NodeID(1)])
-        loop.advanceTime(by: context.greetingTime + .milliseconds(1))
+        loop.advanceTime(by: context.handshakeTime + .milliseconds(1))
         #expect(lines.reasons == [StreamText.ownDiskIsSlow])
         _ = try? channel.finish(acceptAlreadyClosed: true)
     }

@@ -47,7 +47,7 @@ import WireFormat
         #expect(jobs(node.answered(Self.claim(worker, 2))) == 1, "the job is still there")
     }
 
-    @Test func `a copy of a claim under way gets what the first gets`() throws {
+    @Test func `a copy of a claim in flight gets what the first gets`() throws {
         var node = try LoneNode()
         let (worker, poster) = (try node.session(), try node.session())
         node.ask(Self.post(poster, 1))

@@ -52,9 +52,9 @@ private func answer(_ words: [String], _ operation: Operation) throws -> Operati
             })
     case (.extend, "ok"), (.consume, "ok"), (.abandon, "ok"): return .done(state: nil)
     case (.owner, "none"): return .seen(state: nil, owner: nil, fence: nil)
-    case (.show, _) where JobState(word: word) != nil:
+    case (.show, _) where JobState(name: word) != nil:
         return .seen(
-            state: JobState(word: word), owner: words.count > 1 ? words[1] : nil, fence: words.count > 2 ? UInt64(words[2]) : nil)
+            state: JobState(name: word), owner: words.count > 1 ? words[1] : nil, fence: words.count > 2 ? UInt64(words[2]) : nil)
     case (.owner, _) where !word.contains("_"): return .seen(state: nil, owner: word, fence: nil)
     default: return .refused(code: word, owner: words.count > 1 ? words[1] : nil)
     }

@@ -84,7 +84,9 @@ import WireFormat
 
         mutating func consume(_ job: Job, followUps: [NewJob] = []) throws -> Response? {
             try ask(
-                .consume(Holder(board: "default", job: job.id, who: "w", fence: job.fence!), result: nil, followUps: followUps))
+                .consume(
+                    ClaimCredential(board: "default", job: job.id, who: "w", fence: job.fence!), result: nil, followUps: followUps
+                ))
         }
     }
 

@@ -152,11 +152,11 @@ import Testing
         while machine.claimableCount(board: Self.board) > 0 { _ = try #require(try send(claim)) }
         let failure = String(repeating: "f", count: Self.limits.failureBytes)
         for (offset, job) in small.enumerated() {
-            let holder = Holder(board: Self.board, job: job.id, who: Self.who)
+            let credential = ClaimCredential(board: Self.board, job: job.id, who: Self.who)
             let verdict: Command =
                 offset < 100
-                ? .consume(holder, result: Self.largeText, followUps: [])
-                : .abandon(holder, delayMilliseconds: nil, failure: failure)
+                ? .consume(credential, result: Self.largeText, followUps: [])
+                : .abandon(credential, delayMilliseconds: nil, failure: failure)
             _ = try #require(try send(verdict))
         }
         try repeatAll()
@@ -182,8 +182,8 @@ import Testing
             job.key = "k\(number)"
             return job
         }
-        let holder = Holder(board: Self.board, job: JobID(high: .max, low: 1), who: Self.who)
-        let consume = Command.consume(holder, result: Self.largeText, followUps: followUps)
+        let credential = ClaimCredential(board: Self.board, job: JobID(high: .max, low: 1), who: Self.who)
+        let consume = Command.consume(credential, result: Self.largeText, followUps: followUps)
         #expect(try #require(try send(consume)) < 4096)
     }
 }

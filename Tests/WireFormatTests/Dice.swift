@@ -100,7 +100,9 @@ struct Dice: RandomNumberGenerator {
         return Elsewhere(reasons[below(4)], addresses: (0..<below(9)).map { _ in text() }, retryMilliseconds: small())
     }
 
-    private mutating func holder() -> Holder { Holder(board: text(), job: jobID(), who: text(), fence: maybe { $0.number() }) }
+    private mutating func credential() -> ClaimCredential {
+        ClaimCredential(board: text(), job: jobID(), who: text(), fence: maybe { $0.number() })
+    }
 
     private mutating func contentDigest() -> ContentDigest { ContentDigest(high: next(), low: next()) }
 
@@ -141,10 +143,10 @@ struct Dice: RandomNumberGenerator {
                 board: text(), job: jobID(), who: text(), leaseMilliseconds: maybe { $0.small() },
                 session: maybe { $0.sessionKey() }),
             .claimNext(claimNext()),
-            .extend(holder(), leaseMilliseconds: maybe { $0.small() }, progress: maybe { $0.bytes() }),
-            .abandon(holder(), delayMilliseconds: maybe { $0.number() }, failure: maybe { $0.text() }),
-            .consume(holder(), result: maybe { $0.bytes() }, followUps: list { $0.newJob() }),
-            .trash(holder(), reason: maybe { $0.text() }), .restore(board: text(), job: jobID()),
+            .extend(credential(), leaseMilliseconds: maybe { $0.small() }, progress: maybe { $0.bytes() }),
+            .abandon(credential(), delayMilliseconds: maybe { $0.number() }, failure: maybe { $0.text() }),
+            .consume(credential(), result: maybe { $0.bytes() }, followUps: list { $0.newJob() }),
+            .trash(credential(), reason: maybe { $0.text() }), .restore(board: text(), job: jobID()),
             .purge(board: text(), job: jobID()), .set(board: text(), job: jobID(), changes()),
             .release(board: text(), job: jobID(), reason: text(), toTrash: coin()),
             .pause(pauseRequest()), .resume(board: text(), name: maybe { $0.text() }, flow()),

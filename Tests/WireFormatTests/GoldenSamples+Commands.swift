@@ -3,7 +3,7 @@ import BoardRules
 import WireFormat
 
 extension GoldenSamples {
-    static let holder = Holder(board: "d", job: id, who: "w", fence: 9)
+    static let credential = ClaimCredential(board: "d", job: id, who: "w", fence: 9)
 
     static var changes: JobChanges {
         var changes = JobChanges()
@@ -47,19 +47,19 @@ extension GoldenSamples {
             ),
             "0500ac0205010f0164017702b0ea010a016e00000000000001020000000000000304"),
         command(
-            "extend", .extend(holder, leaseMilliseconds: 30_000, progress: [0x31]),
+            "extend", .extend(credential, leaseMilliseconds: 30_000, progress: [0x31]),
             "0600ac02050107016400112233445546778899aabbccddeeff017709b0ea010131"
         ),
         command(
-            "abandon", .abandon(holder, delayMilliseconds: 5, failure: "f"),
+            "abandon", .abandon(credential, delayMilliseconds: 5, failure: "f"),
             "0700ac02050107016400112233445546778899aabbccddeeff017709050166"),
         command(
-            "consume", .consume(holder, result: [0x31], followUps: [NewJob(id: id, name: "n")]),
+            "consume", .consume(credential, result: [0x31], followUps: [NewJob(id: id, name: "n")]),
             """
             0800ac02050107016400112233445546778899aabbccddeeff017709013101000200112233445546778899aabbccddeeff016e\
             00
             """),
-        command("trash", .trash(holder, reason: "f"), "0900ac02050103016400112233445546778899aabbccddeeff0177090166"),
+        command("trash", .trash(credential, reason: "f"), "0900ac02050103016400112233445546778899aabbccddeeff0177090166"),
         command("restore", .restore(board: "d", job: id), "0a00ac020501016400112233445546778899aabbccddeeff"),
         command("purge", .purge(board: "d", job: id), "0b00ac020501016400112233445546778899aabbccddeeff"),
         command("set", .set(board: "d", job: id, changes), "0c00ac0205010f01d00f01016104016400112233445546778899aabbccddeeff"),

@@ -21,10 +21,10 @@ import WireFormat
         again.traceparent = "00-1-1-01"
         #expect(again.id != Self.job.id)
         #expect(try key(.post(board: "b", jobs: [again])) == key(.post(board: "b", jobs: [Self.job])))
-        let holder = Holder(board: "b", job: Self.job.id, who: "w")
+        let credential = ClaimCredential(board: "b", job: Self.job.id, who: "w")
         #expect(
-            try key(.consume(holder, result: nil, followUps: [again]))
-                == key(.consume(holder, result: nil, followUps: [Self.job])))
+            try key(.consume(credential, result: nil, followUps: [again]))
+                == key(.consume(credential, result: nil, followUps: [Self.job])))
     }
 
     @Test func `the session that is to own a claim makes no difference`() throws {

@@ -88,9 +88,9 @@ struct NewerMessageTests {
             name: event.name)
         let batch = Response.events(EventBatch(after: .init(text: "a"), events: [new], through: .init(text: "b")))
         #expect(try body(of: batch, number: 5).withUnsafeBytes { try ClientCodec.decodeResponse($0) } == (5, batch))
-        #expect(new.kind.word == "UNKNOWN_99" && !new.kind.isKnown)
-        #expect(JobEvent.Kind(word: "UNKNOWN_99") == nil)
-        for kind in JobEvent.Kind.allCases { #expect(kind.isKnown && JobEvent.Kind(word: kind.word) == kind) }
+        #expect(new.kind.name == "UNKNOWN_99" && !new.kind.isKnown)
+        #expect(JobEvent.Kind(name: "UNKNOWN_99") == nil)
+        for kind in JobEvent.Kind.allCases { #expect(kind.isKnown && JobEvent.Kind(name: kind.name) == kind) }
     }
 
     @Test func `an unknown answer names the request that it is for`() throws {

@@ -120,7 +120,7 @@ function facts(node, leader) {
   const list = (some) => `node ${some.map((member) => member.node).join(', ')}`;
   return [
     ['Log applied', count(status.applied)],
-    // What is under way at this moment is no lag.
+    // What is in flight at this moment is no lag.
     node !== leader && ['Behind the leader', lag === undefined ? 'unknown' : lag > 100 ? plural(lag, 'entry', 'entries') : 'no', lag > 1000],
     ['Log on disk', `${bytes(status.stored_bytes)} in ${bytes(status.disk_bytes)}`],
     ['Snapshot', status.snapshot_index ? `up to entry ${count(status.snapshot_index)}` : 'none yet'],

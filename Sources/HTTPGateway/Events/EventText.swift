@@ -28,7 +28,7 @@ struct EventText: Sendable {
             var json = JSONWriter()
             json.write(event)
             switch form {
-            case .serverSent: addMessage(event.kind.word, id: event.cursor, json)
+            case .serverSent: addMessage(event.kind.name, id: event.cursor, json)
             case .lines: bytes += json.bytes + [UInt8(ascii: "\n")]
             }
         }

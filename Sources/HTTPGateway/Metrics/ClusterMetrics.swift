@@ -48,7 +48,7 @@ package enum ClusterMetrics {
             name: "raft_leader_changes_total", kind: "counter",
             help: "Times that the node had another leader, by why it lost the one before."
         ) { status in
-            LeaderChangeReason.allCases.map { ([("reason", $0.word)], Double(status.leaderChanges.count($0))) }
+            LeaderChangeReason.allCases.map { ([("reason", $0.name)], Double(status.leaderChanges.count($0))) }
         },
         .gauge("raft_last_index", "The last entry of the node's log.") { $0.lastIndex },
         .gauge("raft_commit_index", "The last entry that the node knows to be committed.") { $0.commit },

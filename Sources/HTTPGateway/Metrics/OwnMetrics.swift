@@ -12,7 +12,7 @@ enum OwnMetrics {
         add(services.meters.reading, services.activity.count, labels, to: &text)
         text.head("events_total", "counter", "Events of the cluster by board and kind, as this node applied them.")
         for (board, kind, count) in services.tail.counts.lines {
-            text.line("events_total", labels + [("board", board), ("event", kind.word)], Double(count))
+            text.line("events_total", labels + [("board", board), ("event", kind.name)], Double(count))
         }
         BoardMetrics.add(services.recent.boards, labels, now: Clock.now, to: &text)
         add(ProcessReading(), labels, to: &text)

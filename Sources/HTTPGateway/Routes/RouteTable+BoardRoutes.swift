@@ -47,7 +47,7 @@ extension RouteTable {
         ) { request, services throws(Problem) in
             let read = try await services.read(request)
             let count = try await services.client.count(
-                on: request.board, state: request.text("state").flatMap { JobState(word: $0) }, fresh: read.isFresh)
+                on: request.board, state: request.text("state").flatMap { JobState(name: $0) }, fresh: read.isFresh)
             return .json(read: read) { json in
                 json.beginObject()
                 json.field("count", UInt64(count))

@@ -104,7 +104,7 @@ extension RouteRequest {
             guard changes.jobChanges != JobChanges() else { throw .invalid("nothing to change was given", key: "changes") }
             return .set(changes.jobChanges)
         }
-        guard let action = BulkAction(word: word) else { throw .invalid("unknown action", key: "action") }
+        guard let action = BulkAction(name: word) else { throw .invalid("unknown action", key: "action") }
         return action
     }
 }

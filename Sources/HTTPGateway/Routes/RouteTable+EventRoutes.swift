@@ -36,7 +36,7 @@ extension RouteTable {
         let conditions = try request.filter()
         if let refusal = conditions.refusalForEvents { throw .invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
-            board: request.path["board"], kinds: (request.query["kinds"] ?? []).compactMap { JobEvent.Kind(word: $0) },
+            board: request.path["board"], kinds: (request.query["kinds"] ?? []).compactMap { JobEvent.Kind(name: $0) },
             job: request.text("job").flatMap { JobID($0) }, matcher: FilterMatcher(conditions, now: Clock.now))
         let seen = request.headers[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last

@@ -62,7 +62,7 @@ extension RouteTable {
         ) { request, services throws(Problem) in
             .job(
                 try await services.client.extend(
-                    request.job, on: request.board, request.holder, lease: request.body.milliseconds("lease_ms"),
+                    request.job, on: request.board, request.credential, lease: request.body.milliseconds("lease_ms"),
                     progress: request.body.json("progress")))
         },
         Route(
@@ -72,7 +72,7 @@ extension RouteTable {
         ) { request, services throws(Problem) in
             .job(
                 try await services.client.abandon(
-                    request.job, on: request.board, request.holder, delay: request.body.milliseconds("delay_ms"),
+                    request.job, on: request.board, request.credential, delay: request.body.milliseconds("delay_ms"),
                     failure: request.body.string("failure")))
         },
         Route(
@@ -117,7 +117,7 @@ extension RouteTable {
         }
         return .job(
             try await services.client.consume(
-                request.job, on: request.board, request.holder, result: request.body.json("result"), followUps: followUps))
+                request.job, on: request.board, request.credential, result: request.body.json("result"), followUps: followUps))
     }
 
     private static func show(
@@ -135,7 +135,7 @@ extension RouteTable {
     }
 
     private static func list(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
-        let states = JobStates((request.query["state"] ?? []).compactMap { JobState(word: $0) })
+        let states = JobStates((request.query["state"] ?? []).compactMap { JobState(name: $0) })
         let filter = try request.filter(adding: [
             .state(states), request.text("owner").map { .owner($0) }, request.text("name").map { .name($0) },
             request.text("tag").map { .tag($0) }, request.text("key").map { .key($0) },
@@ -169,8 +169,8 @@ extension RouteTable {
 }
 
 extension RouteRequest {
-    var holder: BoardClient.Holder {
-        BoardClient.Holder(who: body.string("who") ?? "", fence: body.number("fence"))
+    var credential: BoardClient.Credential {
+        BoardClient.Credential(who: body.string("who") ?? "", fence: body.number("fence"))
     }
 
     /// The trace context of the request. One that is no trace context is ignored, as the W3C demands.

@@ -12,7 +12,7 @@ extension RouteTable {
         ) { request, services throws(Problem) in
             .job(
                 try await services.client.trash(
-                    request.job, on: request.board, request.holder, reason: request.body.string("reason")))
+                    request.job, on: request.board, request.credential, reason: request.body.string("reason")))
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/restore", operation: "restoreJob",
@@ -52,7 +52,7 @@ extension RequestJSON {
     /// Changes to a job, as `Schemas.set` has them.
     var jobChanges: JobChanges {
         var changes = JobChanges()
-        changes.priority = string("priority").flatMap { JobPriority(word: $0) }
+        changes.priority = string("priority").flatMap { JobPriority(name: $0) }
         changes.notBefore = string("not_before").flatMap { RFC3339.parse($0) }
         changes.tags = has("tags") ? strings("tags") : nil
         changes.maxFailures = number("max_failures").map { Int(clamping: $0) }

@@ -3,7 +3,7 @@ import BoardRules
 /// The schemas of bulk operations.
 extension Schemas {
     private static let rate = Schema.number(UInt64(limits.bulkRate.lowerBound)...UInt64(limits.bulkRate.upperBound))
-    private static let action = Schema.word(BulkAction.plain.map(\.word) + ["set"])
+    private static let action = Schema.word(BulkAction.plain.map(\.name) + ["set"])
     private static let filterOfAll = Schema.text(bytes: 0...limits.filterBytes)
 
     static let bulk = Schema.object([
@@ -29,7 +29,7 @@ extension Schemas {
                         .required("priority", .nullable(priority)), .required("not_before", .nullable(moment)),
                         .required("tags", .nullable(tags)), .required("max_failures", .nullable(anyNumber)),
                     ]))),
-            .required("state", .word(BulkOperation.State.allCases.map(\.word))),
+            .required("state", .word(BulkOperation.State.allCases.map(\.name))),
             .required("examined", anyNumber, "How many jobs it has looked at."),
             .required("expected", anyNumber, "About how many it has to look at."),
             .required("matched", anyNumber), .required("changed", anyNumber),

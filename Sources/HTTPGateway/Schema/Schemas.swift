@@ -57,9 +57,9 @@ enum Schemas {
     static let filter = Schema.text(bytes: 1...limits.filterBytes)
     static let anyText = Schema.free(bytes: 16 << 20)
     static let anyNumber = Schema.number(0...largestNumber)
-    static let state = Schema.word(JobState.allCases.map(\.word))
-    static let priority = Schema.word(JobPriority.allCases.map(\.word))
-    static let eventKind = Schema.word(JobEvent.Kind.allCases.map(\.word))
+    static let state = Schema.word(JobState.allCases.map(\.name))
+    static let priority = Schema.word(JobPriority.allCases.map(\.name))
+    static let eventKind = Schema.word(JobEvent.Kind.allCases.map(\.name))
     static let lease = Schema.number(
         UInt64(limits.leaseMilliseconds.lowerBound)...UInt64(limits.leaseMilliseconds.upperBound))
     static let wait = Schema.number(0...largestNumber)
@@ -90,7 +90,7 @@ enum Schemas {
             .optional("key", name, "One job at a time can hold it. Another post with it answers that job."),
             .optional("key_until", keyEnd, "When another job can have the key: claimed, ended (the default) or a time."),
             .optional("key_for_ms", delay, "The same as a time after the post."),
-            .optional("on_conflict", .word(KeyConflict.allCases.map(\.word)), "What to do if another job has the key."),
+            .optional("on_conflict", .word(KeyConflict.allCases.map(\.name)), "What to do if another job has the key."),
             .optional("book", book),
             .optional("not_before", moment),
             .optional("delay_ms", delay),
@@ -125,26 +125,26 @@ enum Schemas {
     ])
     static let claimFromBoards = Schema.object(next + [.required("boards", .array(weighted, count: 1...16))])
 
-    private static let holder: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
+    private static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extend = Schema.object(
-        holder + [
+        credential + [
             .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
             .optional(
                 "progress", .json(bytes: limits.progressBytes), "How far the work has come, for the next owner."),
         ])
     static let abandon = Schema.object(
-        holder + [
+        credential + [
             .optional("delay_ms", delay),
             .optional("failure", .free(bytes: limits.failureBytes), "Counts as a failure, with this text."),
         ])
     static let consume = Schema.object(
-        holder + [
+        credential + [
             .optional("result", json),
             .optional("post", .array(newJob, count: 0...limits.postJobs), "Jobs to post to the same board in the same step."),
         ])
 
     private static let reason = Schema.free(bytes: limits.failureBytes)
-    static let trash = Schema.object(holder + [.optional("reason", reason)])
+    static let trash = Schema.object(credential + [.optional("reason", reason)])
     static let release = Schema.object([
         .required("reason", reason, "Told to everybody who watches the board."),
         .optional("trash", .bool, "Moves the job to the trash instead of giving it back."),

@@ -1,6 +1,6 @@
 import NIOConcurrencyHelpers
 
-/// Waits and streams that are under way: each ends when its client goes away, and all when the gateway shuts down.
+/// Waits and streams that are in flight: each ends when its client goes away, and all when the gateway shuts down.
 final class Activity: Sendable {
     private struct State {
         var cancels: [UInt64: @Sendable () -> Void] = [:]

@@ -193,8 +193,8 @@ extension ClientStateMachine {
     /// Gives back jobs that were claimed for a caller that has gone.
     private mutating func giveBack(_ jobs: [Job], claimedBy who: String, now: Moment) {
         for job in jobs {
-            let holder = Holder(board: job.board, job: job.id, who: who, fence: job.fence)
-            let command = Command.abandon(holder, delayMilliseconds: nil, failure: nil)
+            let credential = ClaimCredential(board: job.board, job: job.id, who: who, fence: job.fence)
+            let command = Command.abandon(credential, delayMilliseconds: nil, failure: nil)
             file(.write(command), timeout: configuration.orphanedClaimTimeout, waiter: nil, now: now)
         }
     }

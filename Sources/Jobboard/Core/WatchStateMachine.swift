@@ -45,7 +45,7 @@ package struct WatchStateMachine: Sendable {
     private let board: String?
     private let filter: JobFilter
     private let cluster: String
-    private let greeting: Int64
+    private let handshakeTimeout: Int64
     private let learnsNodes: Bool
     /// Where the watch continues; nil until a node has reported where it begins. Only nodes read its text.
     private var cursor: JobEvent.Cursor?
@@ -56,11 +56,11 @@ package struct WatchStateMachine: Sendable {
     ///   - board: nil for all boards.
     ///   - cursor: where the watch begins; nil for events from now on.
     ///   - filter: which events the node sends.
-    ///   - greeting: how long a node may take to send its hello, and again to accept the watch, in nanoseconds.
+    ///   - handshakeTimeout: how long a node may take to send its hello, and again to accept the watch, in nanoseconds.
     ///   - learnsNodes: whether to use all nodes of the cluster, not only those in `nodes`.
     package init(
         nodes: [String], board: String?, after cursor: JobEvent.Cursor?, filter: JobFilter = JobFilter(), cluster: String,
-        greeting: Int64, backoff: Backoff.Span = Backoff.Span(), learnsNodes: Bool = true, seed: UInt64
+        handshakeTimeout: Int64, backoff: Backoff.Span = Backoff.Span(), learnsNodes: Bool = true, seed: UInt64
     ) {
         var random = SplitMix64(seed: seed)
         directory = NodeDirectory(nodes: nodes, start: Int(random.next() >> 33))
@@ -68,7 +68,7 @@ package struct WatchStateMachine: Sendable {
         self.board = board
         self.filter = filter
         self.cluster = cluster
-        self.greeting = greeting
+        self.handshakeTimeout = handshakeTimeout
         self.learnsNodes = learnsNodes
         self.cursor = cursor
     }
@@ -89,7 +89,7 @@ package struct WatchStateMachine: Sendable {
     /// Nil if this connection is no longer wanted.
     package mutating func connected(_ which: UInt64, now: Moment) -> [Action]? {
         guard which == connection, case .connecting(let node) = state else { return nil }
-        state = .greeting(node, until: now.adding(greeting))
+        state = .greeting(node, until: now.adding(handshakeTimeout))
         return []
     }
 
@@ -97,7 +97,7 @@ package struct WatchStateMachine: Sendable {
         guard which == connection, case .greeting(let node, _) = state else { return [] }
         guard cluster.isEmpty || hello.cluster == cluster else { return leave(now: now) }
         if learnsNodes { directory.learned(members: hello.members) }
-        state = .asking(node, until: now.adding(greeting))
+        state = .asking(node, until: now.adding(handshakeTimeout))
         return [.send(.watch(board: board, after: cursor, filter: filter))]
     }
 

@@ -54,7 +54,7 @@ struct BulkOptions: ParsableArguments {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 guard preview.matched > preview.skipped, try confirmation.allows(deed(request, preview)) else {
-                    if preview.sample.isEmpty { Console.note("there is no job to \(request.action.word)") }
+                    if preview.sample.isEmpty { Console.note("there is no job to \(request.action.name)") }
                     return try BulkPrinter.print(preview, output.format)
                 }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
@@ -82,7 +82,7 @@ struct BulkOptions: ParsableArguments {
         let filter = request.filter.isEmpty ? "" : " that match '\(request.filter)'"
         let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) others match and can't be changed)" : ""
         let end = request.action == .purge ? " for good" : ""
-        return "\(request.action.word) \(Figures.grouped(count)) jobs of board \(request.board)\(filter)\(end)\(left)"
+        return "\(request.action.name) \(Figures.grouped(count)) jobs of board \(request.board)\(filter)\(end)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {

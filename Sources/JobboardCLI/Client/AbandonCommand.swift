@@ -17,7 +17,7 @@ struct AbandonCommand: AsyncParsableCommand {
               jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --failure 'disk full' --delay 1m
             """)
 
-    @OptionGroup var holder: HolderOptions
+    @OptionGroup var credential: CredentialOptions
 
     @Option(help: ArgumentHelp("What went wrong; counts as a failure.", valueName: "text"))
     var failure: String?
@@ -32,7 +32,7 @@ struct AbandonCommand: AsyncParsableCommand {
 
     func run() async throws {
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.abandon(holder.job, worker: holder.who, fence: holder.fence, delay: delay, failure: failure)
+            try await $0.abandon(credential.job, worker: credential.who, fence: credential.fence, delay: delay, failure: failure)
         }
         try JobPrinter.printOne(job, output.format)
     }

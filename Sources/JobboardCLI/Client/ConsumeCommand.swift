@@ -19,7 +19,7 @@ struct ConsumeCommand: AsyncParsableCommand {
             first result stays.
             """)
 
-    @OptionGroup var holder: HolderOptions
+    @OptionGroup var credential: CredentialOptions
 
     @Option(help: ArgumentHelp("The result to store with the job.", valueName: "JSON|@FILE|-"))
     var result: String?
@@ -41,7 +41,8 @@ struct ConsumeCommand: AsyncParsableCommand {
         if let result { json = try JSONArgument.read(result, option: "--result") }
         let followUps = try followUps()
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.consume(holder.job, worker: holder.who, fence: holder.fence, resultJSON: json, followUps: followUps)
+            try await $0.consume(
+                credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps)
         }
         try JobPrinter.printOne(job, output.format)
     }
@@ -50,7 +51,7 @@ struct ConsumeCommand: AsyncParsableCommand {
     func followUps() throws -> [NewJob] {
         try posts.enumerated().map { index, argument in
             var job = try Self.newJob(argument)
-            if let fence = holder.fence { job.deriveID(from: holder.job, fence: fence, index: index) }
+            if let fence = credential.fence { job.deriveID(from: credential.job, fence: fence, index: index) }
             return job
         }
     }

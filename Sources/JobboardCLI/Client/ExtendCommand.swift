@@ -13,7 +13,7 @@ struct ExtendCommand: AsyncParsableCommand {
               jobboard extend 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812 --lease 5m
             """)
 
-    @OptionGroup var holder: HolderOptions
+    @OptionGroup var credential: CredentialOptions
 
     @Option(help: ArgumentHelp("New lease, counted from now.", valueName: "duration"))
     var lease: Duration?
@@ -31,7 +31,7 @@ struct ExtendCommand: AsyncParsableCommand {
     func run() async throws {
         let json = try progress.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--progress") }
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.extend(holder.job, worker: holder.who, fence: holder.fence, lease: lease, progressJSON: json)
+            try await $0.extend(credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json)
         }
         try JobPrinter.printOne(job, output.format)
         if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }

@@ -28,7 +28,7 @@ struct PurgeCommand: AsyncParsableCommand {
         let changed = try await cluster.withClient(board: board.board, key: idempotency.key) { client in
             if !confirmation.yes {
                 let found = try await client.job(job)
-                guard try confirmation.allows("delete job \(found.id) (\(found.name), \(found.state.word)) for good") else {
+                guard try confirmation.allows("delete job \(found.id) (\(found.name), \(found.state.name)) for good") else {
                     return found
                 }
             }

@@ -16,7 +16,7 @@ struct TrashCommand: AsyncParsableCommand {
               jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --reason 'customer has left'
             """)
 
-    @OptionGroup var holder: HolderOptions
+    @OptionGroup var credential: CredentialOptions
 
     @Option(help: ArgumentHelp("Why; stored with the job.", valueName: "text"))
     var reason: String?
@@ -28,7 +28,7 @@ struct TrashCommand: AsyncParsableCommand {
 
     func run() async throws {
         let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.trash(holder.job, worker: holder.who, fence: holder.fence, reason: reason)
+            try await $0.trash(credential.job, worker: credential.who, fence: credential.fence, reason: reason)
         }
         try JobPrinter.printOne(job, output.format)
     }

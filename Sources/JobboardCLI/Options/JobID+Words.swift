@@ -14,43 +14,43 @@ extension JobID: ExpressibleByArgument {
 extension JobState: ExpressibleByArgument {
     /// Reads a word such as `claimed`.
     public init?(argument: String) {
-        self.init(word: constantCase(argument))
+        self.init(name: constantCase(argument))
     }
 
     /// All words that are accepted.
-    public static var allValueStrings: [String] { allCases.map(\.word) }
+    public static var allValueStrings: [String] { allCases.map(\.name) }
     /// None: the words need no descriptions.
     public static var allValueDescriptions: [String: String] { [:] }
     /// The word for this value.
-    public var defaultValueDescription: String { word }
+    public var defaultValueDescription: String { name }
 }
 
 extension JobPriority: ExpressibleByArgument {
     /// Reads a word such as `very-high`.
     public init?(argument: String) {
-        self.init(word: constantCase(argument))
+        self.init(name: constantCase(argument))
     }
 
     /// All words that are accepted.
-    public static var allValueStrings: [String] { allCases.map(\.word) }
+    public static var allValueStrings: [String] { allCases.map(\.name) }
     /// None: the words need no descriptions.
     public static var allValueDescriptions: [String: String] { [:] }
     /// The word for this value.
-    public var defaultValueDescription: String { word }
+    public var defaultValueDescription: String { name }
 }
 
 extension KeyConflict: ExpressibleByArgument {
     /// Reads a word such as `extend-delay`.
     public init?(argument: String) {
-        self.init(word: constantCase(argument).lowercased())
+        self.init(name: constantCase(argument).lowercased())
     }
 
     /// All words that are accepted.
-    public static var allValueStrings: [String] { allCases.map(\.word) }
+    public static var allValueStrings: [String] { allCases.map(\.name) }
     /// None: the words need no descriptions.
     public static var allValueDescriptions: [String: String] { [:] }
     /// The word for this value.
-    public var defaultValueDescription: String { word }
+    public var defaultValueDescription: String { name }
 }
 
 extension JobBook: ExpressibleByArgument {

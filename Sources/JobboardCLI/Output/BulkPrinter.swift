@@ -15,7 +15,7 @@ enum BulkPrinter {
             cells: { operation in
                 let want = operation.request
                 return [
-                    "\(operation.id)", want.board, want.action.word, operation.state.word, share(of: operation),
+                    "\(operation.id)", want.board, want.action.name, operation.state.name, share(of: operation),
                     Figures.grouped(operation.changed), Figures.grouped(operation.skipped), RFC3339.text(operation.startedOn),
                     want.worker ?? "-", want.filter.isEmpty ? "-" : want.filter.description,
                 ]

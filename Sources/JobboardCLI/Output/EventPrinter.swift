@@ -56,7 +56,7 @@ struct EventPrinter {
 
     private func cells(of event: JobEvent) -> [String] {
         [
-            "\(event.position)", RFC3339.text(event.time), event.kind.word, event.job.map { "\($0)" } ?? "", event.name ?? "",
+            "\(event.position)", RFC3339.text(event.time), event.kind.name, event.job.map { "\($0)" } ?? "", event.name ?? "",
             event.owner ?? "", event.fence.map(String.init) ?? "", event.failure ?? "",
         ].map(TextTable.printable)
     }

@@ -19,7 +19,7 @@ enum ExplanationText {
     static func text(of explanation: ClaimExplanation, now: JobTimestamp) -> String {
         var lines: [String] = []
         if let job = explanation.job {
-            lines.append("It would get job \(job.id), \(job.name), \(job.priority.word).")
+            lines.append("It would get job \(job.id), \(job.name), \(job.priority.name).")
         } else {
             lines.append(
                 explanation.isComplete

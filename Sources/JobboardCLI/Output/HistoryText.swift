@@ -15,7 +15,7 @@ enum HistoryText {
             var table = TextTable(columns)
             for event in history.events {
                 table.add([
-                    "\(event.position)", RFC3339.text(event.time), event.kind.word, event.owner ?? "",
+                    "\(event.position)", RFC3339.text(event.time), event.kind.name, event.owner ?? "",
                     event.fence.map(String.init) ?? "", event.failure ?? "",
                 ])
             }

@@ -6,8 +6,8 @@ import WireFormat
 enum JobCard {
     static func text(of job: Job, now: JobTimestamp) -> String {
         var fields: [(String, String?)] = [
-            ("uuid", "\(job.id)"), ("board", job.board), ("name", job.name), ("state", job.state.word),
-            ("priority", job.priority.word), ("lease or age", JobRow.time(of: job, now: now)), ("owner", job.owner),
+            ("uuid", "\(job.id)"), ("board", job.board), ("name", job.name), ("state", job.state.name),
+            ("priority", job.priority.name), ("lease or age", JobRow.time(of: job, now: now)), ("owner", job.owner),
             ("fence", job.fence.map(String.init)), ("lease until", job.leaseUntil.map(RFC3339.text)),
             ("session", job.session.map(String.init)),
             ("not before", job.notBefore.map(RFC3339.text)), ("expires on", job.expiresOn.map(RFC3339.text)),

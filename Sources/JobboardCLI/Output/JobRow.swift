@@ -15,7 +15,7 @@ enum JobRow {
             return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", ""]
         }
         return [
-            "\(job.id)", job.name, job.state.word, job.priority.word, job.owner ?? "-", job.fence.map(String.init) ?? "-",
+            "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
             time(of: job, now: now), failures(of: job), job.lastFailure ?? "",
         ]
     }

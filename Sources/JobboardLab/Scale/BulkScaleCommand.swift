@@ -83,7 +83,7 @@ struct BulkScaleCommand: AsyncParsableCommand {
     private func changeAll(_ action: BulkAction, _ client: JobboardClient) async throws {
         let started = try await client.startBulk(BulkRequest(board: client.board, filter: JobFilter(), action: action))
         let changed = try await client.finishedBulk(started.id).changed
-        guard changed == jobs else { throw CommandFailure.failed("'\(action.word)' changed \(changed) of \(jobs) jobs") }
+        guard changed == jobs else { throw CommandFailure.failed("'\(action.name)' changed \(changed) of \(jobs) jobs") }
     }
 
     /// The 99th percentile of the time of a worker's claims while the work lasts.

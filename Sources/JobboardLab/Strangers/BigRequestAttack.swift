@@ -39,7 +39,7 @@ final class BigRequestAttack: Attack {
             request(
                 StrangerSpeech.command(
                     .abandon(
-                        Holder(board: "b", job: JobID(high: 1, low: 1), who: "stranger"), delayMilliseconds: nil,
+                        ClaimCredential(board: "b", job: JobID(high: 1, low: 1), who: "stranger"), delayMilliseconds: nil,
                         failure: String(repeating: "f", count: 5 << 20)),
                     session: 1, sequence: 1))
         }

@@ -126,8 +126,9 @@ struct ConversationFuzzer {
                 ClaimNext(
                     board: text(), who: text(), count: short(), leaseMilliseconds: lease,
                     priorities: chance(0.5) ? [] : [.high, .low], name: chance(0.5) ? nil : text(), session: key()))
-        case 4: return .extend(holder(), leaseMilliseconds: lease)
-        case 5: return .abandon(holder(), delayMilliseconds: chance(0.5) ? nil : number(), failure: chance(0.5) ? nil : text())
+        case 4: return .extend(credential(), leaseMilliseconds: lease)
+        case 5:
+            return .abandon(credential(), delayMilliseconds: chance(0.5) ? nil : number(), failure: chance(0.5) ? nil : text())
         case 6: return .openOwningSession(key() ?? SessionKey(high: 1, low: 1), who: text(), ttlMilliseconds: short())
         case 7: return .closeOwningSession(key() ?? SessionKey(high: 1, low: 1))
         case 8:
@@ -148,7 +149,7 @@ struct ConversationFuzzer {
         case 11: return .configure(board: text(), settings(), resets: chance(0.5))
         default:
             return .consume(
-                holder(), result: chance(0.5) ? nil : Array(text().utf8), followUps: chance(0.5) ? [] : [newJob(), newJob()])
+                credential(), result: chance(0.5) ? nil : Array(text().utf8), followUps: chance(0.5) ? [] : [newJob(), newJob()])
         }
     }
 
@@ -178,8 +179,8 @@ struct ConversationFuzzer {
         chance(0.5) ? nil : SessionKey(high: 1, low: UInt64.random(in: 0...5, using: &dice))
     }
 
-    private mutating func holder() -> Holder {
-        Holder(board: text(), job: job(), who: text(), fence: chance(0.5) ? nil : number())
+    private mutating func credential() -> ClaimCredential {
+        ClaimCredential(board: text(), job: job(), who: text(), fence: chance(0.5) ? nil : number())
     }
 
     private mutating func newJob() -> NewJob {

@@ -47,7 +47,7 @@ final class RetainedAttack: Attack {
         // A session retains about this many answers; then start a new one.
         guard sequence < 4090 else { return conversation.connection.close() }
         for _ in 0..<pace.due() where !conversation.connection.hasUnsent {
-            send(.extend(Holder(board: "retained", job: job, who: "stranger"), leaseMilliseconds: 600_000), conversation)
+            send(.extend(ClaimCredential(board: "retained", job: job, who: "stranger"), leaseMilliseconds: 600_000), conversation)
         }
     }
 

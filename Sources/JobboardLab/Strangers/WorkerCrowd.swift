@@ -10,7 +10,7 @@ import WireFormat
 final class WorkerCrowd: Sendable {
     static let board = "workers"
     /// How many workers may be in the middle of parking at once.
-    private static let underWay = 200
+    private static let inFlight = 200
     /// How long to wait after each post for workers that were woken needlessly.
     private static let listening: Duration = .milliseconds(20)
 
@@ -58,7 +58,7 @@ final class WorkerCrowd: Sendable {
             Thread.detachNewThread { [self] in
                 var shift = WorkerShift(scene, waits: waits)
                 while shift.parked < workers || !shift.bystanders.areParked, !scene.isOver, phase == .park {
-                    shift.begin(min(Self.underWay - shift.underWay, workers - shift.begun))
+                    shift.begin(min(Self.inFlight - shift.inFlight, workers - shift.begun))
                     shift.turn(milliseconds: 10)
                     state.withLock { $0.parked = shift.parked }
                 }
@@ -113,7 +113,7 @@ private struct WorkerShift {
     }
 
     var begun: Int { workers.count }
-    var underWay: Int { workers.count - parked }
+    var inFlight: Int { workers.count - parked }
 
     mutating func begin(_ count: Int) {
         for _ in 0..<max(0, count) {
@@ -161,7 +161,7 @@ private struct WorkerShift {
         case .parked(let claim):
             if number == claim, case .outcome(.claimed(let jobs)) = response, let job = jobs.first {
                 let consume = Command.consume(
-                    Holder(board: WorkerCrowd.board, job: job.id, who: worker.who), result: nil, followUps: [])
+                    ClaimCredential(board: WorkerCrowd.board, job: job.id, who: worker.who), result: nil, followUps: [])
                 worker.step = .consuming(send(consume, worker))
                 return true
             }

@@ -1,7 +1,7 @@
 /// What connections may take of a node: descriptors, bytes read and not yet understood, bytes to be written, requests.
 extension Budget {
     static let connectionBudgets = [
-        descriptors, connections, greetingConnections, greetingConnectionsPerAddress, peerGreetingConnections, receivedBytes,
+        descriptors, connections, handshakes, handshakesPerAddress, peerHandshakes, receivedBytes,
         frameTime, requestBytesPerTurn, requestsPerConnection, blockingBytes, unsentBytesPerConnection, unsentBytes,
         relayedConnections,
     ]
@@ -17,17 +17,17 @@ extension Budget {
         whenExceeded: "From nine tenths on the address with the most loses its oldest idle one; at the limit newcomers "
             + "are closed.")
 
-    package static let greetingConnections = Budget(
-        "greeting_connections", per: .node, 512, .count,
-        meaning: "Connections of clients that have not completed their greeting, which have 5 s for it.",
+    package static let handshakes = Budget(
+        "handshakes", per: .node, 512, .count,
+        meaning: "Connections of clients that have not completed their handshake, which have 5 s for it.",
         whenExceeded: "The oldest of them is closed.")
 
-    package static let greetingConnectionsPerAddress = Budget(
-        "greeting_connections_per_address", per: .address, 128, .count,
+    package static let handshakesPerAddress = Budget(
+        "handshakes_per_address", per: .address, 128, .count,
         meaning: "The same, from one address (of IPv6, from one /64).", whenExceeded: "The oldest of that address is closed.")
 
-    package static let peerGreetingConnections = Budget(
-        "peer_greeting_connections", per: .node, 128, .count,
+    package static let peerHandshakes = Budget(
+        "peer_handshakes", per: .node, 128, .count,
         meaning: "Connections to the peer port that have not yet proved to be another node's; half as many from one address.",
         whenExceeded: "The oldest of them is closed.")
 

@@ -3,7 +3,7 @@ import WireFormat
 /// What a stream between nodes may take, and a stranger on a peer port.
 extension Budget {
     static let peers = [
-        unsentToPeer, greetingTime, greetingBytes, recordBytes, streamPing, streamSilence, peerQuestions, repairBytes,
+        unsentToPeer, handshakeTime, handshakeBytes, recordBytes, streamPing, streamSilence, peerQuestions, repairBytes,
     ]
 
     package static let peerQuestions = Budget(
@@ -21,13 +21,13 @@ extension Budget {
         meaning: "Bytes for another node that its connection has not taken yet.",
         whenExceeded: "The stream is closed and dialled again; what it was to carry is sent again by consensus.")
 
-    package static let greetingTime = Budget(
-        "greeting_time", per: .connection, 5000, .milliseconds,
+    package static let handshakeTime = Budget(
+        "handshake_time", per: .connection, 5000, .milliseconds,
         meaning: "From a connection's beginning until its greeting, and on a peer port its proof, is there.",
         whenExceeded: "The connection is closed.")
 
-    package static let greetingBytes = Budget(
-        "greeting_bytes", per: .connection, Framing.maximumHelloFrame, .bytes,
+    package static let handshakeBytes = Budget(
+        "handshake_bytes", per: .connection, Framing.maximumHelloFrame, .bytes,
         meaning: "A greeting or a proof: the first frames of any connection.", whenExceeded: "The connection is closed.")
 
     package static let recordBytes = Budget(

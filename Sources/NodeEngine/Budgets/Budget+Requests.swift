@@ -21,7 +21,7 @@ extension Budget {
 
     package static let claimCopies = Budget(
         "claim_copies", per: .node, 10_000, .count,
-        meaning: "Copies of claims that wait for the outcome of the one that is under way; at most 16 of one claim.",
+        meaning: "Copies of claims that wait for the outcome of the one that is in flight; at most 16 of one claim.",
         whenExceeded: "The copy is refused as `overloaded`.")
 
     package static let parkedRequests = Budget(
@@ -47,7 +47,7 @@ extension Budget {
 
     package static let answerBytesPerTurn = Budget(
         "answer_bytes_per_turn", per: .turn, 1 << 20, .bytes,
-        meaning: "Answers to reads and events for watches; what is under way when it is used up is finished.",
+        meaning: "Answers to reads and events for watches; what is in flight when it is used up is finished.",
         whenExceeded: "The rest is answered in following turns, one connection after another.")
 
     package static let scannedRecordsPerTurn = Budget(

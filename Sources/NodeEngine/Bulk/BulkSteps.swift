@@ -3,7 +3,7 @@ import Consensus
 
 /// When this leader proposes the next step of a bulk operation, and how large it is.
 ///
-/// One step is under way at a time. While clients write, steps are small and have pauses between them, so that a claim never
+/// One step is in flight at a time. While clients write, steps are small and have pauses between them, so that a claim never
 /// waits long for one. Nothing of this needs to survive the leader: how far an operation has come is in the state.
 struct BulkSteps: Sendable {
     /// The jobs that a step may change while clients write, few enough that a claim behind it doesn't wait long.

@@ -1,7 +1,7 @@
 import Consensus
 import BoardRules
 
-/// Claims of the next job that are under way, with the copies of them that arrived meanwhile.
+/// Claims of the next job that are in flight, with the copies of them that arrived meanwhile.
 ///
 /// A copy must not be judged by itself: it would find nothing after its original took the last job, and the client would
 /// believe that it got none. So a copy waits for the original's outcome.
@@ -9,7 +9,7 @@ struct ClaimCopies: Sendable {
     /// Copies of one claim; further ones are refused. A client sends a copy if its connection broke or an answer is late.
     static let perClaim = 16
 
-    private struct UnderWay: Sendable {
+    private struct InFlight: Sendable {
         /// It was cancelled, so it is not parked again if it gets nothing.
         var isCancelled = false
         var copies: [Write] = []
@@ -22,42 +22,42 @@ struct ClaimCopies: Sendable {
     }
 
     // Only looked up, never walked.
-    private var underWay: [RequestIdentity: UnderWay] = [:]
-    /// The claims under way that are parked again if they get nothing.
+    private var inFlight: [RequestIdentity: InFlight] = [:]
+    /// The claims in flight that are parked again if they get nothing.
     private var clients: [ClientReference: RequestIdentity] = [:]
     /// Copies of all claims together.
     private(set) var copyCount = 0
 
-    var count: Int { underWay.count }
+    var count: Int { inFlight.count }
     /// In no order.
-    var identities: Set<RequestIdentity> { Set(underWay.keys) }
+    var identities: Set<RequestIdentity> { Set(inFlight.keys) }
 
     /// The claim was queued for the log.
     mutating func add(_ write: Write) {
         let identity = RequestIdentity(write.call)
-        underWay[identity] = UnderWay()
+        inFlight[identity] = InFlight()
         if write.waits { clients[write.client] = identity }
     }
 
-    /// If a copy of the claim is under way, this one is added to those that share its outcome.
+    /// If a copy of the claim is in flight, this one is added to those that share its outcome.
     mutating func join(_ write: Write, limit: Int) -> Joined {
-        guard !underWay.isEmpty, let offset = underWay.index(forKey: RequestIdentity(write.call)) else { return .noCopy }
-        guard copyCount < limit, underWay.values[offset].copies.count < Self.perClaim else { return .tooMany }
-        underWay.values[offset].copies.append(write)
+        guard !inFlight.isEmpty, let offset = inFlight.index(forKey: RequestIdentity(write.call)) else { return .noCopy }
+        guard copyCount < limit, inFlight.values[offset].copies.count < Self.perClaim else { return .tooMany }
+        inFlight.values[offset].copies.append(write)
         copyCount += 1
         return .joined
     }
 
-    /// The client no longer waits for a claim that is under way.
+    /// The client no longer waits for a claim that is in flight.
     mutating func cancel(_ client: ClientReference) {
         guard let identity = clients[client] else { return }
-        underWay[identity]?.isCancelled = true
+        inFlight[identity]?.isCancelled = true
     }
 
     /// The claim's entry was applied. Returns the copies that wait for its outcome, and whether it was cancelled.
     mutating func remove(_ write: Write) -> (copies: [Write], wasCancelled: Bool) {
         if write.waits { clients[write.client] = nil }
-        guard let claim = underWay.removeValue(forKey: RequestIdentity(write.call)) else { return ([], false) }
+        guard let claim = inFlight.removeValue(forKey: RequestIdentity(write.call)) else { return ([], false) }
         copyCount -= claim.copies.count
         return (claim.copies, claim.isCancelled)
     }
@@ -65,9 +65,9 @@ struct ClaimCopies: Sendable {
     mutating func removeAll() { self = ClaimCopies() }
 
     func checkInvariants() {
-        invariant(clients.count <= underWay.count, "more clients wait for claims under way than there are")
+        invariant(clients.count <= inFlight.count, "more clients wait for claims in flight than there are")
         invariant(
-            underWay.values.reduce(0) { $0 + $1.copies.count } == copyCount, "the count of copies differs from a recount")
+            inFlight.values.reduce(0) { $0 + $1.copies.count } == copyCount, "the count of copies differs from a recount")
     }
 }
 

@@ -3,7 +3,7 @@ import Consensus
 
 /// The leader's claims of the next job, from their arrival to their outcome.
 ///
-/// A claim is *parked* while there is no job for it, and *held* while its board's index of names is built. It is *under way*
+/// A claim is *parked* while there is no job for it, and *held* while its board's index of names is built. It is *in flight*
 /// from the moment it is queued for the log until its entry is applied; copies that arrive meanwhile wait for the same outcome.
 /// The queue is empty while the node does not lead.
 struct ClaimQueue: Sendable {
@@ -13,7 +13,7 @@ struct ClaimQueue: Sendable {
         case propose
         /// Nothing now: it is held, or waits for the outcome of a copy.
         case wait
-        /// Park it. `overtaken`: jobs are ready, but claims under way may take all of them.
+        /// Park it. `overtaken`: jobs are ready, but claims in flight may take all of them.
         case park(overtaken: Bool)
         /// An earlier copy was carried out: give its answer again.
         case answerAgain
@@ -37,8 +37,8 @@ struct ClaimQueue: Sendable {
     var parked = ParkedClaims()
     private(set) var held = HeldClaims()
     private(set) var copies = ClaimCopies()
-    /// By board, the most jobs that the claims under way can take.
-    private var jobsUnderWay: [String: Int] = [:]
+    /// By board, the most jobs that the claims in flight can take.
+    private var jobsInFlight: [String: Int] = [:]
 
     init(_ settings: EngineSettings) { (copyLimit, heldLimit) = (settings.claimCopies, settings.heldClaims) }
 
@@ -61,14 +61,14 @@ struct ClaimQueue: Sendable {
         guard write.waits, !machine.needsNameIndex(want), machine.hasSession(write.call.session), machine.canOwn(want) else {
             return .propose
         }
-        let (claimable, taken) = (machine.claimableCount(board: want.board), jobsUnderWay[want.board, default: 0])
+        let (claimable, taken) = (machine.claimableCount(board: want.board), jobsInFlight[want.board, default: 0])
         guard claimable <= taken || !machine.hasClaimable(want), machine.validate(write.call.command) == nil else {
             return .propose
         }
         return .park(overtaken: claimable > 0 && claimable <= taken)
     }
 
-    /// If a copy of the claim is under way, this one waits for its outcome; nil if there is none.
+    /// If a copy of the claim is in flight, this one waits for its outcome; nil if there is none.
     ///
     /// It must not be judged by itself: it would find nothing after its copy took the last job, and the client would believe
     /// that it got none.
@@ -92,26 +92,26 @@ struct ClaimQueue: Sendable {
 
     // MARK: Under way
 
-    /// Whether the board has more claimable jobs than the claims under way can take.
+    /// Whether the board has more claimable jobs than the claims in flight can take.
     func hasSpareJobs(on board: String, in machine: borrowing BoardMachine) -> Bool {
-        machine.claimableCount(board: board) > jobsUnderWay[board, default: 0]
+        machine.claimableCount(board: board) > jobsInFlight[board, default: 0]
     }
 
-    func jobsUnderWay(on board: String) -> Int { jobsUnderWay[board, default: 0] }
+    func jobsInFlight(on board: String) -> Int { jobsInFlight[board, default: 0] }
 
     /// The claim was queued for the log.
     mutating func queued(_ write: Write, _ want: ClaimNext, in machine: borrowing BoardMachine) {
         copies.add(write)
         held.proposed(want, in: machine)
-        jobsUnderWay[want.board, default: 0] += Int(want.count)
+        jobsInFlight[want.board, default: 0] += Int(want.count)
     }
 
     /// The write's entry was applied. To be called for all writes of the entry before the first `settle`, which may admit claims
     /// again: they must not be parked for jobs that this entry has left.
     mutating func applied(_ write: Write) {
         guard case .claimNext(let want) = write.call.command else { return }
-        jobsUnderWay[want.board, default: 0] -= Int(want.count)
-        if jobsUnderWay[want.board] == 0 { jobsUnderWay[want.board] = nil }
+        jobsInFlight[want.board, default: 0] -= Int(want.count)
+        if jobsInFlight[want.board] == 0 { jobsInFlight[want.board] = nil }
         if parked.isInUse { parked.cameOut(write.client, on: want.board) }
     }
 
@@ -125,7 +125,7 @@ struct ClaimQueue: Sendable {
 
     // MARK: Leaving
 
-    /// The client no longer waits. Takes out its claim if that is parked or held; one that is under way will not be parked again.
+    /// The client no longer waits. Takes out its claim if that is parked or held; one that is in flight will not be parked again.
     mutating func cancel(_ client: ClientReference) -> Write? {
         if let write = parked.cancel(client) ?? held.remove(client) { return write }
         copies.cancel(client)
@@ -137,7 +137,7 @@ struct ClaimQueue: Sendable {
 
     /// Empties the queue. Returns the claims that were held or parked: they were not proposed.
     mutating func loseLeadership() -> [Write] {
-        jobsUnderWay = [:]
+        jobsInFlight = [:]
         copies.removeAll()
         return held.removeAll() + parked.removeAll()
     }
@@ -146,7 +146,7 @@ struct ClaimQueue: Sendable {
 
     func checkInvariants(leads: Bool) {
         invariant(copies.copyCount <= copyLimit, "too many copies of claims wait for their outcome")
-        invariant(leads || parked.isEmpty && jobsUnderWay.isEmpty && copies.count == 0, "only a leader has claims under way")
+        invariant(leads || parked.isEmpty && jobsInFlight.isEmpty && copies.count == 0, "only a leader has claims in flight")
     }
 
     /// The same for what takes time with all claims. `unapplied`: all writes that are queued for the log or proposed. `mayServe`:
@@ -159,8 +159,8 @@ struct ClaimQueue: Sendable {
             jobs[want.board, default: 0] += Int(want.count)
             identities.insert(RequestIdentity(write.call))
         }
-        invariant(identities == copies.identities, "the claims under way differ from those whose copies wait")
-        invariant(jobs == jobsUnderWay, "the count of claims under way differs from a recount")
+        invariant(identities == copies.identities, "the claims in flight differ from those whose copies wait")
+        invariant(jobs == jobsInFlight, "the count of claims in flight differs from a recount")
         parked.checkInvariants(machine) { !mayServe || jobs[$0] != nil || machine.isBuildingUnpaused(board: $0) }
         copies.checkInvariants()
     }

@@ -88,14 +88,14 @@ extension Engine {
                 return leader.claims.parked.serveLater(board)
             }
             guard connections.contains(write.client.connection) else { continue }
-            let before = leader.claims.jobsUnderWay(on: board)
+            let before = leader.claims.jobsInFlight(on: board)
             takeWrite(write, waited: true)
             // If it was answered without being proposed, its job is still there for the next claim.
-            if leader.claims.jobsUnderWay(on: board) > before { leader.claims.parked.isUnderWay(write.client, on: board) }
+            if leader.claims.jobsInFlight(on: board) > before { leader.claims.parked.isInFlight(write.client, on: board) }
         }
     }
 
-    /// A parked claim has waited long enough. Claims under way may leave jobs after all, and a copy of this one may have got
+    /// A parked claim has waited long enough. Claims in flight may leave jobs after all, and a copy of this one may have got
     /// some: so it is admitted once more, without waiting, and answered "nothing" only if there is nothing after those.
     mutating func endWait(of write: Write) {
         var last = write

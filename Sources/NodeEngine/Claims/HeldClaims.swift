@@ -11,15 +11,15 @@ struct HeldClaims: Sendable {
     private var queue: Deque<ClientReference> = []
     /// Only looked up, never walked.
     private var writes: [ClientReference: Write] = [:]
-    /// Boards whose first claim by name is under way. Only looked up, never walked.
-    private var firstUnderWay: Set<String> = []
+    /// Boards whose first claim by name is in flight. Only looked up, never walked.
+    private var firstInFlight: Set<String> = []
 
     var count: Int { writes.count }
     var isEmpty: Bool { writes.isEmpty }
 
     /// Whether the claim can't be judged yet.
     func mustHold(_ want: ClaimNext, in machine: borrowing BoardMachine) -> Bool {
-        machine.isBuildingIndex(for: want) || firstUnderWay.contains(want.board) && machine.needsNameIndex(want)
+        machine.isBuildingIndex(for: want) || firstInFlight.contains(want.board) && machine.needsNameIndex(want)
     }
 
     mutating func hold(_ write: Write) {
@@ -47,18 +47,18 @@ struct HeldClaims: Sendable {
 
     mutating func removeAll() -> [Write] {
         let all = queue.compactMap { writes[$0] }
-        (queue, writes, firstUnderWay) = ([], [:], [])
+        (queue, writes, firstInFlight) = ([], [:], [])
         return all
     }
 
     /// A claim was queued for the log.
     mutating func proposed(_ want: ClaimNext, in machine: borrowing BoardMachine) {
-        if machine.needsNameIndex(want) { firstUnderWay.insert(want.board) }
+        if machine.needsNameIndex(want) { firstInFlight.insert(want.board) }
     }
 
     /// A claim's entry was applied; true if it was the first claim by name on its board.
     mutating func settled(_ want: ClaimNext) -> Bool {
-        guard want.name != nil, !firstUnderWay.isEmpty else { return false }
-        return firstUnderWay.remove(want.board) != nil
+        guard want.name != nil, !firstInFlight.isEmpty else { return false }
+        return firstInFlight.remove(want.board) != nil
     }
 }

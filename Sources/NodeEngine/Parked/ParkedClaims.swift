@@ -5,9 +5,9 @@ import BoardRules
 /// Claims of the next job that wait at the leader until there is one.
 ///
 /// They are grouped by what they ask for, so a job that becomes ready is offered to the oldest claim that its name and priority
-/// match, by looking at no more than 64 groups. Jobs that claims under way (queued for the log and not yet applied) can take
-/// are not offered: they are kept as openings. A claim that was parked because claims under way could take all jobs is
-/// *overtaken*, and is tried again when fewer are under way.
+/// match, by looking at no more than 64 groups. Jobs that claims in flight (queued for the log and not yet applied) can take
+/// are not offered: they are kept as openings. A claim that was parked because claims in flight could take all jobs is
+/// *overtaken*, and is tried again when fewer are in flight.
 struct ParkedClaims: Sendable {
     /// Claims with the same name, or with none, and the same set of priorities.
     fileprivate struct Group: Sendable {
@@ -55,7 +55,7 @@ struct ParkedClaims: Sendable {
     private var claims = SplitDictionary<UInt64, Write>()
     private var index = ClientIndex()
     private var boards = SplitDictionary<String, Board>()
-    /// By claim under way, the job that it was taken out for. The claim may get another job and leave this one.
+    /// By claim in flight, the job that it was taken out for. The claim may get another job and leave this one.
     private var offers: [ClientReference: Int32] = [:]
     /// The tickets of claims with an idempotency key, by its name.
     private var keyed = SplitDictionary<IdempotencyKey.Name, SortedPages<UInt64>>()
@@ -68,7 +68,7 @@ struct ParkedClaims: Sendable {
 
     var isEmpty: Bool { claims.isEmpty }
     var count: Int { claims.count }
-    /// Some claims are parked, or were and are under way.
+    /// Some claims are parked, or were and are in flight.
     var isInUse: Bool { !claims.isEmpty || !offers.isEmpty }
     var hasBoardsToServe: Bool { !toServe.isEmpty }
 
@@ -85,7 +85,7 @@ struct ParkedClaims: Sendable {
         }
     }
 
-    /// Parks a claim. `overtaken`: jobs are ready, but claims under way may take all of them.
+    /// Parks a claim. `overtaken`: jobs are ready, but claims in flight may take all of them.
     mutating func park(_ write: Write, _ want: ClaimNext, overtaken: Bool) {
         let ticket = nextTicket
         nextTicket += 1
@@ -177,8 +177,8 @@ struct ParkedClaims: Sendable {
         return nil
     }
 
-    /// The claim that `nextServable` returned is under way, so its job is offered to no other until its entry is applied.
-    mutating func isUnderWay(_ client: ClientReference, on board: String) {
+    /// The claim that `nextServable` returned is in flight, so its job is offered to no other until its entry is applied.
+    mutating func isInFlight(_ client: ClientReference, on board: String) {
         guard boards[board]?.isServingOpening == true else { return }
         offers[client] = boards[board]!.openings.removeFirst()
         boards[board]!.isServingOpening = false

@@ -7,7 +7,7 @@ struct DigestRequests: Sendable {
 
     private var waiting: [ClientReference] = []
     private var startedAt: UInt64?
-    private var isUnderWay = false
+    private var isInFlight = false
     private var last: (index: LogIndex, digest: UInt64)?
 
     enum Decision {
@@ -20,20 +20,20 @@ struct DigestRequests: Sendable {
     var count: Int { waiting.count }
 
     mutating func ask(_ client: ClientReference, limit: Int, now: UInt64) -> Decision {
-        if !isUnderWay, let last, let startedAt, now < startedAt + Self.pause {
+        if !isInFlight, let last, let startedAt, now < startedAt + Self.pause {
             return .answer(index: last.index, digest: last.digest)
         }
         guard waiting.count < limit else { return .refuse }
         waiting.append(client)
-        if isUnderWay { return .wait }
-        isUnderWay = true
+        if isInFlight { return .wait }
+        isInFlight = true
         startedAt = now
         return .compute
     }
 
     /// Returns the requests that waited for the digest.
     mutating func computed(index: LogIndex, digest: UInt64) -> [ClientReference] {
-        isUnderWay = false
+        isInFlight = false
         last = (index, digest)
         defer { waiting = [] }
         return waiting

@@ -143,7 +143,7 @@ struct Read: Sendable {
         case query(Query)
         /// The answer is known. Only the leadership of this node must be confirmed.
         case settled(Outcome)
-        /// The same for a repeated request, once no earlier copy can be under way.
+        /// The same for a repeated request, once no earlier copy can be in flight.
         indirect case repeated(SettledRepeat)
         /// A copy of a request that was carried out. The answer is made when it can be sent.
         indirect case again(RepeatedRequest)

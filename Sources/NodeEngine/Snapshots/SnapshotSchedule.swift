@@ -34,7 +34,7 @@ struct SnapshotSchedule: Sendable {
         bytesSinceMark >= (isShortOfDisk ? max(1, minimum / 64) : max(minimum, newestBytes))
     }
 
-    /// No snapshot is being written, and no mark is under way.
+    /// No snapshot is being written, and no mark is in flight.
     func allowsMark(applied: LogIndex) -> Bool { !isTaking && proposedMark <= applied }
 
     mutating func wantMark(now: UInt64) {

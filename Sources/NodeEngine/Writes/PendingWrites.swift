@@ -104,7 +104,7 @@ struct PendingWrites: Sendable {
             "too many writes wait for the term to open")
         invariant(UInt64(proposed.count) <= limits.uncommittedBlocks, "too many blocks are proposed and not committed")
         invariant(
-            leads || batches.isEmpty && awaitingTermStart.isEmpty && proposed.isEmpty, "only a leader has writes under way")
+            leads || batches.isEmpty && awaitingTermStart.isEmpty && proposed.isEmpty, "only a leader has writes in flight")
         var last = applied
         for proposal in proposed {
             invariant(proposal.index > last && proposal.term == term, "proposal \(proposal.index) comes too late")

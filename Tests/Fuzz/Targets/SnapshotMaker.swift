@@ -50,7 +50,10 @@ package enum SnapshotMaker {
             command: .openSession(SessionKey(high: 1, low: 1), ttlMilliseconds: 60_000)),
         call(100, .post(board: "b", jobs: [NewJob(id: id(50), name: "n")])),
         call(101, .claimNext(ClaimNext(board: "b", who: "w", count: 3))),
-        call(102, .consume(Holder(board: "b", job: id(50), who: "w"), result: nil, followUps: [NewJob(id: id(51), name: "n")])),
+        call(
+            102,
+            .consume(
+                ClaimCredential(board: "b", job: id(50), who: "w"), result: nil, followUps: [NewJob(id: id(51), name: "n")])),
     ]
 
     private static func id(_ number: UInt64) -> JobID {
@@ -79,8 +82,8 @@ package enum SnapshotMaker {
             ],
             [call(3, .claimNext(ClaimNext(board: "b", who: "w", count: 3)))],
             [
-                call(4, .consume(Holder(board: "b", job: id(4), who: "w"), result: Array("[]".utf8), followUps: [])),
-                call(5, .abandon(Holder(board: "b", job: id(1), who: "w"), delayMilliseconds: 500, failure: "why")),
+                call(4, .consume(ClaimCredential(board: "b", job: id(4), who: "w"), result: Array("[]".utf8), followUps: [])),
+                call(5, .abandon(ClaimCredential(board: "b", job: id(1), who: "w"), delayMilliseconds: 500, failure: "why")),
                 call(6, .claim(board: "b", job: id(99), who: "w", leaseMilliseconds: nil)),
             ],
         ]

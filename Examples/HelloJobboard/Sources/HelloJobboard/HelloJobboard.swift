@@ -32,7 +32,7 @@ struct HelloJobboard {
 
             for id in jobs {
                 guard let job = try await client.finishedJob(id, within: .seconds(30)) else { continue }
-                print("\(job.id) is \(job.state.word)")
+                print("\(job.id) is \(job.state.name)")
             }
             working.cancel()
             try await working.value

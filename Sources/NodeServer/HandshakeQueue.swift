@@ -4,7 +4,7 @@ import DequeModule
 ///
 /// When a limit is reached, the oldest is closed. So a client that sends its hello at once gets through a flood of silent
 /// connections: to push it out, as many connections as the limit would have to arrive between its own arrival and its hello.
-struct GreetingQueue {
+struct HandshakeQueue {
     private var order: Deque<(number: UInt64, address: ConnectionAddress)> = []
     private var perAddress: [ConnectionAddress: Int] = [:]
 

@@ -3,7 +3,7 @@ import BoardRules
 import CommandSupport
 
 /// The options that identify a claim: the job, its owner and the fence.
-struct HolderOptions: ParsableArguments {
+struct CredentialOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID
 
