@@ -51,7 +51,7 @@ extension Replica {
             return
         }
         guard log.digest(at: append.previousIndex) == append.previousDigest else {
-            return outputs.append(.halt("entry \(append.previousIndex) of term \(append.previousTerm) differs from the leader's"))
+            return outputs.append(contradiction("entry \(append.previousIndex) of term \(append.previousTerm)"))
         }
         guard let new = newEntries(of: append, &outputs), !mustWaitForHeadroom(new) else { return }
         guard store(new, &outputs) else { return }
@@ -82,11 +82,16 @@ extension Replica {
             return nil
         }
         guard append.entries[gone - 1].digest == base.digest else {
-            outputs.append(.halt("committed entry \(base.index) of term \(base.term) differs from the leader's"))
+            outputs.append(contradiction("committed entry \(base.index) of term \(base.term)"))
             return nil
         }
         (rest.previousIndex, rest.previousTerm, rest.previousDigest) = (base.index, base.term, base.digest)
         return rest
+    }
+
+    /// Halts because the leader has another entry than this log. It names the leader, since either of the two may be at fault.
+    private func contradiction(_ entry: String) -> ReplicaOutput {
+        .halt("\(entry) differs from that of node \(leader!), the leader")
     }
 
     /// Tells the leader where to probe next (dissertation, section 3.5).
@@ -110,7 +115,7 @@ extension Replica {
         for entry in append.entries {
             guard let here = log.summary(at: entry.index), here.term == entry.term else { break }
             guard here.digest == entry.digest else {
-                outputs.append(.halt("entry \(entry.index) of term \(entry.term) differs from the leader's"))
+                outputs.append(contradiction("entry \(entry.index) of term \(entry.term)"))
                 return nil
             }
             known += 1
@@ -124,7 +129,7 @@ extension Replica {
         var truncateFrom: LogIndex?
         if first.index <= log.lastIndex {
             guard first.index > commit else {
-                outputs.append(.halt("the leader would replace committed entry \(first.index)"))
+                outputs.append(contradiction("committed entry \(first.index)"))
                 return false
             }
             truncateFrom = first.index

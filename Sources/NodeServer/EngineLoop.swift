@@ -292,8 +292,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         let next =
             peers.links.isEmpty
             ? "restore a backup"
-            : "the other nodes continue without it: keep its data folder for a bug report, "
-                + "and start it on an empty one with --rejoin"
+            : "if most nodes halt and name the same node, that node is at fault: stop it and restart the others. Otherwise this "
+                + "node is. Keep the faulty node's data folder for a bug report, and start it on an empty one with --rejoin"
         return "node \(turns.engine.replica.id) halts, since an invariant is broken: \(reason); \(next)"
     }
 
