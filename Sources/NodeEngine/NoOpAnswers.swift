@@ -22,6 +22,8 @@ package struct NoOpAnswers: Sendable {
         case posted
         /// The board had the pauses and settings already.
         case done
+        /// An owning session was open or closed already, or had the entity.
+        case session
         /// The answer was that of another request with the same idempotency key.
         case replayed
 
@@ -32,8 +34,9 @@ package struct NoOpAnswers: Sendable {
             case .posted(_, let duplicates) where duplicates.allSatisfy(\.self): self = .posted
             case .refused(let error) where !error.isOfRequestSession: self = .refused(error.code, error.reason)
             case .done: self = .done
+            case .sessionOpened, .sessionClosed: self = .session
             // An operation that has ended stays so: to cancel it later would have no effect either.
-            case .sessionOpened, .sessionClosed, .posted, .claimed, .changed, .bulk, .refused: return nil
+            case .posted, .claimed, .changed, .bulk, .refused: return nil
             }
         }
     }
@@ -51,8 +54,16 @@ package struct NoOpAnswers: Sendable {
         var acknowledged: UInt64 = 0
         /// Requests below it are not carried out, since their answers are no longer remembered.
         var floor: UInt64 = 0
+        /// The highest number of a claim that was sent more than once.
+        var lastRepeated: UInt64?
         /// In order of their sequence numbers.
         var answered: Deque<(sequence: UInt64, answer: Answer)> = []
+
+        /// Whether the request may have been answered, although it is not in `answered`.
+        func mayHaveForgotten(_ sequence: UInt64, waited: Bool) -> Bool {
+            guard sequence < floor else { return false }
+            return !waited || sequence < acknowledged || lastRepeated.map { sequence <= $0 } ?? false
+        }
 
         func offset(of sequence: UInt64) -> Int {
             guard let last = answered.last, last.sequence >= sequence else { return answered.count }
@@ -125,17 +136,22 @@ package struct NoOpAnswers: Sendable {
         while count > limit, let first = largest.first { change(first.session) { $0.forgetLowest() } }
     }
 
+    /// A claim was sent again, so two copies of it may be parked, and one may be answered while the other waits.
+    mutating func noteRepeated(_ call: SessionCommand) {
+        change(call.session) { $0.lastRepeated = max($0.lastRepeated ?? 0, call.sequence) }
+    }
+
     /// What is known of a request. Removes the answers that its client acknowledges with it.
     ///
     /// `waited`: the request was found new before and has waited unanswered since. Then it does not matter that its number is
-    /// below the floor, if the floor rose only for want of memory.
+    /// below the floor, if the floor rose only for want of memory and no other copy can have been answered.
     package mutating func verdict(on call: SessionCommand, waited: Bool = false) -> Verdict {
         guard let session = sessions[call.session] else { return .new }
         let offset = session.offset(of: call.sequence)
         if offset < session.answered.count, session.answered[offset].sequence == call.sequence {
             return .answered(session.answered[offset].answer)
         }
-        guard call.sequence >= (waited ? session.acknowledged : session.floor) else { return .forgotten }
+        guard !session.mayHaveForgotten(call.sequence, waited: waited) else { return .forgotten }
         if call.acknowledgedBelow > session.floor, call.acknowledgedBelow <= call.sequence {
             change(call.session) { $0.acknowledge(below: call.acknowledgedBelow) }
         }
@@ -151,7 +167,7 @@ package struct NoOpAnswers: Sendable {
         case .answered(.done): return .done
         case .answered(.refused(let code, let reason)):
             return .refused(JobboardError(code, "an earlier copy of this request was refused so", reason: reason))
-        case .answered(.posted), .answered(.replayed), .forgotten:
+        case .answered(.posted), .answered(.session), .answered(.replayed), .forgotten:
             return .refused(SessionCommand.acknowledgedBefore(call.sequence))
         }
     }
@@ -181,10 +197,9 @@ package struct NoOpAnswers: Sendable {
         return (before, session.answered.count)
     }
 
-    /// Many sessions may have ended.
-    var mustSweep: Bool { sessions.count >= sweepsAt }
-
+    /// Removes the sessions that have ended, if there may be many.
     mutating func forgetEnded(in machine: borrowing BoardMachine) {
+        guard sessions.count >= sweepsAt else { return }
         var ended: [UInt64] = []
         sessions.forEach { id, _ in if !machine.hasSession(id) { ended.append(id) } }
         for id in ended {
@@ -205,7 +220,7 @@ extension Engine {
     }
 
     mutating func remember(_ outcome: Outcome, of call: SessionCommand) {
-        if leader.noOpAnswers.mustSweep { leader.noOpAnswers.forgetEnded(in: state.machine) }
+        leader.noOpAnswers.forgetEnded(in: state.machine)
         leader.noOpAnswers.add(call, outcome, limit: settings.noOpAnswers)
     }
 

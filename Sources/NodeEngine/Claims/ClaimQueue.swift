@@ -48,6 +48,10 @@ struct ClaimQueue: Sendable {
     mutating func admit(
         _ write: Write, _ want: ClaimNext, waited: Bool, _ noOpAnswers: inout NoOpAnswers, in machine: borrowing BoardMachine
     ) -> Admission {
+        if write.isRepeated {
+            noOpAnswers.forgetEnded(in: machine)
+            noOpAnswers.noteRepeated(write.call)
+        }
         if let shared = joinCopy(write) { return shared }
         if machine.wasAnswered(write.call) { return .answerAgain }
         if let outcome = noOpAnswers.outcome(of: write.call, waited: waited) { return .answer(outcome) }
@@ -90,7 +94,7 @@ struct ClaimQueue: Sendable {
         held.isEmpty ? [] : held.removeReleased(in: machine)
     }
 
-    // MARK: Under way
+    // MARK: In flight
 
     /// Whether the board has more claimable jobs than the claims in flight can take.
     func hasSpareJobs(on board: String, in machine: borrowing BoardMachine) -> Bool {

@@ -263,8 +263,8 @@ struct ParkedClaims: Sendable {
 
     // MARK: Checks
 
-    /// Checks the invariants by looking at all claims. `mayWait`: a ready job may wait on this board, because claims are under
-    /// way.
+    /// Checks the invariants by looking at all claims. `mayWait`: a ready job may wait on this board, because claims are in
+    /// flight.
     func checkInvariants(_ machine: BoardMachine, mayWait: (String) -> Bool) {
         invariant(index.count == claims.count, "\(claims.count) claims are parked, \(index.count) are in the index")
         var (inBoards, inGroups, bytes) = (0, 0, 0)
