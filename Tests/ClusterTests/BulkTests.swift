@@ -31,4 +31,25 @@ import WireFormat
         #expect(try await client.count() == 0)
         await client.shutdown()
     }
+
+    @Test(.timeLimit(.minutes(5)))
+    func `trash and restore change the jobs that --where names, and a dry run none`() async throws {
+        let cluster = try await TestCluster(nodes: 1)
+        let client = try JobboardClient(nodes: cluster.addresses)
+        try await client.post([NewJob("a"), NewJob("a"), NewJob("b")], timeout: .seconds(60))
+        let options = ["--nodes", cluster.addresses.joined(separator: ","), "--timeout", "60s", "-o", "id"]
+        let other = try String(TestCluster.run(["list", "name=b"] + options).output.dropLast())
+        let steps: [(typed: [String], left: Int)] = [
+            (["trash", other, "--who", "w", "--dry-run"], 3), (["trash", "--where", "name=a", "--dry-run"], 3),
+            (["trash", "--where", "name=a", "--yes", "--wait"], 1),
+            (["restore", "--where", "name=a", "--limit", "1", "--yes", "--wait"], 2), (["trash", other, "--who", "w"], 1),
+        ]
+        for step in steps {
+            let ended = try TestCluster.run(step.typed + options)
+            #expect(!ended.output.isEmpty, "\(step.typed): \(ended.errors)")
+            #expect(try await client.count() == step.left, "\(step.typed)")
+        }
+        await client.shutdown()
+        withExtendedLifetime(cluster) {}
+    }
 }

@@ -11,15 +11,15 @@ import Testing
 
     /// They destroy something, take it away from others, or change very many jobs.
     private static let destructive: Set = [
-        "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release",
+        "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
     ]
 
     /// What they do can be undone, or is what workers do all the time.
     private static let harmless: Set = [
         "abandon", "bench", "board list", "board pause", "board resume", "board set", "board show", "bulk cancel", "bulk list",
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
-        "log diff", "log dump", "log verify", "owner", "post", "restore", "secret new", "serve", "sessions", "set", "show",
-        "status", "trash", "watch", "work",
+        "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
+        "work",
     ]
 
     /// The options that say where and how, by the names of their variables.

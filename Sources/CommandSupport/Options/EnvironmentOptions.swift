@@ -10,7 +10,7 @@ package struct EnvironmentOptions {
     private static let exclusive: [Set<String>] = [["nodes", "config"], ["metrics", "output"]]
     /// A forgotten variable must not destroy data, open a port to everyone, or make different requests look like one.
     private static let onlyTyped: Set<String> = [
-        "yes", "all", "reset", "rejoin", "insecure", "idempotency-key", "help", "version",
+        "yes", "all", "where", "reset", "rejoin", "insecure", "idempotency-key", "help", "version",
     ]
 
     /// The command line with the options that were added.

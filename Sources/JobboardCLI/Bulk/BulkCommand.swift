@@ -33,7 +33,7 @@ struct BulkRestoreCommand: AsyncParsableCommand {
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
             """)
 
-    @OptionGroup var bulk: BulkOptions
+    @OptionGroup var bulk: BulkSelection
 
     func run() async throws { try await bulk.run(.restore) }
 }
@@ -51,7 +51,7 @@ struct BulkRetryCommand: AsyncParsableCommand {
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait
             """)
 
-    @OptionGroup var bulk: BulkOptions
+    @OptionGroup var bulk: BulkSelection
 
     func run() async throws { try await bulk.run(.retry) }
 }
@@ -68,7 +68,7 @@ struct BulkTrashCommand: AsyncParsableCommand {
               jobboard bulk trash 'tag=customer:7' --reason 'customer has left'
             """)
 
-    @OptionGroup var bulk: BulkOptions
+    @OptionGroup var bulk: BulkSelection
 
     func run() async throws { try await bulk.run(.trash) }
 }
@@ -85,7 +85,7 @@ struct BulkPurgeCommand: AsyncParsableCommand {
               jobboard bulk purge 'age>=30d' --yes
             """)
 
-    @OptionGroup var bulk: BulkOptions
+    @OptionGroup var bulk: BulkSelection
 
     func run() async throws { try await bulk.run(.purge) }
 }
@@ -101,7 +101,7 @@ struct BulkSetCommand: AsyncParsableCommand {
             """)
 
     @OptionGroup var change: ChangeOptions
-    @OptionGroup var bulk: BulkOptions
+    @OptionGroup var bulk: BulkSelection
 
     func run() async throws { try await bulk.run(.set(change.changes)) }
 }

@@ -5,11 +5,6 @@ import Jobboard
 
 /// What all commands have that begin a bulk operation, and how they do it.
 struct BulkOptions: ParsableArguments {
-    @OptionGroup var filter: FilterArgument
-
-    @Flag(help: "All jobs that the command can change; in place of a filter.")
-    var all = false
-
     @Option(help: ArgumentHelp("Change at most this many jobs, the oldest first.", valueName: "number"))
     var limit: Int?
 
@@ -19,7 +14,7 @@ struct BulkOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Why; told to everybody who watches the board.", valueName: "text"))
     var reason: String?
 
-    @Option(help: ArgumentHelp("Who asks for it, for 'bulk list'.", valueName: "name", variable: "JOBBOARD_WHO"))
+    @Option(help: ArgumentHelp("Who asks for it.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String?
 
     @Flag(help: "Wait until the operation has ended, and show how far it is.")
@@ -33,22 +28,18 @@ struct BulkOptions: ParsableArguments {
 
     func validate() throws {
         if let limit, limit < 1 { throw ValidationError("--limit must be at least 1") }
-        // An empty shell variable in place of the filter must not stand for everything.
-        let isEmpty = filter.filter.allSatisfy { $0.allSatisfy(\.isWhitespace) }
-        if isEmpty != all { throw ValidationError("give a filter such as 'name=resize', or --all") }
     }
 
     /// The operation that is asked for. A board that the filter names goes before `--board`.
-    func request(_ action: BulkAction) throws(JobboardError) -> BulkRequest {
-        let filter = try filter.read()
+    func request(_ action: BulkAction, on filter: JobFilter) throws(JobboardError) -> BulkRequest {
         var request = BulkRequest(board: filter.board ?? board.board, filter: filter, action: action)
         (request.limit, request.rate, request.worker, request.reason) = (limit, rate?.perSecond, who, reason)
         if let refusal = request.refusal { throw refusal }
         return request
     }
 
-    func run(_ action: BulkAction) async throws {
-        var request = try request(action)
+    func run(_ request: BulkRequest) async throws {
+        var request = request
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
             if !confirmation.yes {
                 var preview = try await look(request, client)

@@ -1,30 +1,25 @@
 import ArgumentParser
 import BoardRules
-import CommandSupport
 import Jobboard
 
 /// `jobboard restore`.
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Put a job from the trash back on the board.",
+        abstract: "Put a job from the trash back on the board, or all that match.",
         discussion: """
             The job returns to its old place and can be claimed at once. Its failures and lost claims are counted from 0 again.
 
-            Example:
+            Examples:
               jobboard restore 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
+              jobboard restore --where 'name=resize failures>=5' --rate 50/s
             """)
 
-    @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
-    var job: JobID
+    @OptionGroup var jobs: JobSelection
 
-    @OptionGroup var idempotency: IdempotencyOptions
-    @OptionGroup var board: BoardOptions
-    @OptionGroup var cluster: ClusterOptions
-    @OptionGroup var output: OutputOptions
+    func validate() throws { try jobs.refuseReasonForOneJob() }
 
     func run() async throws {
-        let changed = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.restore(job) }
-        try JobPrinter.printOne(changed, output.format)
+        try await jobs.run(.restore) { client, job in try await client.restore(job) }
     }
 }

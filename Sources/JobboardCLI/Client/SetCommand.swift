@@ -1,34 +1,27 @@
 import ArgumentParser
 import BoardRules
-import CommandSupport
 import Jobboard
 
 /// `jobboard set`.
 struct SetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change an unclaimed job.",
+        abstract: "Change an unclaimed job, or all that match.",
         discussion: """
             The job keeps its posting position, so it goes before younger jobs of its new priority.
 
             Examples:
               jobboard set 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --priority very-high --now
               jobboard set 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --tag customer:7 --tag urgent
+              jobboard set --where 'name=invoice age>=1h' --priority high
             """)
 
-    @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
-    var job: JobID
-
+    @OptionGroup var jobs: JobSelection
     @OptionGroup var change: ChangeOptions
-    @OptionGroup var idempotency: IdempotencyOptions
-    @OptionGroup var board: BoardOptions
-    @OptionGroup var cluster: ClusterOptions
-    @OptionGroup var output: OutputOptions
+
+    func validate() throws { try jobs.refuseReasonForOneJob() }
 
     func run() async throws {
-        let changed = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.set(job, change.changes)
-        }
-        try JobPrinter.printOne(changed, output.format)
+        try await jobs.run(.set(change.changes)) { client, job in try await client.set(job, change.changes) }
     }
 }

@@ -1,35 +1,34 @@
 import ArgumentParser
 import BoardRules
-import CommandSupport
 import Jobboard
 
 /// `jobboard trash`.
 struct TrashCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "trash",
-        abstract: "Move a job to the trash; 'restore' brings it back.",
+        abstract: "Move a job to the trash, or all that match; 'restore' brings them back.",
         discussion: """
             The job must be unclaimed, or claimed by --who. To trash a job that another worker has claimed, use \
-            'jobboard release --trash'.
+            'jobboard release --trash'. --where leaves all claimed jobs alone. A --reason is stored with each job.
 
-            Example:
+            Examples:
               jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --reason 'customer has left'
+              jobboard trash --where 'tag=customer:7' --reason 'customer has left'
             """)
 
-    @OptionGroup var credential: CredentialOptions
+    @OptionGroup var jobs: JobSelection
 
-    @Option(help: ArgumentHelp("Why; stored with the job.", valueName: "text"))
-    var reason: String?
+    @Option(help: ArgumentHelp("The claim's fence: refuse if the job was claimed again since.", valueName: "number"))
+    var fence: UInt64?
 
-    @OptionGroup var idempotency: IdempotencyOptions
-    @OptionGroup var board: BoardOptions
-    @OptionGroup var cluster: ClusterOptions
-    @OptionGroup var output: OutputOptions
+    func validate() throws {
+        if jobs.job != nil, jobs.options.who == nil { throw ValidationError("a job's id needs --who") }
+        if jobs.job == nil, fence != nil { throw ValidationError("--fence and --where exclude each other") }
+    }
 
     func run() async throws {
-        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
-            try await $0.trash(credential.job, worker: credential.who, fence: credential.fence, reason: reason)
+        try await jobs.run(.trash) { client, job in
+            try await client.trash(job, worker: jobs.options.who ?? "", fence: fence, reason: jobs.options.reason)
         }
-        try JobPrinter.printOne(job, output.format)
     }
 }

@@ -1,0 +1,22 @@
+import ArgumentParser
+import BoardRules
+
+/// The jobs that a subcommand of `bulk` is about: `FILTER` or `--all`.
+struct BulkSelection: ParsableArguments {
+    @OptionGroup var filter: FilterArgument
+
+    @Flag(help: "All jobs that the command can change; in place of a filter.")
+    var all = false
+
+    @OptionGroup var options: BulkOptions
+
+    func validate() throws {
+        // An empty shell variable in place of the filter must not stand for everything.
+        let isEmpty = filter.filter.allSatisfy { $0.allSatisfy(\.isWhitespace) }
+        if isEmpty != all { throw ValidationError("give a filter such as 'name=resize', or --all") }
+    }
+
+    func request(_ action: BulkAction) throws(JobboardError) -> BulkRequest { try options.request(action, on: filter.read()) }
+
+    func run(_ action: BulkAction) async throws { try await options.run(request(action)) }
+}

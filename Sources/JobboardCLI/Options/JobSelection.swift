@@ -1,0 +1,60 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// The jobs that `restore`, `purge`, `trash` and `set` are about: one by its `ID`, or all that match `--where FILTER`.
+struct JobSelection: ParsableArguments {
+    @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
+    var job: JobID?
+
+    @Option(
+        name: .customLong("where"),
+        help: ArgumentHelp(
+            "In place of an id: all jobs that match, as with 'jobboard bulk'. Asks first. --limit, --rate and --wait need it.",
+            valueName: "filter"))
+    var filter: String?
+
+    @OptionGroup var options: BulkOptions
+
+    func validate() throws {
+        guard let filter else {
+            if job == nil { throw ValidationError("give a job's id, or --where and a filter such as 'name=resize'") }
+            if options.limit != nil || options.rate != nil || options.wait {
+                throw ValidationError("--limit, --rate and --wait need --where")
+            }
+            return
+        }
+        if job != nil { throw ValidationError("a job's id and --where exclude each other") }
+        // An empty shell variable in place of the filter must not stand for everything.
+        if filter.allSatisfy(\.isWhitespace) { throw ValidationError("--where needs a filter such as 'name=resize'") }
+    }
+
+    /// For the commands that keep no reason when they change one job.
+    func refuseReasonForOneJob() throws {
+        if job != nil, options.reason != nil { throw ValidationError("--reason needs --where") }
+    }
+
+    /// The bulk operation that is asked for; nil if the command is about one job.
+    func request(_ action: BulkAction) throws(JobboardError) -> BulkRequest? {
+        guard let filter else { return nil }
+        return try options.request(action, on: JobFilter(filter))
+    }
+
+    /// Begins the bulk operation, or does `change` to the one job. Of single jobs, only a purge asks first.
+    func run(_ action: BulkAction, change: (JobboardClient, JobID) async throws -> Job) async throws {
+        if let request = try request(action) { return try await options.run(request) }
+        guard let job else { return }
+        let (confirmation, isPurge) = (options.confirmation, action == .purge)
+        let changed = try await options.cluster.withClient(board: options.board.board, key: options.idempotency.key) { client in
+            if confirmation.dryRun || (isPurge && !confirmation.yes) {
+                let found = try await client.job(job)
+                let subject = "job \(found.id) (\(found.name), \(found.state.name))"
+                let deed = isPurge ? "delete \(subject) for good" : "\(action.name) \(subject)"
+                guard try confirmation.allows(deed) else { return found }
+            }
+            return try await change(client, job)
+        }
+        try JobPrinter.printOne(changed, options.output.format)
+    }
+}
