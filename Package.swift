@@ -209,7 +209,7 @@ var package = Package(
             name: "JobboardCLITests",
             dependencies: [
                 "CProcess", "CommandSupport", "Consensus", "DiskSimulation", "EventLog", "BoardRules", "HTTPGateway", "Jobboard",
-                "JobboardCLI", "NodeStorage", "WireFormat", argumentParser,
+                "JobboardCLI", "NodeEngine", "NodeServer", "NodeStorage", "WireFormat", logging, argumentParser,
             ],
             swiftSettings: rules),
         .testTarget(

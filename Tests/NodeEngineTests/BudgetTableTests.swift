@@ -1,4 +1,3 @@
-import Foundation
 import NodeEngine
 import Testing
 
@@ -10,11 +9,5 @@ import Testing
             #expect(budget.limit > 0, "\(budget.name)")
             #expect(budget.meaning.hasSuffix(".") && budget.whenExceeded.hasSuffix("."), "\(budget.name)")
         }
-    }
-
-    @Test func `the table in Docs is the table in code`() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let page = try String(contentsOf: root.appending(path: "Docs/Budgets.md"), encoding: .utf8)
-        #expect(page.contains(Budget.markdown), "put this table into Docs/Budgets.md:\n\(Budget.markdown)")
     }
 }

@@ -81,7 +81,7 @@ struct DocumentTests {
                 keys.insert(String(piece.prefix { $0 != "\"" }))
             }
         }
-        let rows = SourceTree.table("| key | default | meaning |")
+        let rows = SourceTree.table("| key | type | default | meaning |")
         #expect(keys.count > 10)
         #expect(Set(rows.compactMap { $0[0].quoted.first?.split(separator: ".").last.map(String.init) }) == keys)
     }
@@ -103,9 +103,12 @@ struct DocumentTests {
             page.lines.filter { $0.hasPrefix("| `") }.flatMap { row in String(row.split(separator: "|")[0]).quoted })
         try #require(lines.count > 40)
         #expect(lines.subtracting(described).sorted() == [], "Docs/LogLines.md lacks these")
-        // What a repair has come to is a text of its own.
+        // What a repair has come to is a text of its own, which may be joined from pieces.
         let repair = try #require(SourceTree.swift.first { $0.name == "NodeRepair" }).text
-        let gone = described.subtracting(lines).filter { !repair.contains("\"\($0)\"") }
+        let pieces: [String] = repair.matches(of: #/"([^"\n]+)"/#).map { String($0.output.1) }
+        let lacking = pieces.filter { piece in !described.contains { $0.contains(piece) } }
+        #expect(lacking == [], "Docs/LogLines.md lacks these")
+        let gone = described.subtracting(lines).filter { line in !pieces.reduce(line) { $0.replacing($1, with: "") }.isEmpty }
         #expect(gone.sorted() == [], "Docs/LogLines.md describes these, and no node writes them")
     }
 }

@@ -27,6 +27,9 @@ struct ServeCommand: AsyncParsableCommand {
               jobboard serve --config cluster.json --node 2 --data /mnt/new-disk --rejoin
             """)
 
+    static let defaultData = "jobboard-data"
+    static let defaultLogLevel = Logger.Level.info
+
     @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
     var config: String?
 
@@ -78,7 +81,7 @@ struct ServeCommand: AsyncParsableCommand {
         let logs = Console.queueNotes()
         let configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
         let number = node ?? 1
-        let level = NIOLockedValueBox(logLevel?.level ?? configuration.logLevel ?? .info)
+        let level = NIOLockedValueBox(logLevel?.level ?? configuration.logLevel ?? Self.defaultLogLevel)
         var logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: level) })
         logger[metadataKey: "node"] = "\(number)"
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
@@ -133,7 +136,7 @@ struct ServeCommand: AsyncParsableCommand {
     private func reload(_ level: NIOLockedValueBox<Logger.Level>, _ logger: Logger) {
         guard let config else { return logger.notice("SIGHUP: there is no cluster file to read again") }
         do throws(ConfigurationError) {
-            let new = try ClusterConfiguration.load(file: config).logLevel ?? logLevel?.level ?? .info
+            let new = try ClusterConfiguration.load(file: config).logLevel ?? logLevel?.level ?? Self.defaultLogLevel
             // The line is written under whichever level shows it.
             if new <= .notice { level.withLockedValue { $0 = new } }
             logger.notice("SIGHUP: the log level was read again", metadata: ["log.level": "\(new.rawValue)"])
@@ -157,8 +160,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func folder(_ configuration: ClusterConfiguration, _ number: UInt64) -> String {
         if let data { return data }
-        guard config != nil else { return "jobboard-data" }
-        return "\(configuration.dataFolder ?? "jobboard-data")/node-\(number)"
+        guard config != nil else { return Self.defaultData }
+        return "\(configuration.dataFolder ?? Self.defaultData)/node-\(number)"
     }
 }
 
