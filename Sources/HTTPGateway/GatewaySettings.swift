@@ -29,6 +29,12 @@ package struct GatewaySettings: Sendable {
 
 /// What clients may take of the gateway.
 package struct GatewayLimits: Sendable {
+    /// Readers of old events that ask the node at the same time, each on a connection of its own.
+    static let catchUps = 8
+    /// Histories that are collected at the same time.
+    static let histories = 16
+    static let waitingHistories = 1024
+
     package var bodyBytes = 5 << 20
     /// Of all requests that are being read, or wait for the cluster to answer.
     package var bodyBytesInAll = 64 << 20

@@ -67,8 +67,49 @@ import Testing
     @Test func `a request that may wait has a small body`() async throws {
         try await TestGateway.with { gateway in
             let blanks = String(repeating: " ", count: 20_000)
-            #expect(try await gateway.post("/v1/boards/b/claim", #"{"who":"w"\#(blanks)}"#).status == 413)
+            let claim = try await gateway.post("/v1/boards/b/claim", #"{"who":"w"\#(blanks)}"#)
+            #expect(claim.status == 413)
             #expect(try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"\#(blanks)}"#).status == 201)
+        }
+    }
+
+    @Test func `work waits for its turn, unless too much waits or it is cancelled`() async throws {
+        let turns = Turns(limit: 1, mostWaiting: 2)
+        #expect(await turns.take())
+        let cancelled = Task { await turns.take() }
+        let patient = Task { await turns.take() }
+        try await eventually("both wait") { turns.waiting == 2 ? true : nil }
+        #expect(await turns.take() == false)
+        cancelled.cancel()
+        #expect(await cancelled.value == false)
+        turns.giveBack()
+        #expect(await patient.value)
+        turns.giveBack()
+        #expect(await turns.take())
+    }
+
+    @Test func `readers of old events that do not read keep no other from getting each event once`() async throws {
+        try await TestGateway.with { gateway in
+            let jobs = Array(repeating: #"{"name":"a"}"#, count: 1000).joined(separator: ",")
+            for _ in 0..<11 { try #require(try await gateway.post("/v1/boards/b/jobs", "[\(jobs)]").status < 300) }
+            _ = try await gateway.get("/v1/events?from=11000&wait_ms=30000")
+            var unread: [HTTPConnection] = []
+            for _ in 0..<GatewayLimits.catchUps + 2 {
+                let connection = try await HTTPConnection.open(gateway.port, reads: false)
+                try await connection.write(gateway.request("GET", "/v1/events?from=0", headers: ["Accept": "text/event-stream"]))
+                unread.append(connection)
+            }
+            var positions: [Int] = []
+            while positions.count < 4000 {
+                let page = try await gateway.get("/v1/events?from=\(positions.count + 1)&limit=1000")
+                let events = try #require(try page.json()["events"] as? [[String: Any]])
+                try #require(events.count == 1000)
+                positions += events.compactMap { $0["position"] as? Int }
+            }
+            #expect(positions == Array(1...4000))
+            let none = try await gateway.get("/v1/boards/other/events?from=1&limit=1")
+            #expect(try none.json()["next"] as? Int == 11_001)
+            for connection in unread { try? await connection.close() }
         }
     }
 }

@@ -1,25 +1,35 @@
 import BoardRules
 
-/// A reader's way through the events of all boards: from the shared tail, or while it is further behind from a watch of its own.
-struct EventReader {
+/// A reader's way through the events of all boards: from the shared tail, or while it is further behind from the node.
+///
+/// Readers that are behind take turns. A turn opens a watch, collects some events and closes it before any of them is written,
+/// so a client that does not read holds neither a turn nor a connection to the node.
+struct EventReader: Sendable {
+    /// Events that one turn looks at.
+    private static let mostInTurn = 8192
+
     /// The last position that was looked at.
     private(set) var position: UInt64
-    private let tail: EventTail
-    private let client: BoardClient
-    private var catchingUp: BoardClient.Events?
+    /// How many events were looked at.
+    private(set) var examined = 0
+    private let filter: EventFilter
+    private let services: Services
     /// The first event wanted is the oldest that the node keeps, whatever its position is.
     private let beginsWithOldest: Bool
 
-    init(after position: UInt64, beginsWithOldest: Bool = false, tail: EventTail, client: BoardClient) {
+    init(after position: UInt64, beginsWithOldest: Bool = false, _ filter: EventFilter, _ services: Services) {
         self.position = position
         self.beginsWithOldest = beginsWithOldest
-        self.tail = tail
-        self.client = client
+        self.filter = filter
+        self.services = services
     }
 
-    /// The next events, whatever board they are of; empty when there are none in time.
+    /// The next events, whatever board they are of; empty when there are none in time. Some that the filter does not take may be
+    /// left out.
+    /// - Parameter limitBehind: the limit while the reader is further behind than the tail.
     /// - Throws: `compacted` when they are no longer kept.
-    mutating func next(limit: Int, wait: Duration) async throws(Problem) -> [JobEvent] {
+    mutating func next(limit: Int, limitBehind: Int, wait: Duration) async throws(Problem) -> [JobEvent] {
+        let tail = services.tail
         var slice = tail.events(after: position, limit: limit)
         if case .caughtUp = slice, wait > .zero {
             await tail.wait(after: position, upTo: wait)
@@ -28,16 +38,68 @@ struct EventReader {
         switch slice {
         case .caughtUp: return []
         case .events(let events):
-            catchingUp = nil
             position = events.last?.position ?? position
+            examined += events.count
             return events
         case .tooOld:
-            // There is one, so this does not wait.
-            var events = catchingUp ?? client.events(from: beginsWithOldest && position == 0 ? 0 : position + 1)
-            let event = try await events.next()
-            catchingUp = events
-            position = event?.position ?? position
-            return event.map { [$0] } ?? []
+            // There is one, so a turn is in vain only while the node does not answer.
+            while await services.catchUps.take() {
+                let turn = await turn(limit: limitBehind)
+                services.catchUps.giveBack()
+                if turn.examined > 0 {
+                    // What went wrong after some events goes wrong again in the next turn.
+                    position = turn.position
+                    examined += turn.examined
+                    return turn.events
+                }
+                if let problem = turn.problem { throw problem }
+            }
+            return []
         }
+    }
+
+    private struct Collected: Sendable {
+        var events: [JobEvent] = []
+        var position: UInt64 = 0
+        var examined = 0
+        var problem: Problem?
+    }
+
+    /// Collects for no longer than the cluster has to answer.
+    private func turn(limit: Int) async -> Collected {
+        await withTaskGroup(of: Collected?.self) { tasks in
+            tasks.addTask { await collect(limit: limit) }
+            tasks.addTask {
+                try? await Task.sleep(for: services.settings.limits.answerTime)
+                return nil
+            }
+            var collected = Collected()
+            for await result in tasks {
+                tasks.cancelAll()
+                collected = result ?? collected
+            }
+            return collected
+        }
+    }
+
+    private func collect(limit: Int) async -> Collected {
+        var watch = services.client.events(from: beginsWithOldest && position == 0 ? 0 : position + 1)
+        var collected = Collected()
+        var bytes = 0
+        do throws(Problem) {
+            while collected.events.count < limit, collected.examined < Self.mostInTurn, bytes < EventTail.sliceBytes {
+                guard let event = try await watch.next() else { break }
+                collected.position = event.position
+                collected.examined += 1
+                if filter.takes(event) {
+                    collected.events.append(event)
+                    bytes += event.textBytes
+                }
+                guard case .tooOld = services.tail.events(after: event.position, limit: 0) else { break }
+            }
+        } catch {
+            collected.problem = error
+        }
+        return collected
     }
 }

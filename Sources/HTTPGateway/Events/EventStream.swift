@@ -8,6 +8,8 @@ struct EventStream: Sendable {
     static let bookmarkPause = Duration.seconds(15)
     /// Events in one write.
     private static let batch = 256
+    /// The same of old events, for each write of which the node is asked again.
+    private static let batchBehind = 1024
 
     let form: EventText.Form
     let filter: EventFilter
@@ -28,7 +30,8 @@ struct EventStream: Sendable {
         while !Task.isCancelled {
             do throws(Problem) {
                 let rest = Self.bookmarkPause - (.now - written)
-                text.add(try await reader.next(limit: Self.batch, wait: max(rest, .milliseconds(1))))
+                let wait = max(rest, .milliseconds(1))
+                text.add(try await reader.next(limit: Self.batch, limitBehind: Self.batchBehind, wait: wait))
             } catch {
                 text.addEnd(error)
                 return text.take()

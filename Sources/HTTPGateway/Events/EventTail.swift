@@ -8,7 +8,7 @@ import WireFormat
 /// The latest events of all boards, as the near node applies them: one watch for all streams of the gateway, which read from here
 /// and wait here.
 final class EventTail: Sendable {
-    /// Events kept. A reader that is further behind has a watch of its own until it has caught up.
+    /// Events kept. A reader that is further behind asks the node until it has caught up.
     private static let kept = 8192
     /// A slice, and a page of events, end when their texts are this long. A single failure can have 16 KiB.
     static let sliceBytes = 256 << 10

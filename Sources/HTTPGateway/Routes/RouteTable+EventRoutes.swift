@@ -41,7 +41,7 @@ extension RouteTable {
         let seen = request.headers[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last
         let beginsWithOldest = seen == nil && request.text("from") == "0"
-        let reader = EventReader(after: start, beginsWithOldest: beginsWithOldest, tail: services.tail, client: services.client)
+        let reader = EventReader(after: start, beginsWithOldest: beginsWithOldest, filter, services)
         switch request.mediaType {
         case "text/event-stream":
             return try await stream(.serverSent, filter, reader, services, "text/event-stream; charset=utf-8")
@@ -60,12 +60,12 @@ extension RouteTable {
         _ form: EventText.Form, _ filter: EventFilter, _ reader: EventReader, _ services: Services, _ type: String
     ) async throws(Problem) -> RouteResponse {
         var reader = reader
-        let first = try await reader.next(limit: 256, wait: .zero)
+        let first = try await reader.next(limit: 256, limitBehind: 1, wait: .zero)
         let position = reader.position
         return RouteResponse(
             mediaType: type, headers: [("X-Accel-Buffering", "no")],
             body: .stream { writer in
-                let reader = EventReader(after: position, tail: services.tail, client: services.client)
+                let reader = EventReader(after: position, filter, services)
                 return try await EventStream(form: form, filter: filter).write(to: writer, from: reader, beginningWith: first)
             })
     }
@@ -80,16 +80,16 @@ extension RouteTable {
         let limit = Int(min(request.number("limit") ?? 100, 1000))
         let end = ContinuousClock.now + request.wait(request.number("wait_ms"))
         var found: [JobEvent] = []
-        var (examined, bytes) = (0, 0)
-        while found.count < limit, examined < mostExamined, bytes < EventTail.sliceBytes {
+        var bytes = 0
+        while found.count < limit, reader.examined < mostExamined, bytes < EventTail.sliceBytes {
             let rest = found.isEmpty ? max(.zero, end - .now) : .zero
-            let events = try await reader.next(limit: limit - found.count, wait: rest)
-            examined += events.count
+            let (before, missing) = (reader.examined, limit - found.count)
+            let events = try await reader.next(limit: missing, limitBehind: missing, wait: rest)
             for event in events where filter.takes(event) {
                 found.append(event)
                 bytes += event.textBytes
             }
-            if events.isEmpty, rest == .zero || Task.isCancelled { break }
+            if reader.examined == before, rest == .zero || Task.isCancelled { break }
         }
         return .json { [found, reader] json in
             json.beginObject()

@@ -29,6 +29,8 @@ extension RouteTable {
         var board = known ?? ""
         if known == nil { board = try await services.client.job(request.job, on: nil, fresh: read.isFresh).board }
         let limit = Int(min(request.number("limit") ?? 1000, 10_000))
+        guard await services.histories.take() else { throw .overloaded("too many histories are being collected") }
+        defer { services.histories.giveBack() }
         let history = try await services.client.history(of: request.job, on: board, limit: limit, fresh: read.isFresh)
         return .json(read: read) { json in
             json.beginObject()
