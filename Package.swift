@@ -187,7 +187,7 @@ var package = Package(
         .testTarget(
             name: "HTTPGatewayTests",
             dependencies: [
-                "BoardRules", "HTTPGateway", "NodeServer", "NodeStorage", "WireFormat", crypto, logging, lifecycle,
+                "BoardRules", "HTTPGateway", "NodeEngine", "NodeServer", "NodeStorage", "WireFormat", crypto, logging, lifecycle,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
             ] + nio,
             swiftSettings: rules),

@@ -50,7 +50,7 @@ package final class Gateway: Service {
         let services = Services(
             client: client, tail: EventTail(loop: loop, logger: logger),
             activity: Activity(limit: settings.limits.waits, executor: executor), facts: NodeFacts(), cluster: ClusterView(),
-            recent: RecentHour(), meters: meters,
+            recent: RecentHour(), meters: meters, unsent: unsent,
             settings: settings, document: OpenAPI.document(of: RouteTable.all, version: settings.version))
         let result: Result<Void, any Error>
         do {

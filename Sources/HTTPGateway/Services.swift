@@ -12,6 +12,7 @@ struct Services: Sendable {
     let cluster: ClusterView
     let recent: RecentHour
     let meters: GatewayMeters
+    let unsent: UnsentAnswers
     let settings: GatewaySettings
     /// The OpenAPI document.
     let document: [UInt8]

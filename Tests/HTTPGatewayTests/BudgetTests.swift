@@ -1,5 +1,7 @@
 import Foundation
 import NIOConcurrencyHelpers
+import NIOCore
+import NodeEngine
 import Testing
 
 @testable import HTTPGateway
@@ -110,6 +112,43 @@ import Testing
             let none = try await gateway.get("/v1/boards/other/events?from=1&limit=1")
             #expect(try none.json()["next"] as? Int == 11_001)
             for connection in unread { try? await connection.close() }
+        }
+    }
+
+    @Test func `the table of budgets has the limits of the gateway`() {
+        let limits = GatewayLimits()
+        func milliseconds(_ time: TimeAmount) -> Int { Int(time.nanoseconds / 1_000_000) }
+        let expected: [String: Int] = [
+            "http_connections": limits.connections, "http_waits": limits.waits, "http_received_bytes": limits.bodyBytesInAll,
+            "http_unsent_bytes": limits.unsentBytes, "http_catch_ups": GatewayLimits.catchUps,
+            "http_histories": GatewayLimits.histories, "http_body_bytes": limits.bodyBytes,
+            "http_header_bytes": limits.headerBytes, "http_header_fields": limits.headerFields,
+            "http_address_bytes": limits.addressBytes, "http_json_depth": limits.jsonDepth, "http_json_values": limits.jsonValues,
+            "http_request_time": milliseconds(limits.requestTime), "http_read_time": milliseconds(limits.readTime),
+            "http_idle_time": milliseconds(limits.idleTime),
+        ]
+        let table = Dictionary(uniqueKeysWithValues: Budget.http.map { ($0.name, $0.limit) })
+        #expect(table == expected)
+    }
+
+    @Test(arguments: [true, false]) func `metrics have the budgets of HTTP, with a node or not`(hasNode: Bool) async throws {
+        try await TestGateway.with {
+            $0.limits.bodyBytesInAll = 1000
+            if !hasNode { $0.own = nil }
+        } _: { gateway in
+            let blanks = String(repeating: " ", count: 2000)
+            #expect(try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"\#(blanks)}"#).status == 429)
+            let lines = try await gateway.get("/metrics").text.split(separator: "\n")
+            func value(_ series: String, _ budget: String) -> Int? {
+                let line = lines.first { $0.hasPrefix("jobboard_budget_\(series){") && $0.contains("budget=\"\(budget)\"") }
+                return line?.split(separator: " ").last.flatMap { Int($0) }
+            }
+            for budget in Budget.http where budget.scope == .node {
+                #expect(value("limit", budget.name) == (budget.name == "http_received_bytes" ? 1000 : budget.limit))
+            }
+            #expect(value("refused_total", "http_received_bytes") == 1)
+            #expect(value("used", "http_connections") ?? 0 > 0)
+            #expect(lines.filter { $0.hasPrefix("# TYPE jobboard_budget_used ") }.count == 1)
         }
     }
 }

@@ -92,11 +92,7 @@ package enum ClusterMetrics {
             $0.repair.scrubbedBytes
         },
         .counter("log_scrub_rounds_total", "Times that the whole log was read again.") { $0.repair.scrubRounds },
-        budget("budget_used", "gauge", "How much of a budget is in use; see Docs/Budgets.md.") { $0.used }.ofRepair,
-        budget("budget_limit", "gauge", "The limit of a budget.") { $0.limit }.ofRepair,
-        budget("budget_refused_total", "counter", "Times that something was refused, shed or dropped for a budget.") {
-            $0.refused
-        }.ofRepair,
+        budget(.used), budget(.limit), budget(.refused),
         Metric(name: "peer_reachable", kind: "gauge", help: "1 when the node has heard lately of that peer.") { status in
             status.members.map { ([("peer", "\($0.node)")], $0.reachable ? 1 : 0) }
         },
@@ -118,11 +114,9 @@ package enum ClusterMetrics {
         Histogram(name: "log_sync_seconds", help: "How long writes to the node's disk took, the sync included.") { $0.syncTimes },
     ]
 
-    private static func budget(
-        _ name: String, _ kind: String, _ help: String, _ value: @escaping @Sendable (BudgetReading) -> UInt64
-    ) -> Metric {
-        Metric(name: name, kind: kind, help: help) { status in
-            status.budgets.map { ([("budget", $0.name)], Double(value($0))) }
+    private static func budget(_ series: BudgetSeries) -> Metric {
+        Metric(name: series.name, kind: series.kind, help: series.help, isOfRepair: true) { status in
+            status.budgets.map { ([("budget", $0.name)], Double(series.value($0))) }
         }
     }
 

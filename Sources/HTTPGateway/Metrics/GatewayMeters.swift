@@ -10,6 +10,8 @@ final class GatewayMeters: Sendable {
         /// Those that can, by the client's address.
         var addresses: [String: Int] = [:]
         var bodyBytes = 0
+        var refusedConnections: UInt64 = 0
+        var refusedBodies: UInt64 = 0
         /// How long requests took, by the route's operation; waits and streams are not in it, since they last as long as the
         /// client wants.
         var operations: [String: TimeHistogram] = [:]
@@ -39,6 +41,7 @@ final class GatewayMeters: Sendable {
             let own = counts.addresses[address, default: 0] + 1
             let canStay = counts.connections - counts.surplus <= (own > limit / 2 ? limit - limit / 10 : limit)
             if canStay { counts.addresses[address] = own } else { counts.surplus += 1 }
+            if !canStay { counts.refusedConnections += 1 }
             return canStay
         }
     }
@@ -58,7 +61,10 @@ final class GatewayMeters: Sendable {
     /// Takes room for a part of a body, and gives false when there is none.
     func takeBody(_ bytes: Int, limit: Int) -> Bool {
         counts.withLockedValue { counts in
-            guard counts.bodyBytes + bytes <= limit else { return false }
+            guard counts.bodyBytes + bytes <= limit else {
+                counts.refusedBodies += 1
+                return false
+            }
             counts.bodyBytes += bytes
             return true
         }

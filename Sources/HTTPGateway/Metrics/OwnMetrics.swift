@@ -10,6 +10,13 @@ enum OwnMetrics {
         text.head("build_info", "gauge", "The version that runs.")
         text.line("build_info", labels + [("version", services.settings.version)], 1)
         add(services.meters.reading, services.activity.count, labels, to: &text)
+        // Beside a node they are among that node's, since a series has one head.
+        for series in services.settings.own == nil ? [BudgetSeries.used, .limit, .refused] : [] {
+            text.head(series.name, series.kind, series.help)
+            for budget in services.budgets {
+                text.line(series.name, labels + [("budget", budget.name)], Double(series.value(budget)))
+            }
+        }
         text.head("events_total", "counter", "Events of the cluster by board and kind, as this node applied them.")
         for (board, kind, count) in services.tail.counts.lines {
             text.line("events_total", labels + [("board", board), ("event", kind.name)], Double(count))

@@ -26,7 +26,8 @@ extension RouteTable {
             method: .get, path: "/metrics", operation: "getMetrics", summary: "Metrics of this node for Prometheus.",
             answers: [Route.Answer(note: "Prometheus text, version 0.0.4.", content: ["text/plain": nil])]
         ) { _, services throws(Problem) in
-            let status = try? await services.client.status(timeout: .seconds(2))
+            var status = try? await services.client.status(timeout: .seconds(2))
+            status?.budgets += services.budgets
             let node = services.settings.own.map { ClusterMetrics.text([.init(address: $0, status: status)]) } ?? ""
             return .text(node + OwnMetrics.text(services), type: "text/plain; version=0.0.4; charset=utf-8")
         },

@@ -1,4 +1,5 @@
 import NIOConcurrencyHelpers
+import WireFormat
 
 /// Waits and streams that are in flight: each ends when its client goes away, and all when the gateway shuts down.
 final class Activity: Sendable {
@@ -6,6 +7,7 @@ final class Activity: Sendable {
         var cancels: [UInt64: @Sendable () -> Void] = [:]
         var next: UInt64 = 0
         var isClosing = false
+        var refused: UInt64 = 0
     }
 
     private let state = NIOLockedValueBox(State())
@@ -19,6 +21,10 @@ final class Activity: Sendable {
 
     var count: Int { state.withLockedValue { $0.cancels.count } }
     var isClosing: Bool { state.withLockedValue { $0.isClosing } }
+
+    var reading: BudgetReading {
+        state.withLockedValue { BudgetReading("http_waits", $0.cancels.count, of: limit, refused: $0.refused) }
+    }
 
     /// Runs something that lasts, in a task that is cancelled when the client goes away or the gateway shuts down.
     /// - Throws: `overloaded` when there are too many.
@@ -41,7 +47,11 @@ final class Activity: Sendable {
 
     private func begin() throws(Problem) -> UInt64 {
         let number = state.withLockedValue { state -> UInt64? in
-            guard !state.isClosing, state.cancels.count < limit else { return nil }
+            guard !state.isClosing else { return nil }
+            guard state.cancels.count < limit else {
+                state.refused += 1
+                return nil
+            }
             state.next += 1
             state.cancels[state.next] = {}
             return state.next

@@ -1,4 +1,5 @@
 import NIOConcurrencyHelpers
+import WireFormat
 
 /// Work of which only a few pieces run at a time. The others wait, in the order in which they came.
 final class Turns: Sendable {
@@ -7,6 +8,7 @@ final class Turns: Sendable {
         /// Each is told whether it has the turn.
         var waiting: [(ticket: UInt64, continuation: CheckedContinuation<Bool, Never>)] = []
         var nextTicket: UInt64 = 0
+        var refused: UInt64 = 0
     }
 
     private let state = NIOLockedValueBox(State())
@@ -19,6 +21,10 @@ final class Turns: Sendable {
     }
 
     var waiting: Int { state.withLockedValue { $0.waiting.count } }
+
+    func reading(_ name: String) -> BudgetReading {
+        state.withLockedValue { BudgetReading(name, $0.running, of: limit, refused: $0.refused) }
+    }
 
     /// Waits for a turn. `giveBack` must follow, and nothing in between may wait for a client.
     /// - Returns: false, without a turn, when too many wait or the task is cancelled.
@@ -47,7 +53,10 @@ final class Turns: Sendable {
                 state.running += 1
                 return true
             }
-            guard state.waiting.count < mostWaiting else { return false }
+            guard state.waiting.count < mostWaiting else {
+                state.refused += 1
+                return false
+            }
             state.waiting.append((ticket, continuation))
             return nil
         }

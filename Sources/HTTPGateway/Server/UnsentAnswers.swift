@@ -1,4 +1,5 @@
 import NIOConcurrencyHelpers
+import WireFormat
 
 /// The bytes of answers that clients have not read yet, of all connections together. Past the limit, the connection that holds
 /// the most is closed.
@@ -11,6 +12,7 @@ final class UnsentAnswers: Sendable {
     private struct State: Sendable {
         var entries: [ObjectIdentifier: Entry] = [:]
         var total = 0
+        var refused: UInt64 = 0
 
         mutating func remove(_ connection: ObjectIdentifier) -> Entry? {
             guard let entry = entries.removeValue(forKey: connection) else { return nil }
@@ -24,6 +26,10 @@ final class UnsentAnswers: Sendable {
 
     init(limit: Int) {
         self.limit = limit
+    }
+
+    var reading: BudgetReading {
+        state.withLockedValue { BudgetReading("http_unsent_bytes", $0.total, of: limit, refused: $0.refused) }
     }
 
     func opened(_ connection: Connection, close: @escaping @Sendable () -> Void) {
@@ -43,6 +49,7 @@ final class UnsentAnswers: Sendable {
             state.total += bytes
             // It holds at least what was added, so one is enough.
             guard state.total > limit, let most = state.entries.max(by: { $0.value.bytes < $1.value.bytes }) else { return nil }
+            state.refused += 1
             return state.remove(most.key)
         }
         victim?.close()
