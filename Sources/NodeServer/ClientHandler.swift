@@ -141,7 +141,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
         if let leader = hello.unreachable, leader == node.hello.leader, node.hello.term == 0, splitter.count == 0, let context,
-            node.connections.beginRelay()
+            node.connections.beginRelay(of: accepted)
         {
             return RelayHandler.relay(context.channel, accepted, in: node.connections, hello: hello, to: leader)
         }

@@ -101,18 +101,17 @@ final class ConnectionRegistry: @unchecked Sendable {
     private var relayLimit: Int { min(budgets[.relayedConnections], descriptorLimit / 32) }
 
     /// Whether one more client may be relayed to the leader. If so, `endRelay` must follow.
-    func beginRelay() -> Bool {
-        guard table.relays < relayLimit else {
+    func beginRelay(of client: AcceptedConnection) -> Bool {
+        guard table.beginRelay(for: ConnectionAddress(client.remoteAddress), limit: relayLimit) else {
             exceeded(.relayedConnections)
             return false
         }
-        table.relays += 1
         return true
     }
 
     /// The connection to the leader is closed, or could not be made.
     func endRelay(of client: AcceptedConnection) {
-        table.relays -= 1
+        table.endRelay(for: ConnectionAddress(client.remoteAddress))
         client.close()
     }
 

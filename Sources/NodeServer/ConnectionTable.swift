@@ -35,7 +35,8 @@ struct ConnectionTable {
 
     var limits: Limits
     /// Connections to the leader that are open or being made for clients.
-    var relays = 0
+    private(set) var relays = 0
+    private var relaysByAddress: [ConnectionAddress: Int] = [:]
     private var entries: [UInt64: Entry] = [:]
     private var clientHandshakes = HandshakeQueue()
     private var peerHandshakes = HandshakeQueue()
@@ -91,6 +92,21 @@ struct ConnectionTable {
         let entries = self.entries
         connectionsByAddress.add(number, from: entry.address) { entries[$0] != nil }
         return .welcome(shedding: victim)
+    }
+
+    /// Counts a relay, if there is room. One address gets three quarters at most: that leaves some for others, and most for the
+    /// many workers that may share it.
+    mutating func beginRelay(for address: ConnectionAddress, limit: Int) -> Bool {
+        guard relays < limit, relaysByAddress[address, default: 0] < max(1, limit * 3 / 4) else { return false }
+        relays += 1
+        relaysByAddress[address, default: 0] += 1
+        return true
+    }
+
+    mutating func endRelay(for address: ConnectionAddress) {
+        relays -= 1
+        let left = relaysByAddress[address, default: 1] - 1
+        relaysByAddress[address] = left > 0 ? left : nil
     }
 
     mutating func close(_ number: UInt64) {
