@@ -47,11 +47,11 @@ enum AttackKind: String, CaseIterable, Sendable {
         case .datagrams: "datagrams without a valid seal"
         case .parked: "tens of thousands of parked claims and waits on boards that don't exist"
         case .sessions: "sessions opened as fast as possible, and others' closed"
-        case .lists: "pages and watches that are requested but never read"
+        case .lists: "pages and watches that are requested but never read, and filters that are slow to compare"
         case .big: "requests of the largest allowed size"
         case .retained: "answers with 256 KiB of details that are never acknowledged"
         case .producers: "posts of 4 MiB each, whose jobs are never consumed"
-        case .http: "malformed, huge and slow requests over HTTP"
+        case .http: "malformed, huge and slow requests over HTTP, silent connections, and answers that are never read"
         case .log: "the standard error of node 1 is never read"
         }
     }

@@ -1,7 +1,8 @@
 import Consensus
 
 /// Requests of HTTP that cost a node more than they cost the sender: JSON that is malformed, deeply nested or as large as it
-/// may be, bodies without an end, and heads that arrive a byte at a time.
+/// may be, bodies without an end, and heads that arrive a byte at a time. Also silent connections, and large answers and
+/// streams of all events that are never read.
 final class HTTPAttack: Attack {
     private static let longestAnswer: Duration = .seconds(5)
     private static let mostOpen = 200
@@ -16,12 +17,27 @@ final class HTTPAttack: Attack {
     private var largePace: AttackPace
     private var slowPace: AttackPace
     private var bytePace: AttackPace
+    private let crowds: [DeafCrowd]
+    /// Posts large jobs, so that there is something to list.
+    private let filler: ProducerAttack
     // Made once, since the attack would otherwise mostly measure itself.
     private let small: [[UInt8]]
     private let large: [[UInt8]]
 
     init(_ scene: AttackScene, _ dice: SplitMix64) {
-        ports = scene.targets.compactMap(\.httpPort)
+        let ports = scene.targets.compactMap(\.httpPort)
+        self.ports = ports
+        var seeds = dice
+        filler = ProducerAttack(scene, SplitMix64(seed: UInt64.random(in: 0 ... .max, using: &seeds)), totalBytes: 8 << 20)
+        let unread = [
+            Self.get("/v1/boards/\(ProducerAttack.board)/jobs?limit=1000", accepting: "application/json"),
+            Self.get("/v1/events?from=0", accepting: "text/event-stream"),
+        ]
+        // The silent ones all go to one node, to be more than it has descriptors. The other nodes have room for requests.
+        crowds = [
+            DeafCrowd(scene, ports: Array(ports.prefix(1)), size: scene.descriptors / 6, perSecond: 1000),
+            DeafCrowd(scene, ports: Array(ports.dropFirst()), size: scene.descriptors / 32, perSecond: 30, requests: unread),
+        ]
         self.dice = dice
         smallPace = AttackPace(500, scene)
         largePace = AttackPace(10, scene)
@@ -40,6 +56,10 @@ final class HTTPAttack: Attack {
         ]
     }
 
+    private static func get(_ path: String, accepting type: String) -> [UInt8] {
+        Array("GET \(path) HTTP/1.1\r\nHost: localhost\r\nAccept: \(type)\r\n\r\n".utf8)
+    }
+
     private static func post(_ body: String, length: Int? = nil) -> [UInt8] {
         Array(
             ("POST /v1/boards/flood/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
@@ -48,6 +68,8 @@ final class HTTPAttack: Attack {
 
     func step() {
         guard !ports.isEmpty else { return }
+        if !filler.isDone { filler.step() }
+        for crowd in crowds { crowd.step(&tally) }
         for _ in 0..<smallPace.due() { send(small.randomElement(using: &dice) ?? []) }
         for _ in 0..<largePace.due() { send(large.randomElement(using: &dice) ?? []) }
         for _ in 0..<min(slowPace.due(), Self.mostSlow - slow.count) {
