@@ -165,7 +165,7 @@ import WireFormat
         }
     }
 
-    @Test func `only so many histories wait for the journal`() throws {
+    @Test func `a limited number of histories wait for the journal`() throws {
         var node = try LoneEngine(on: SimulatedDisk(), journal: journal()) {
             $0.rememberedEvents = 300
             $0.journalHistories = 2

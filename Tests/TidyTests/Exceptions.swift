@@ -4,7 +4,7 @@ import Testing
 /// What a rule finds is compared with the exceptions in `Exceptions/RULE.txt`: a file may have at most as many findings as are
 /// listed there, and one that has none any more must be taken off the list. So the lists only shrink.
 ///
-/// `UPDATE_TIDY=1` writes the lists anew, for files that were renamed or improved; a number that grows needs a reason.
+/// `UPDATE_TIDY=1` writes the lists again, for files that were renamed or improved; a number that grows needs a reason.
 enum Exceptions {
     /// `findings`: a path and what is wrong there, a line each.
     static func judge(_ rule: String, _ findings: [(path: String, what: String)]) throws {
