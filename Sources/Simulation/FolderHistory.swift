@@ -20,6 +20,8 @@ struct FolderHistory {
     private(set) var isHealed = false
     /// The data folder was emptied.
     private(set) var isEmptied = false
+    /// The node has begun a repair and has not started since. The repair may have overwritten what was corrupt.
+    var isInRepair = false
     /// Set if the data folder was replaced by an old copy.
     private(set) var oldCopy: OldCopy?
     /// The peers that recorded a later opening than the copy has. They must recognise the copy.
@@ -32,7 +34,7 @@ struct FolderHistory {
     var lacking: OpeningMark?
 
     /// Whether the disk lacks data that it should hold.
-    func hasLost(_ disk: SimulatedDisk) -> Bool { disk.isCorrupt || isEmptied || oldCopy != nil || !hasBegun }
+    func hasLost(_ disk: SimulatedDisk) -> Bool { disk.isCorrupt || isEmptied || oldCopy != nil || !hasBegun || isInRepair }
 
     mutating func becomeCorrupt() { isHealed = false }
 
@@ -51,6 +53,6 @@ struct FolderHistory {
     /// The node has started from the folder.
     mutating func start() {
         if oldCopy == .found { oldCopy = nil }
-        (isHealed, hasBegun, isEmptied) = (oldCopy == nil, true, false)
+        (isHealed, hasBegun, isEmptied, isInRepair) = (oldCopy == nil, true, false, false)
     }
 }

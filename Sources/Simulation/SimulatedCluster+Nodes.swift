@@ -138,7 +138,7 @@ extension SimulatedCluster {
             recordBulkChanges()
         }
         note(UInt64(node), engine.replica.term, engine.replica.commit, engine.state.machine.lastPosition, UInt64(effects.count))
-        for effect in effects { try perform(effect, at: node, engine) }
+        for effect in keepingWatchesInOrder(effects) { try perform(effect, at: node, engine) }
         if engine.hasDeferredWork { planDeferredTurn(of: node) }
     }
 

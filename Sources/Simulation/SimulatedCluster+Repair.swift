@@ -13,6 +13,7 @@ extension SimulatedCluster {
         guard nodes[node].hasLost || nodes[node].faults.failingCall != nil else {
             throw Violation("node \(nodes[node].id) lost nothing but starts a repair: \(nodes[node].repair!.state.reason)")
         }
+        nodes[node].folder.isInRepair = true
         report.coverage.add(nodes[node].repair!.state.isUnexplained ? .emptyLogs : .repairs)
         trace.note(time, "node \(nodes[node].id) starts a repair: \(nodes[node].repair!.state.reason)")
         note(0x57, UInt64(node), time)

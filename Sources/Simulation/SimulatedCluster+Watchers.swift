@@ -52,6 +52,22 @@ extension SimulatedCluster {
             at: time + 1 + random.below(2 * plan.delay))
     }
 
+    /// Moves the effects that start another turn at once behind the last reply to a watcher, which that turn's events would
+    /// otherwise overtake. A real node finishes a turn before it begins the next.
+    func keepingWatchesInOrder(_ effects: [EngineEffect]) -> [EngineEffect] {
+        func startsTurn(_ effect: EngineEffect) -> Bool {
+            switch effect {
+            case .load, .computeDigest, .repair, .release: true
+            default: false
+            }
+        }
+        let last = effects.lastIndex { effect in
+            if case .reply(let client, _) = effect { watchers.watcher(on: client.connection) != nil } else { false }
+        }
+        guard let last, effects[..<last].contains(where: startsTurn) else { return effects }
+        return effects[...last].filter { !startsTurn($0) } + effects[..<last].filter(startsTurn) + effects[(last + 1)...]
+    }
+
     mutating func replyToWatcher(_ reference: ClientReference, _ response: Response) throws {
         guard let watcher = watchers.watcher(on: reference.connection) else { return }
         var bytes: [UInt8] = []

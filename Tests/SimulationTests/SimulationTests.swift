@@ -62,6 +62,14 @@ import Testing
         _ = try cluster.run(milliseconds: 5000)
     }
 
+    /// - 461: a repair had overwritten the corrupt superblock, and went on after a power loss.
+    /// - 90: the simulator began a turn within another, so events overtook the confirmation of their watch.
+    @Test(arguments: [(461, 5), (90, 7)] as [(UInt64, Int)])
+    func `a seed that once raised a false alarm is good`(seed: UInt64, nodes: Int) throws {
+        var cluster = SimulatedCluster(seed: seed, nodes: nodes)
+        _ = try cluster.run(milliseconds: 15_000)
+    }
+
     @Test func `a seed replays a run exactly`() throws {
         for seed in [3, 5] as [UInt64] {
             var first = SimulatedCluster(seed: seed, nodes: 3)
