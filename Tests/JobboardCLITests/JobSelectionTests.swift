@@ -50,4 +50,14 @@ import Testing
         let options = try EnvironmentOptions(addedTo: ["purge"], of: RootCommand.self, from: ["JOBBOARD_PURGE_WHERE": "name=a"])
         #expect(options.arguments == ["purge"])
     }
+
+    @Test func `the variable for a rate counts only for many jobs`() throws {
+        let environment = ["JOBBOARD_RESTORE_RATE": "5", "JOBBOARD_BULK_RESTORE_RATE": "6"]
+        func added(_ typed: String...) throws -> [String] {
+            try EnvironmentOptions(addedTo: typed, of: RootCommand.self, from: environment).arguments
+        }
+        #expect(try added("restore", Self.id) == ["restore", Self.id])
+        #expect(try added("restore", "--where", "name=a") == ["restore", "--rate=5", "--where", "name=a"])
+        #expect(try added("bulk", "restore", "--all") == ["bulk", "restore", "--rate=6", "--all"])
+    }
 }

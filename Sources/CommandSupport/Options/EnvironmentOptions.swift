@@ -12,6 +12,8 @@ package struct EnvironmentOptions {
     private static let onlyTyped: Set<String> = [
         "yes", "all", "where", "reset", "rejoin", "insecure", "idempotency-key", "help", "version",
     ]
+    /// In a command that has `--where`, these are about that. Their variables must not get in the way of a job's id.
+    private static let needingWhere: Set<String> = ["limit", "rate", "wait"]
 
     /// The command line with the options that were added.
     package private(set) var arguments: [String]
@@ -27,9 +29,11 @@ package struct EnvironmentOptions {
         let own = typed.dropFirst(words.words.count).prefix { $0 != "--" }
         let options = try CommandDescription(of: words.command).arguments ?? []
         var given = Set(options.filter { Self.isTyped($0, in: own) }.compactMap(\.longName))
+        let lacksWhere = options.contains { $0.longName == "where" } && !given.contains("where")
+        let ignored = Self.onlyTyped.union(lacksWhere ? Self.needingWhere : [])
         var texts: [String] = []
         for option in options {
-            guard let name = option.longName, !Self.onlyTyped.contains(name) else { continue }
+            guard let name = option.longName, !ignored.contains(name) else { continue }
             let variable =
                 option.variable
                 ?? (["jobboard"] + words.words + [name]).joined(separator: "_").uppercased().replacing("-", with: "_")
