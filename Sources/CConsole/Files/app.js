@@ -117,13 +117,13 @@ function Strip({ nodes, commit, state, page }) {
   return html`
     <header>
       <a class="name" href="#/overview">${nodes?.find((node) => node.status)?.status.cluster ?? 'jobboard'}</a>
-      <a class="lamp ${state.level}" href="#/cluster"><i aria-hidden="true" />${state.name}</a>
+      <a class="lamp ${state.level}" href="#/cluster"><i aria-hidden="true" />${state.word}</a>
       <${Navigation} page=${page} />
       <span class="facts muted">
         ${leader && html`<span>leader <b>${leader.node}</b></span><span>term ${count(leader.status.term)}</span>`}
         ${commit && html`<span title="What all but the slowest writes take: the 99th percentile of the last seconds">commit ${precise(commit)}</span>`}
       </span>
-      <button class="quiet live ${paused ? 'paused' : state.name === 'Disconnected' ? 'old' : ''}" aria-pressed=${paused} onClick=${() => isPaused.set(!paused)}
+      <button class="quiet live ${paused ? 'paused' : state.word === 'Disconnected' ? 'old' : ''}" aria-pressed=${paused} onClick=${() => isPaused.set(!paused)}
         title=${paused ? 'The page does not update itself (p)' : 'The page updates itself (p)'}>
         <span aria-hidden="true">${paused ? '‖' : '●'}</span> ${paused ? 'Paused' : 'Live'}</button>
       <button class="quiet" aria-label="Keys and settings" title="Keys and settings (?)" onClick=${openHelp}>?</button>

@@ -46,7 +46,7 @@ export function health(nodes, since) {
 }
 
 export const HealthBanner = ({ state }) => (state.text
-  ? html`<div class="banner ${state.level}" role="status"><p><b>${state.name}.</b> ${state.text} <a href="#/cluster">Cluster</a></p></div>`
+  ? html`<div class="banner ${state.level}" role="status"><p><b>${state.word}.</b> ${state.text} <a href="#/cluster">Cluster</a></p></div>`
   : null);
 
 // MARK: Another node

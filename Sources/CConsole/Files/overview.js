@@ -58,7 +58,7 @@ export function Boards({ query }) {
 function findings(boards, nodes, state, recent) {
   const found = [];
   const add = (text, detail, href = '#/cluster') => found.push({ text, detail, href });
-  if (state.level !== 'good') add(state.name, 'see how each node stands');
+  if (state.level !== 'good') add(state.word, 'see how each node stands');
   for (const { node, status } of nodes) {
     if (!status) continue;
     const missing = status.repair.missing_blocks;
