@@ -92,8 +92,7 @@ extension Engine {
         case .again(let request):
             // If the client has acknowledged the answer meanwhile, the request is refused. If the session has ended, the
             // outcome is unknown.
-            let gone = JobboardError(.sessionExpired, "the session ended before the answer was given again", outcome: .unknown)
-            let response = answerGivenBefore(to: request) ?? .outcome(.refused(gone))
+            let response = answerGivenBefore(to: request) ?? Self.sessionEnded
             turn.bytes -= response.byteCount
             turn.records -= response.commandOutcome?.jobCount ?? 0
             effects.append(.reply(read.client, response))

@@ -230,6 +230,12 @@ extension Engine {
         guard mayHaveCopy, leader.writes.lastBatch > leader.writes.finishedBatches else {
             return takeRead(.settled(outcome), write.client)
         }
+        var outcome = outcome
+        // The log keeps no outcomes of commands about owning sessions, so it won't tell whether the earlier copy was applied.
+        if case .refused(var error) = outcome, write.call.command.facts.answer == .session {
+            error.outcome = .unknown
+            outcome = .refused(error)
+        }
         let request = RepeatedRequest(write.call)
         takeRead(.repeated(SettledRepeat(outcome: outcome, request: request, after: leader.writes.lastBatch)), write.client)
     }
@@ -252,8 +258,13 @@ extension Engine {
 
     /// The answer to a repeated request that has no effect by itself: the outcome of an earlier copy, if there was one.
     func finalAnswer(on settled: SettledRepeat) -> Response {
-        answerGivenBefore(to: settled.request) ?? .outcome(settled.outcome)
+        // The outcome of an earlier copy is gone with its session.
+        guard state.machine.hasSession(settled.request.session) else { return Self.sessionEnded }
+        return answerGivenBefore(to: settled.request) ?? .outcome(settled.outcome)
     }
+
+    static let sessionEnded = Response.outcome(
+        .refused(JobboardError(.sessionExpired, "the session ended before the answer was given again", outcome: .unknown)))
 
     /// The answer to a request of which a copy was applied, or another request with the same idempotency key; otherwise nil.
     func answerGivenBefore(to request: RepeatedRequest) -> Response? {

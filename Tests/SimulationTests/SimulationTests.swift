@@ -62,6 +62,16 @@ import Testing
         _ = try cluster.run(milliseconds: 5000)
     }
 
+    /// A repeated request was refused as not applied while its first copy was in flight, and the log then had no outcome to
+    /// correct that with.
+    /// - 3431: the session ended right after the first copy was applied.
+    /// - 2521: the request closed an owning session, and such outcomes are not kept.
+    @Test(arguments: [3431, 2521] as [UInt64])
+    func `a seed that once refused a request that was applied is good`(seed: UInt64) throws {
+        var cluster = SimulatedCluster(seed: seed, nodes: 1)
+        _ = try cluster.run(milliseconds: 15_000)
+    }
+
     /// - 461: a repair had overwritten the corrupt superblock, and went on after a power loss.
     /// - 90: the simulator began a turn within another, so events overtook the confirmation of their watch.
     @Test(arguments: [(461, 5), (90, 7)] as [(UInt64, Int)])
