@@ -23,6 +23,8 @@ extension FuzzTarget {
         guard let job = try? NewJobJSON.read(text, otherwise: JobID(high: 1, low: 2)) else { return }
         hold(job.details.isEmpty || JSONSyntax.isValid(job.details), "details are not valid JSON")
         let call = SessionCommand(session: 1, sequence: 1, acknowledgedBelow: 1, command: .post(board: "b", jobs: [job]))
+        // Clients refuse longer names before they send them, and nodes do not decode much longer ones.
+        guard call.command.facts.longestName <= BoardLimits().nameBytes else { return }
         let back = try? CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) }
         hold(back == [call], "a job changes in a round trip")
     }
