@@ -23,9 +23,11 @@ extension FuzzTarget {
         guard let job = try? NewJobJSON.read(text, otherwise: JobID(high: 1, low: 2)) else { return }
         hold(job.details.isEmpty || JSONSyntax.isValid(job.details), "details are not valid JSON")
         let call = SessionCommand(session: 1, sequence: 1, acknowledgedBelow: 1, command: .post(board: "b", jobs: [job]))
-        // Clients refuse longer names before they send them, and nodes do not decode much longer ones.
-        guard call.command.facts.longestName <= BoardLimits().nameBytes else { return }
         let back = try? CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) }
+        // `RequestBounds` lets no name be decoded that is over twice the board's limit.
+        if call.command.facts.longestName > 2 * BoardLimits().nameBytes {
+            return hold(back == nil, "a name over the bound is decoded")
+        }
         hold(back == [call], "a job changes in a round trip")
     }
 
