@@ -225,6 +225,18 @@ var package = Package(
     ]
 )
 
+// The folders of `Sources`, which are the layers of the architecture.
+let layers: [String: [String]] = [
+    "Core": ["BoardRules", "Consensus", "WireFormat", "NodeEngine"],
+    "Node": ["CLZ4", "EventLog", "NodeStorage", "NodeServer", "HTTPGateway", "CConsole"],
+    "Client": ["Transport", "Jobboard", "JobboardTesting"],
+    "Programs": ["CProcess", "CommandSupport", "ProcessHarness", "JobboardCLI"],
+    "Lab": ["DiskSimulation", "Simulation", "JobboardLab"],
+]
+for (layer, names) in layers {
+    for target in package.targets where names.contains(target.name) { target.path = "Sources/\(layer)/\(target.name)" }
+}
+
 // Microbenchmarks: root-package targets, since a nested package can't see `package` symbols; and behind variables, since
 // users should not have to build them. Times need a library, which users should not have to fetch; instruction counts
 // (Scripts/check-benchmarks) don't.

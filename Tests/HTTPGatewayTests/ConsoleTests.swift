@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct ConsoleTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
-        .appending(path: "../../Sources/CConsole").standardizedFileURL
+        .appending(path: "../../Sources/Node/CConsole").standardizedFileURL
 
     private static func text(_ name: String) throws -> String {
         try String(contentsOf: folder.appending(path: "Files/\(name)"), encoding: .utf8)

@@ -22,7 +22,7 @@ import Testing
         + [
             "GettingStarted", "WorkersAndLeases", "FencingWhatYouWriteTo", "PostingExactlyOnce", "WatchingABoard",
             "TestingWithoutServers",
-        ].map { "Sources/Jobboard/Jobboard.docc/\($0).md" }
+        ].map { "Sources/Client/Jobboard/Jobboard.docc/\($0).md" }
 
     @Test(arguments: ReadmeTests.pages)
     func `each line of the Swift code stands in one example, in this order`(page: String) throws {

@@ -90,7 +90,7 @@ struct DocumentTests {
     @Test func `the page of log lines has each line of a node, and no other`() throws {
         let call =
             #/(?:ogger\.(?:info|notice|warning|error|log)|trangers\.warning|[ .]say)\([^"()\[]*"([^"\\]+)"(?:\s+:\s"([^"\\]+)")?/#
-        let folders = ["Sources/NodeServer/", "Sources/HTTPGateway/", "Sources/JobboardCLI/Node/"]
+        let folders = ["Sources/Node/NodeServer/", "Sources/Node/HTTPGateway/", "Sources/Programs/JobboardCLI/Node/"]
         var lines: Set<String> = []
         for file in SourceTree.swift where folders.contains(where: { file.path.hasPrefix($0) }) {
             for match in file.text.matches(of: call) {

@@ -48,10 +48,16 @@ struct LinkTests {
         }
     }
 
-    /// `Sources/EventLog`, `EventLog/Disk.swift` and `Disk.swift` all name files here.
+    /// `Sources/Node/EventLog`, `EventLog/Disk/Disk.swift` and `Disk.swift` all name files here.
     @Test func `every source file and folder that is named exists`() throws {
         let folders: Set = ["Sources", "Tests", "Benchmarks", "Docs", "Scripts", "Examples", "Deploy"]
-        let modules = Set(try FileManager.default.contentsOfDirectory(atPath: SourceTree.root.appending(path: "Sources").path))
+        let sources = SourceTree.root.appending(path: "Sources")
+        var layers: [String: String] = [:]
+        for layer in try FileManager.default.contentsOfDirectory(atPath: sources.path) {
+            for module in try FileManager.default.contentsOfDirectory(atPath: sources.appending(path: layer).path) {
+                layers[module] = layer
+            }
+        }
         let names = Set(SourceTree.swift.map { $0.path.split(separator: "/").last! })
         for file in Self.documents {
             for quoted in Self.prose(file.text).flatMap({ String($0).quoted }) {
@@ -60,8 +66,10 @@ struct LinkTests {
                 let first = String(path.prefix { $0 != "/" })
                 if !path.contains("/") {
                     #expect(!path.hasSuffix(".swift") || names.contains(path), "\(file.path) names \(path)")
-                } else if folders.contains(first) || modules.contains(first) {
-                    #expect(Self.exists(folders.contains(first) ? String(path) : "Sources/\(path)"), "\(file.path) names \(path)")
+                } else if folders.contains(first) {
+                    #expect(Self.exists(String(path)), "\(file.path) names \(path)")
+                } else if let layer = layers[first] {
+                    #expect(Self.exists("Sources/\(layer)/\(path)"), "\(file.path) names \(path)")
                 }
             }
         }

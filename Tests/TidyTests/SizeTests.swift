@@ -27,6 +27,13 @@ struct SizeTests {
         }
     }
 
+    @Test func `no folder of the sources has more than 40 files`() {
+        let sources = SourceTree.swift.filter { $0.path.hasPrefix("Sources/") }
+        for (folder, files) in Dictionary(grouping: sources, by: { $0.path[..<$0.path.lastIndex(of: "/")!] }) {
+            #expect(files.count <= 40, "\(folder): add subfolders by topic")
+        }
+    }
+
     @Test func `no type has more than 15 stored properties, apart from plain records`() {
         let types = SourceTree.swift.filter { $0.path.hasPrefix("Sources/") }.flatMap(TypeDeclaration.all)
         #expect(types.count > 500)

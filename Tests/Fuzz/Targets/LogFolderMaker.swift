@@ -91,7 +91,7 @@ package enum LogFolderMaker {
         return disk
     }
 
-    /// The first fields of a superblock copy; see `EventLog/Superblock.swift`.
+    /// The first fields of a superblock copy; see `EventLog/Superblock/Superblock.swift`.
     package static func superblockFields(_ sequence: UInt64) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: 48) + Array(Digests.cluster.utf8)
         bytes.put(Array("supr".utf8), at: 0)

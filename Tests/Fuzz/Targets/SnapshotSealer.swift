@@ -1,7 +1,7 @@
 import EventLog
 
-/// Corrects the digests of a snapshot file. Written from the descriptions in `EventLog/SnapshotWriter.swift` and
-/// `EventLog/SnapshotContents.swift`.
+/// Corrects the digests of a snapshot file. Written from the descriptions in `EventLog/Snapshots/SnapshotWriter.swift` and
+/// `EventLog/Snapshots/SnapshotContents.swift`.
 enum SnapshotSealer {
     private static let (headBytes, entryBytes, tailBytes) = (88, 20, 24)
 
