@@ -20,11 +20,46 @@ let nio: [Target.Dependency] = [
     .product(name: "NIOCore", package: "swift-nio"),
     .product(name: "NIOPosix", package: "swift-nio"),
 ]
+let embedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
+let http: [Target.Dependency] = [
+    .product(name: "HummingbirdCore", package: "hummingbird"),
+    .product(name: "HTTPTypes", package: "swift-http-types"),
+    .product(name: "NIOHTTP1", package: "swift-nio"),
+    .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
+    .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
+]
+let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
+let testMetrics = Target.Dependency.product(name: "MetricsTestKit", package: "swift-metrics")
 let lifecycle = Target.Dependency.product(name: "ServiceLifecycle", package: "swift-service-lifecycle")
 let signals = Target.Dependency.product(name: "UnixSignals", package: "swift-service-lifecycle")
 let argumentParser = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
+
+/// What a client needs of the core: values and their encoding, without the state machine and Raft.
+let values: [Target.Dependency] = ["BoardRules", "Primitives", "WireFormat"]
+/// The whole core, which is a node without I/O.
+let engine = values + ["BoardState", "Consensus", "NodeEngine", "PeerProtocol"]
+/// A node with its disk.
+let node = engine + ["EventLog", "NodeStorage"]
+
+func module(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
+    .target(name: name, dependencies: dependencies, swiftSettings: rules)
+}
+
+func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
+    .executableTarget(name: name, dependencies: dependencies, swiftSettings: rules)
+}
+
+func tests(_ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []) -> Target {
+    .testTarget(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: rules)
+}
+
+/// Places targets in a folder of `Sources`.
+func layer(_ folder: String, _ targets: Target...) -> [Target] {
+    for target in targets { target.path = "Sources/\(folder)/\(target.name)" }
+    return targets
+}
 
 let collections = Package.Dependency.package(url: "https://github.com/apple/swift-collections", from: "1.6.0")
 let cryptography = Package.Dependency.package(url: "https://github.com/apple/swift-crypto", from: "4.5.2")
@@ -50,191 +85,100 @@ var package = Package(
         .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
         .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0", traits: []),
         .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
-    ],
-    targets: [
-        // The pure targets: no Foundation, Dispatch, NIO or Logging.
-        .target(name: "BoardRules", dependencies: [deque], swiftSettings: rules),
-        .target(name: "Consensus", dependencies: [deque], swiftSettings: rules),
-        .target(name: "WireFormat", dependencies: ["Consensus", "BoardRules"], swiftSettings: rules),
-        .target(
-            name: "NodeEngine", dependencies: ["Consensus", "BoardRules", "WireFormat", deque, ordered],
-            swiftSettings: rules),
-
-        // The log on disk.
-        .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
-        .target(name: "EventLog", dependencies: ["CLZ4", "Consensus", crypto], swiftSettings: rules),
-        // A disk in memory that loses power, fails and corrupts data: for the simulator and for tests.
-        .target(name: "DiskSimulation", dependencies: ["EventLog"], swiftSettings: rules),
-
-        // A node's recovery and snapshots, for the real and for the simulated disk.
-        .target(
-            name: "NodeStorage", dependencies: ["Consensus", "EventLog", "BoardRules", "NodeEngine", "WireFormat"],
-            swiftSettings: rules),
-
-        // Starting processes: the steps between fork and exec.
-        .target(name: "CProcess"),
-
-        // The console's files, as they are served. A change of one of them builds this target again.
-        .target(name: "CConsole", exclude: ["Files", "ThirdParty.md"]),
-
-        // What both ends of a connection share.
-        .target(name: "Transport", dependencies: ["WireFormat"] + nio, swiftSettings: rules),
-
-        // What runs it for real, and what people use.
-        .target(
-            name: "NodeServer",
-            dependencies: [
-                "Consensus", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "Transport", "WireFormat", crypto, logging,
-                lifecycle, deque,
-            ] + nio, swiftSettings: rules),
-        .target(
-            name: "Jobboard",
-            dependencies: ["BoardRules", "Consensus", "Transport", "WireFormat", logging, metrics, lifecycle, deque] + nio,
-            swiftSettings: rules),
-        .target(
-            name: "JobboardTesting", dependencies: ["BoardRules", "Consensus", "Jobboard", "NodeEngine", "WireFormat", heap],
-            swiftSettings: rules),
-        .target(
-            name: "HTTPGateway",
-            dependencies: [
-                "CConsole", "BoardRules", "Consensus", "Jobboard", "WireFormat", logging, lifecycle, deque,
-                .product(name: "HummingbirdCore", package: "hummingbird"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
-                .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
-            ] + nio, swiftSettings: rules),
-        .target(
-            name: "Simulation",
-            dependencies: [
-                "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "WireFormat", heap,
-            ],
-            swiftSettings: rules),
-
-        // The two executables, and what both are made of: options, output, exit codes, child processes.
-        .target(
-            name: "CommandSupport",
-            dependencies: [
-                "CProcess", "Consensus", "EventLog", "BoardRules", "HTTPGateway", "Jobboard", "NodeEngine", "NodeServer",
-                "NodeStorage", "WireFormat", logging, signals, argumentParser,
-                .product(name: "Histogram", package: "hdrhistogram-swift"),
-            ] + nio, swiftSettings: rules),
-        .target(
-            name: "ProcessHarness", dependencies: ["CommandSupport", "Jobboard", "WireFormat"] + nio, swiftSettings: rules),
-        .executableTarget(
-            name: "JobboardCLI",
-            dependencies: [
-                "CProcess", "CommandSupport", "Consensus", "EventLog", "BoardRules", "HTTPGateway", "Jobboard", "NodeServer",
-                "NodeStorage", "ProcessHarness", "WireFormat", logging, lifecycle, signals, argumentParser,
-            ] + nio, swiftSettings: rules),
-        .executableTarget(
-            name: "JobboardLab",
-            dependencies: [
-                "CommandSupport", "Consensus", "EventLog", "BoardRules", "Jobboard", "NodeServer", "ProcessHarness", "Simulation",
-                "WireFormat", argumentParser,
-            ] + nio, swiftSettings: rules),
-
-        // The README's program, so that it stays correct; outside the repository it is a package of its own.
-        .executableTarget(
-            name: "HelloJobboard", dependencies: ["Jobboard"], path: "Examples/HelloJobboard/Sources/HelloJobboard",
-            packageAccess: false, swiftSettings: rules),
-
-        // The snippets of the library's documentation, for the same reason.
-        .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
-
-        // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
-        .target(
-            name: "FuzzTargets",
-            dependencies: [
-                "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeServer", "NodeStorage", "Simulation",
-                "WireFormat", crypto,
-            ],
-            path: "Tests/Fuzz/Targets", swiftSettings: rules),
-
-        .testTarget(
-            name: "BoardRulesTests", dependencies: ["Consensus", "BoardRules", "NodeEngine"], swiftSettings: rules),
-        .testTarget(
-            name: "NodeEngineTests",
-            dependencies: ["Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "WireFormat"],
-            swiftSettings: rules
-        ),
-        .testTarget(
-            name: "NodeStorageTests",
-            dependencies: ["Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "WireFormat"],
-            swiftSettings: rules
-        ),
-        .testTarget(
-            name: "ConsensusTests", dependencies: ["Consensus"], exclude: ["Scenarios"], swiftSettings: rules),
-        .testTarget(name: "TidyTests", exclude: ["Exceptions"], swiftSettings: rules),
-        .testTarget(name: "FuzzTests", dependencies: ["FuzzTargets"], swiftSettings: rules),
-        .testTarget(
-            name: "WireFormatTests", dependencies: ["Consensus", "FuzzTargets", "BoardRules", "WireFormat"],
-            swiftSettings: rules),
-        .testTarget(name: "EventLogTests", dependencies: ["Consensus", "DiskSimulation", "EventLog"], swiftSettings: rules),
-        .testTarget(
-            name: "SimulationTests",
-            dependencies: [
-                "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "Simulation", "WireFormat",
-            ],
-            swiftSettings: rules),
-        .testTarget(
-            name: "JobboardTests",
-            dependencies: [
-                "BoardRules", "Jobboard", "JobboardTesting", "Transport", "WireFormat", logging, lifecycle, metrics,
-                .product(name: "MetricsTestKit", package: "swift-metrics"),
-            ] + nio,
-            swiftSettings: rules),
-        .testTarget(
-            name: "HTTPGatewayTests",
-            dependencies: [
-                "BoardRules", "HTTPGateway", "NodeEngine", "NodeServer", "NodeStorage", "WireFormat", crypto, logging, lifecycle,
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-            ] + nio,
-            swiftSettings: rules),
-        .testTarget(
-            name: "NodeServerTests",
-            dependencies: [
-                "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeServer", "NodeStorage", "Transport",
-                "WireFormat", logging,
-                .product(name: "NIOEmbedded", package: "swift-nio"),
-            ] + nio, swiftSettings: rules),
-        .testTarget(
-            name: "CommandSupportTests",
-            dependencies: [
-                "CommandSupport", "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage",
-                "WireFormat", logging,
-            ],
-            swiftSettings: rules),
-        .testTarget(
-            name: "JobboardCLITests",
-            dependencies: [
-                "CProcess", "CommandSupport", "Consensus", "DiskSimulation", "EventLog", "BoardRules", "HTTPGateway", "Jobboard",
-                "JobboardCLI", "NodeEngine", "NodeServer", "NodeStorage", "WireFormat", logging, argumentParser,
-            ],
-            swiftSettings: rules),
-        .testTarget(
-            name: "JobboardLabTests",
-            dependencies: ["BoardRules", "CommandSupport", "JobboardLab", "Simulation", argumentParser],
-            swiftSettings: rules),
-        .testTarget(
-            name: "ClusterTests",
-            dependencies: [
-                "CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat",
-            ] + nio,
-            swiftSettings: rules),
     ]
 )
 
-// The folders of `Sources`, which are the layers of the architecture.
-let layers: [String: [String]] = [
-    "Core": ["BoardRules", "Consensus", "WireFormat", "NodeEngine"],
-    "Node": ["CLZ4", "EventLog", "NodeStorage", "NodeServer", "HTTPGateway", "CConsole"],
-    "Client": ["Transport", "Jobboard", "JobboardTesting"],
-    "Programs": ["CProcess", "CommandSupport", "ProcessHarness", "JobboardCLI"],
-    "Lab": ["DiskSimulation", "Simulation", "JobboardLab"],
+// No I/O, clock or system randomness, so that the simulator can run it. ARCHITECTURE.md describes each target.
+package.targets += layer(
+    "Core",
+    module("Primitives"),
+    module("BoardRules"),
+    module("WireFormat", ["BoardRules", "Primitives"]),
+    module("BoardState", ["BoardRules", deque]),
+    module("Consensus", ["Primitives", deque]),
+    module("PeerProtocol", ["Consensus", "WireFormat"]),
+    module("NodeEngine", values + ["BoardState", "Consensus", "PeerProtocol", deque, ordered]))
+
+package.targets += layer(
+    "Client",
+    module("Transport", ["WireFormat"] + nio),
+    module("Jobboard", values + ["Transport", logging, metrics, lifecycle, deque] + nio),
+    module("JobboardTesting", engine + ["Jobboard", heap]))
+
+package.targets += layer(
+    "Node",
+    .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
+    module("EventLog", ["CLZ4", "Consensus", crypto]),
+    module("NodeStorage", engine + ["EventLog"]),
+    module("NodeServer", node + ["Transport", crypto, logging, lifecycle, deque] + nio),
+    // The console's files, as they are served. Changing one rebuilds this target.
+    .target(name: "CConsole", exclude: ["Files", "ThirdParty.md"]),
+    module("HTTPGateway", values + ["CConsole", "Jobboard", logging, lifecycle, deque] + http + nio))
+
+package.targets += layer(
+    "Programs",
+    .target(name: "CProcess"),
+    module("CommandSupport", node + ["CProcess", "Jobboard", "NodeServer", logging, signals, argumentParser, histogram] + nio),
+    module("ProcessHarness", ["CommandSupport", "Jobboard", "WireFormat"] + nio),
+    program(
+        "JobboardCLI",
+        node + ["CProcess", "CommandSupport", "HTTPGateway", "Jobboard", "NodeServer", "ProcessHarness"]
+            + [logging, lifecycle, signals, argumentParser] + nio))
+
+package.targets += layer(
+    "Lab",
+    module("DiskSimulation", ["EventLog"]),
+    module("Simulation", node + ["DiskSimulation", heap]),
+    program(
+        "JobboardLab", node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", argumentParser] + nio))
+
+package.targets += [
+    // The README's program, so that it stays correct; outside the repository it is a package of its own.
+    .executableTarget(
+        name: "HelloJobboard", dependencies: ["Jobboard"], path: "Examples/HelloJobboard/Sources/HelloJobboard",
+        packageAccess: false, swiftSettings: rules),
+    // The snippets of the library's documentation, for the same reason.
+    .target(name: "DocumentationSnippets", dependencies: ["Jobboard"], path: "Examples/Thumbnails/Sources/Thumbnails"),
+    // Every decoder as a fuzz target; tests replay what is in Tests/Fuzz/Corpus.
+    .target(
+        name: "FuzzTargets", dependencies: node + ["DiskSimulation", "NodeServer", "Simulation", crypto],
+        path: "Tests/Fuzz/Targets", swiftSettings: rules),
 ]
-for (layer, names) in layers {
-    for target in package.targets where names.contains(target.name) { target.path = "Sources/\(layer)/\(target.name)" }
+
+package.targets += [
+    tests("BoardRulesTests", engine),
+    tests("ConsensusTests", ["Consensus"], exclude: ["Scenarios"]),
+    tests("WireFormatTests", engine + ["FuzzTargets"]),
+    tests("NodeEngineTests", node + ["DiskSimulation"]),
+    tests("EventLogTests", ["Consensus", "DiskSimulation", "EventLog"]),
+    tests("NodeStorageTests", node + ["DiskSimulation"]),
+    tests("SimulationTests", node + ["DiskSimulation", "Simulation"]),
+    tests("FuzzTests", ["FuzzTargets"]),
+    tests("TidyTests", exclude: ["Exceptions"]),
+    tests("JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
+    tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle] + http + nio),
+    tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", logging, embedded] + nio),
+    tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),
+    tests(
+        "JobboardCLITests",
+        node + ["CProcess", "CommandSupport", "DiskSimulation", "HTTPGateway", "Jobboard", "JobboardCLI", "NodeServer"]
+            + [logging, argumentParser]),
+    tests("JobboardLabTests", ["BoardRules", "CommandSupport", "JobboardLab", "Simulation", argumentParser]),
+    tests(
+        "ClusterTests",
+        ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"] + nio),
+]
+
+/// The simulator and everything below it.
+let simulator = [
+    "Primitives", "BoardRules", "WireFormat", "BoardState", "Consensus", "PeerProtocol", "NodeEngine", "EventLog", "NodeStorage",
+    "DiskSimulation", "Simulation",
+]
+
+// For `Scripts/test`: simulated clusters run ten times as fast when optimised, and nothing else gains as much as it costs to
+// compile. Behind a variable, since SwiftPM refuses unsafe flags in a package that others depend on.
+if Context.environment["JOBBOARD_OPTIMIZE"] != nil {
+    for target in package.targets where simulator.contains(target.name) { target.swiftSettings = rules + [.unsafeFlags(["-O"])] }
 }
 
 // Microbenchmarks: root-package targets, since a nested package can't see `package` symbols; and behind variables, since
@@ -245,10 +189,7 @@ let (timesPieces, countsPieces) = (
 )
 if timesPieces || countsPieces {
     package.targets.append(
-        .target(
-            name: "Workloads",
-            dependencies: ["Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "WireFormat"],
-            path: "Benchmarks/Workloads", swiftSettings: rules))
+        .target(name: "Workloads", dependencies: node + ["DiskSimulation"], path: "Benchmarks/Workloads", swiftSettings: rules))
 }
 if timesPieces {
     package.dependencies.append(.package(url: "https://github.com/ordo-one/benchmark", from: "1.38.1", traits: []))
@@ -273,18 +214,13 @@ if Context.environment["JOBBOARD_DOCUMENTATION"] != nil {
 if Context.environment["JOBBOARD_STALLS"] != nil {
     package.targets.append(
         .executableTarget(
-            name: "SnapshotStalls", dependencies: ["Consensus", "BoardRules", "NodeEngine"], path: "Benchmarks/SnapshotStalls",
-            swiftSettings: rules))
+            name: "SnapshotStalls", dependencies: engine, path: "Benchmarks/SnapshotStalls", swiftSettings: rules))
 }
 
 // The fuzzer, for `Scripts/fuzz`: our modules with libFuzzer's instrumentation and the address sanitizer's, libraries as
 // they are. It has a scratch path of its own, since these flags change every module of ours.
 if Context.environment["JOBBOARD_FUZZ"] != nil {
-    let instrumented = [
-        "BoardRules", "Consensus", "WireFormat", "NodeEngine", "EventLog", "DiskSimulation", "NodeStorage", "NodeServer",
-        "Simulation",
-        "FuzzTargets", "Transport",
-    ]
+    let instrumented = simulator + ["FuzzTargets", "NodeServer", "Transport"]
     let sanitizers = "-sanitize=fuzzer,address"
     for target in package.targets where instrumented.contains(target.name) {
         target.swiftSettings = rules + [.unsafeFlags([sanitizers])]
@@ -298,27 +234,20 @@ if Context.environment["JOBBOARD_FUZZ"] != nil {
     ]
 }
 
-// The pure targets, the log, the simulator and their tests alone, which build in a fraction of the time: for working on
-// rules, consensus, engine and formats.
+// For `Scripts/check --core`: the core, the log and their unit tests alone.
 if Context.environment["JOBBOARD_CORE"] != nil {
-    let core = [
-        "CLZ4", "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "Simulation", "WireFormat",
-        "ConsensusTests",
-        "EventLogTests", "BoardRulesTests", "NodeEngineTests", "NodeStorageTests", "SimulationTests",
-    ]
+    let tested = ["BoardRulesTests", "ConsensusTests", "EventLogTests", "NodeEngineTests", "NodeStorageTests"]
+    let core = simulator.filter { $0 != "Simulation" } + ["CLZ4"] + tested
     package.products = []
     package.dependencies = [collections, cryptography]
     package.targets.removeAll { !core.contains($0.name) }
 }
 
-// The hunt for mutants (Scripts/mutants): the simulator and what it stands on, so that a mutant is built in seconds.
+// The hunt for mutants (Scripts/mutants): the simulator alone, so that a mutant is built in seconds.
 if Context.environment["JOBBOARD_MUTANTS"] != nil {
-    let simulator = [
-        "CLZ4", "Consensus", "DiskSimulation", "EventLog", "BoardRules", "NodeEngine", "NodeStorage", "Simulation", "WireFormat",
-    ]
     package.products = []
     package.dependencies = [collections, cryptography]
-    package.targets.removeAll { !simulator.contains($0.name) }
+    package.targets.removeAll { !simulator.contains($0.name) && $0.name != "CLZ4" }
     // All of them by name: where a mutant changes a type's layout alone, SwiftPM looks no further than the direct ones.
     package.targets.append(
         .executableTarget(

@@ -1,6 +1,6 @@
 import Consensus
 import Foundation
-import BoardRules
+import BoardState
 import NodeEngine
 
 /// Measures how long a node's turn is delayed while another thread writes a snapshot from a copy of the state: the time to apply

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 
 extension Workload {
     static let boards = [

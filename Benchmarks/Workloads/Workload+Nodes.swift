@@ -1,6 +1,6 @@
 import DiskSimulation
 import EventLog
-import BoardRules
+import BoardState
 import NodeEngine
 import NodeStorage
 

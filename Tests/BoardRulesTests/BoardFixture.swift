@@ -2,6 +2,7 @@ import Consensus
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// A machine with an open session and a clock, which keeps tests short. Prechecks each command and compares the prediction with
 /// the result.

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct BoardsPageTests {
     @Test func `pages have all boards once, by name, whatever order they were made in`() {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct BulkTests {
     private static func fixture(_ jobs: Int, limits: BoardLimits = BoardLimits(), trashed: Int = 0) -> BoardFixture {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct ClaimTests {
     @Test func `a claim gives a fence above all before and a lease from now`() {

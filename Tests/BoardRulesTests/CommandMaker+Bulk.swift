@@ -1,4 +1,5 @@
 @testable import BoardRules
+@testable import BoardState
 
 extension CommandMaker {
     /// Learns which bulk operations there are, so that commands can be about them.

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct DroppedBoardTests {
     private static var limits: BoardLimits {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct ExplainTests {
     private func explain(_ fixture: BoardFixture, _ id: UInt64) throws -> JobExplanation {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct FilterMatchTests {
     private static let names = ["resize", "re", "report", "", "mail"]

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// Requests under one key, made in several sessions.
 @Suite struct IdempotencyKeyTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct KeyTests {
     private func job(_ number: UInt64, _ conflict: KeyConflict = .same, _ change: (inout NewJob) -> Void = { _ in }) -> NewJob {

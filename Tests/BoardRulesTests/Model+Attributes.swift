@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// What the plain model keeps although no rule about jobs depends on it: tags, progress, trace context and entities.
 extension Model {

@@ -1,4 +1,5 @@
 @testable import BoardRules
+@testable import BoardState
 
 /// What the plain model does for whole boards, and with keys.
 extension Model {

@@ -1,4 +1,5 @@
 @testable import BoardRules
+@testable import BoardState
 
 /// What the plain model does for bulk operations: it looks at all jobs again in each step.
 extension Model {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// A second implementation of the rules that is as simple as possible: one array, searched from the start each time.
 struct Model {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// The plain model of idempotency keys: a list of the requests that had an effect.
 struct ModelKeys {

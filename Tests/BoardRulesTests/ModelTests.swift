@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct ModelTests {
     /// A low `namesAtOnce` makes name indexes incomplete; they are then built at a random pace between the commands.

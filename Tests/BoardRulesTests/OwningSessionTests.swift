@@ -2,6 +2,7 @@ import NodeEngine
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct OwningSessionTests {
     private static let key = sessionKey(70)

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct RandomCommandTests {
     static var limits: BoardLimits {

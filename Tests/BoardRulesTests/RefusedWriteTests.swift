@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// Refusals that several operations share, and those at the limits of a cluster.
 @Suite struct RefusedWriteTests {

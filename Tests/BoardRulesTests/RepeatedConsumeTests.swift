@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// A worker that lost the answer to its consume asks again, perhaps as another process.
 @Suite struct RepeatedConsumeTests {

@@ -2,6 +2,7 @@ import NodeEngine
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// The outcomes that a session keeps, and the answers to retries that are made from them.
 @Suite struct RetainedAnswerTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct RetentionTests {
     private static func set(resets: Bool = false, _ change: (inout BoardSettings) -> Void) -> Command {

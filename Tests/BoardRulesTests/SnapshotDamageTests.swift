@@ -2,6 +2,7 @@ import NodeEngine
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// Snapshots come from disks and peers. Any bytes must lead to a valid state or to an error.
 @Suite struct SnapshotDamageTests {

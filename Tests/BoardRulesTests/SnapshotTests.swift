@@ -2,6 +2,7 @@ import NodeEngine
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 @Suite struct SnapshotTests {
     /// One state only applies blocks; the other one is also saved and restored repeatedly. Both must stay equal.

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import BoardRules
+@testable import BoardState
 
 /// Compares the machine's data structures with simple ones that do the same, over many pages.
 @Suite struct StorageTests {

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import DiskSimulation
 import EventLog
 import NodeStorage

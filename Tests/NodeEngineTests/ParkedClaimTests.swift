@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Testing
 import WireFormat
 

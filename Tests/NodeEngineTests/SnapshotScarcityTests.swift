@@ -3,6 +3,7 @@ import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import Testing
 import WireFormat
 

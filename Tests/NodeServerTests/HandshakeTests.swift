@@ -1,5 +1,6 @@
 import Consensus
 import EventLog
+import PeerProtocol
 import Testing
 import WireFormat
 

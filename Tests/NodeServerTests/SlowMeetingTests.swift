@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOEmbedded
 import NodeEngine
+import PeerProtocol
 import Testing
 import WireFormat
 

@@ -1,5 +1,6 @@
 import Consensus
 import NodeStorage
+import PeerProtocol
 import Testing
 import WireFormat
 

@@ -4,6 +4,7 @@ import EventLog
 import BoardRules
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import Testing
 import WireFormat
 

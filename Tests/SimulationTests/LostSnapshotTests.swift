@@ -2,6 +2,7 @@ import Consensus
 import EventLog
 import BoardRules
 import NodeEngine
+import PeerProtocol
 import Testing
 import WireFormat
 

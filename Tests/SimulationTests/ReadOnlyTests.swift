@@ -1,7 +1,7 @@
 import Consensus
 import DiskSimulation
 import EventLog
-import BoardRules
+import BoardState
 import NodeEngine
 import NodeStorage
 import Testing

@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import PeerProtocol
 import WireFormat
 
 /// Random values from a seed, so that a failure can be reproduced.

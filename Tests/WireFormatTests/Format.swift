@@ -1,5 +1,6 @@
 import Consensus
 import FuzzTargets
+import PeerProtocol
 import Testing
 import WireFormat
 

@@ -1,4 +1,5 @@
 import Consensus
+import PeerProtocol
 import WireFormat
 
 /// What nodes send each other, and how connections begin.

@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import PeerProtocol
 import Testing
 import WireFormat
 

@@ -54,7 +54,7 @@ extension JobboardClient {
         _ id: UInt64, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) async throws(JobboardError) -> BulkOperation {
         let operations = try await bulkOperations(consistency: consistency, timeout: timeout)
-        guard let operation = operations.first(where: { $0.id == id }) else { throw BoardMachine.forgotten(id) }
+        guard let operation = operations.first(where: { $0.id == id }) else { throw BulkOperation.forgotten(id) }
         return operation
     }
 

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 public import Jobboard
 import Synchronization
 

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Jobboard
 
 /// The state of an `InMemoryJobBoard`: the boards, the calls that wait for a job, and the watchers.

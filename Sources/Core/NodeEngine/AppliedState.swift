@@ -1,5 +1,5 @@
 package import Consensus
-package import BoardRules
+package import BoardState
 import WireFormat
 
 /// The state of all boards after applying the log up to one entry. Tools that read a log offline use it, too.

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 
 extension Engine {
     /// Checks what must hold between two turns. Runs in production too, so it looks at no more than each proposed block.

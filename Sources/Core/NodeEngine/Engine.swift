@@ -1,5 +1,6 @@
 package import Consensus
-import BoardRules
+import BoardState
+import PeerProtocol
 import WireFormat
 
 /// One whole node without I/O: consensus, the boards, and the requests that wait for them.

@@ -1,5 +1,6 @@
 package import Consensus
 import BoardRules
+package import PeerProtocol
 package import WireFormat
 
 /// An event that the engine reacts to.

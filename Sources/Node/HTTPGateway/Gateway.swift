@@ -4,6 +4,7 @@ package import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+package import Primitives
 import ServiceLifecycle
 
 /// The HTTP interface: a client of the cluster that speaks HTTP and JSON with others, on an event loop of its own.
@@ -158,7 +159,7 @@ package final class Gateway: Service {
 }
 
 /// Why the gateway can't listen, in one line for people.
-package struct GatewayError: Error, Sendable, CustomStringConvertible {
+package struct GatewayError: UsageError {
     package let description: String
 
     init(_ error: IOError, _ settings: GatewaySettings) {

@@ -1,6 +1,6 @@
 import Consensus
 package import EventLog
-package import BoardRules
+package import BoardState
 import NodeEngine
 
 /// The jobs that the missing entries of a log may have changed, as far as the rest of the folder shows.

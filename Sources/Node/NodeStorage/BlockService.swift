@@ -1,7 +1,8 @@
 package import Consensus
 package import EventLog
 package import NodeEngine
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Answers peers' requests for single blocks of a node's log, and stores blocks that they send. Runs on the log's thread.
 package enum BlockService {

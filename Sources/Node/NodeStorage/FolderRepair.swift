@@ -1,7 +1,8 @@
 package import Consensus
 package import EventLog
 import NodeEngine
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Repairs one data folder: does on its log and its snapshots what `NodeRepair` decides, and answers the peers' requests for
 /// data meanwhile.

@@ -1,6 +1,7 @@
 package import Consensus
 import NodeEngine
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// What to do next, in answer to the time, to a peer's message, or to the result of the last action.
 extension NodeRepair {

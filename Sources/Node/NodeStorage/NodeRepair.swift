@@ -1,5 +1,6 @@
 package import Consensus
 import NodeEngine
+package import PeerProtocol
 package import WireFormat
 
 /// Decides how a node's damaged log or snapshots are repaired with the help of its peers, before the node starts. If the node's

@@ -1,4 +1,5 @@
 package import Consensus
+import PeerProtocol
 import WireFormat
 
 /// Asks every other voter for its term and last entry. From the answers it derives a log end and a term with which a node can

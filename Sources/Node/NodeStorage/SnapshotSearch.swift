@@ -1,5 +1,6 @@
 import Consensus
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// The part of a repair that finds a peer with a useful snapshot and fetches it.

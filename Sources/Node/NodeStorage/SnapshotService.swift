@@ -2,7 +2,8 @@ package import Consensus
 package import EventLog
 import BoardRules
 package import NodeEngine
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Writes a node's own snapshots, gives pieces of them to peers, and receives the peers' snapshots.
 ///

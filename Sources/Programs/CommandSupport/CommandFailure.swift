@@ -1,9 +1,9 @@
 import ArgumentParser
 import EventLog
-import HTTPGateway
 import BoardRules
 import NodeEngine
 import NodeServer
+import Primitives
 
 /// Why a command failed: a one-line message and the exit code.
 package struct CommandFailure: Error, Equatable {
@@ -32,9 +32,8 @@ package struct CommandFailure: Error, Equatable {
         switch error {
         case let failure as CommandFailure: self = failure
         case let error as JobboardError: self.init(ExitStatus(error), code: error.code.rawValue, Self.message(of: error))
-        case let error as ConfigurationError: self = .usage(error.description)
+        case let error as any UsageError: self = .usage(error.description)
         case let error as NodeError where error.code == .usage: self = .usage(error.description)
-        case let error as GatewayError: self = .usage(error.description)
         case let error as NodeError: self = .failed(error.description)
         case let error as EventLogError where error.code == .damaged:
             self.init(.failed, code: "damaged", error.description)

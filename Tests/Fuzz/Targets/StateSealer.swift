@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 /// Appends the correct last record to the bytes of a state. Written from the description in `NodeEngine/Snapshots/SnapshotFormat.swift`.

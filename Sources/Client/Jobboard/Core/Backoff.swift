@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 
 /// Growing, jittered delays between attempts, so that clients that failed together don't all return together.
 package struct Backoff: Sendable {

@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 import DequeModule
 package import BoardRules
 

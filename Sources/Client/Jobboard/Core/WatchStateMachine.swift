@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 package import BoardRules
 package import WireFormat
 

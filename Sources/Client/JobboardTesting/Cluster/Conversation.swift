@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Jobboard
 import WireFormat
 

@@ -3,6 +3,7 @@ import Consensus
 import HeapModule
 import Jobboard
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// The nodes, the clients and the network between them, in a single thread. Times are in nanoseconds.

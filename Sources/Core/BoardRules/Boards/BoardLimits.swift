@@ -102,5 +102,5 @@ package struct BoardLimits: Sendable, Equatable {
     package init() {}
 
     /// The last millisecond of the year 9999, the latest time that RFC 3339 can express.
-    static let lastMoment = JobTimestamp(milliseconds: 253_402_300_799_999)
+    package static let lastMoment = JobTimestamp(milliseconds: 253_402_300_799_999)
 }

@@ -23,10 +23,10 @@ public struct BoardPause: Sendable, Equatable {
     }
 
     /// The accounted size in bytes.
-    var cost: Int { StateCost.pause + (name?.utf8.count ?? 0) + (reason?.utf8.count ?? 0) }
+    package var cost: Int { StateCost.pause + (name?.utf8.count ?? 0) + (reason?.utf8.count ?? 0) }
 
     /// The pause of the whole board comes first, then the others by name.
-    static func areInOrder(_ left: BoardPause, _ right: BoardPause) -> Bool {
+    package static func areInOrder(_ left: BoardPause, _ right: BoardPause) -> Bool {
         guard let name = right.name, left.name != name else { return false }
         return left.name.map { $0 < name } ?? true
     }

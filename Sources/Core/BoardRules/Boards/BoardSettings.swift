@@ -11,10 +11,10 @@ public struct BoardSettings: Sendable, Equatable {
     public init() {}
 
     /// Whether the board remembers its complete jobs by limits of its own.
-    var hasOwnMemory: Bool { completeJobs != nil || completeBytes != nil || completeMilliseconds != nil }
+    package var hasOwnMemory: Bool { completeJobs != nil || completeBytes != nil || completeMilliseconds != nil }
 
     /// These settings, and for those that are nil the ones of `other`.
-    func filled(from other: BoardSettings) -> BoardSettings {
+    package func filled(from other: BoardSettings) -> BoardSettings {
         var all = self
         all.completeJobs = completeJobs ?? other.completeJobs
         all.completeBytes = completeBytes ?? other.completeBytes

@@ -58,69 +58,10 @@ public struct BulkOperation: Sendable, Equatable {
 }
 
 extension BulkOperation {
-    var isRunning: Bool { state == .running }
-
-    /// The posting position of the last job that it may touch.
-    var last: UInt64 { min(id - 1, request.filter.lastPosition) }
-
-    /// How many jobs the next step may change. `wanted`: by the leader's choice.
-    func stepLimit(_ wanted: UInt32, _ limits: BoardLimits) -> Int {
-        var most = min(max(1, Int(wanted)), limits.bulkChanges)
-        // About ten steps a second, so that the changes are spread over the time.
-        if let rate = request.perSecond { most = min(most, max(1, Int(rate) / 10)) }
-        if let all = request.mostJobs { most = min(most, Int(clamping: all) - changed) }
-        return most
-    }
-
-    /// A step at `time` has looked at these jobs.
-    mutating func advance(_ search: BulkSearch, changed count: Int, at time: JobTimestamp) {
-        cursor = search.cursor
-        examined += search.examined
-        skipped += search.skipped + search.slots.count - count
-        changed += count
-        if let rate = request.perSecond {
-            resumesOn = time.adding(milliseconds: (Int64(count) * 1000 + Int64(rate) - 1) / Int64(rate))
-        }
-        if search.isComplete || request.mostJobs.map({ changed >= Int(clamping: $0) }) ?? false { end(.done, at: time) }
-    }
-
-    mutating func end(_ state: State, at time: JobTimestamp) { (self.state, endedOn) = (state, time) }
-
     /// The accounted size in bytes.
     package var cost: Int { StateCost.bulkOperation + request.textBytes }
-}
 
-/// The bulk operations that run, and those that ended last, by id.
-struct BulkOperations: Sendable, Equatable {
-    private(set) var all: [BulkOperation] = []
-    /// Their accounted size.
-    private(set) var bytes = 0
-    private(set) var running = 0
-
-    func index(of id: UInt64) -> Int? { all.firstIndex { $0.id == id } }
-
-    subscript(id: UInt64) -> BulkOperation? { index(of: id).map { all[$0] } }
-
-    /// Adds an operation that is newer than all others, and forgets the oldest of those that have ended if there are more than
-    /// `remembered`.
-    mutating func add(_ operation: BulkOperation, remembered: Int) {
-        all.append(operation)
-        bytes += operation.cost
-        if operation.isRunning { running += 1 }
-        forget(over: remembered)
-    }
-
-    mutating func replace(_ operation: BulkOperation, remembered: Int) {
-        guard let index = index(of: operation.id) else { return }
-        running += (operation.isRunning ? 1 : 0) - (all[index].isRunning ? 1 : 0)
-        all[index] = operation
-        forget(over: remembered)
-    }
-
-    private mutating func forget(over remembered: Int) {
-        while all.count - running > remembered, let oldest = all.firstIndex(where: { !$0.isRunning }) {
-            bytes -= all[oldest].cost
-            all.remove(at: oldest)
-        }
+    package static func forgotten(_ id: UInt64, outcome: JobboardError.Outcome = .notApplied) -> JobboardError {
+        JobboardError(.notFound, "there is no bulk operation \(id), or it is no longer remembered", outcome: outcome)
     }
 }

@@ -46,7 +46,7 @@ extension BulkRequest {
 
     /// The states of the jobs that are looked at. Unless the filter says otherwise, claimed jobs that would be changed if they
     /// were unclaimed are among them, to be counted as skipped.
-    var states: JobStates {
+    package var states: JobStates {
         guard filter.states.isEmpty else { return filter.states }
         return switch action {
         case .trash, .set: [.unclaimed, .claimed]
@@ -71,7 +71,7 @@ extension BulkRequest {
     }
 
     /// The most that an operation, begun at `time`, adds to the size of each job that it changes, in bytes.
-    func growthPerJob(from time: JobTimestamp) -> Int {
+    package func growthPerJob(from time: JobTimestamp) -> Int {
         switch action {
         case .restore, .retry, .purge: return 0
         case .trash: return reason.map { StateCost.rareFields + $0.utf8.count } ?? 0

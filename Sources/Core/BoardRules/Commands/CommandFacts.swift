@@ -160,10 +160,10 @@ package struct RepeatedRequest: Sendable, Equatable {
     package var session: UInt64
     package var sequence: UInt64
     package var acknowledgedBelow: UInt64
-    let answer: CommandFacts.Answer
-    let board: String?
-    let who: String?
-    let key: IdempotencyKey?
+    package let answer: CommandFacts.Answer
+    package let board: String?
+    package let who: String?
+    package let key: IdempotencyKey?
 
     package init(_ call: SessionCommand) {
         (session, sequence, acknowledgedBelow) = (call.session, call.sequence, call.acknowledgedBelow)

@@ -153,7 +153,7 @@ extension JobboardError {
     package var isOfRequestSession: Bool { code == .sessionExpired && reason != .owningSession }
 
     /// The length of its texts.
-    var textBytes: Int {
+    package var textBytes: Int {
         code.rawValue.utf8.count + message.utf8.count + (owner?.utf8.count ?? 0) + (reason?.rawValue.utf8.count ?? 0)
     }
 }

@@ -18,18 +18,11 @@ extension Job {
     /// The jobs that were posted when this one was consumed, in the order of the request. If a job with the same id or key was
     /// there already, it is that one.
     public var followUps: [JobID] { rare?.values.followUps?.jobs ?? [] }
-
-    /// The job as the answer to a consume: without details and result, but with the follow-ups.
-    func consumed(with followUps: [JobID]) -> Job {
-        var job = withoutBody
-        if !followUps.isEmpty { job.changeRare { $0.followUps = FollowUps(jobs: followUps) } }
-        return job
-    }
 }
 
 extension [NewJob] {
     /// The hash of follow-ups with all that they ask for.
-    func content(on board: String) -> UInt64 {
+    package func content(on board: String) -> UInt64 {
         var mixer = Mixer()
         for index in indices {
             mixer.combine(self[index].id)

@@ -94,7 +94,7 @@ package final class RareFields: Sendable, Equatable {
         package init() {}
 
         /// The length of all texts and lists, without details.
-        var textBytes: Int {
+        package var textBytes: Int {
             var bytes = (book?.name.utf8.count ?? 0) + (key?.utf8.count ?? 0) + (lastFailure?.utf8.count ?? 0)
             bytes += (result?.count ?? 0) + (progress?.count ?? 0) + (lastProgress?.count ?? 0) + (traceparent?.utf8.count ?? 0)
             bytes += FollowUps.bytes(of: followUps?.jobs.count ?? 0)
@@ -173,7 +173,7 @@ extension Job {
 
 extension NewJob {
     /// The maximum size of the job in the answer to its post, in bytes.
-    func answerBytes(on board: String) -> Int {
+    package func answerBytes(on board: String) -> Int {
         Job.fieldBytes + RareFields.Values.fieldBytes + board.utf8.count + textBytes
     }
 }

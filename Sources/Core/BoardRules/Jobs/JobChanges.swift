@@ -20,5 +20,5 @@ public struct JobChanges: Sendable, Equatable {
 
 extension [String] {
     /// The size of tags in the state and in an answer, with their lengths.
-    var textBytes: Int { reduce(0) { $0 + 2 + $1.utf8.count } }
+    package var textBytes: Int { reduce(0) { $0 + 2 + $1.utf8.count } }
 }

@@ -156,3 +156,21 @@ extension NewJob {
         set { lostClaimLimit = newValue.map { UInt32(clamping: $0) } }
     }
 }
+
+extension NewJob {
+    /// The bytes that count towards the size limit of a post.
+    package var textBytes: Int {
+        let bytes = name.utf8.count + details.count
+        guard options != nil else { return bytes }
+        return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
+    }
+
+    /// Whether the job holds its key until a certain time.
+    package var hasTimedKey: Bool { if case .time? = keyEnd(at: JobTimestamp(milliseconds: 0)) { true } else { false } }
+
+    /// Nil if the job holds its key as long as it is on the board.
+    package func keyEnd(at now: JobTimestamp) -> KeyEnd? {
+        if let keyMilliseconds { return .time(now.adding(milliseconds: Int64(clamping: keyMilliseconds))) }
+        return keyUntil == .ended ? nil : keyUntil
+    }
+}

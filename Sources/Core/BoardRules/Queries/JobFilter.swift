@@ -109,12 +109,12 @@ extension JobFilter {
     /// The longest text in a condition.
     package var longestValue: String? { terms.compactMap(\.value).max { $0.utf8.count < $1.utf8.count } }
 
-    var priorities: JobPriorities {
+    package var priorities: JobPriorities {
         for case .priority(let priorities) in terms { return priorities }
         return []
     }
 
-    var lastPosition: UInt64 {
+    package var lastPosition: UInt64 {
         for case .position(let position) in terms { return position }
         return .max
     }

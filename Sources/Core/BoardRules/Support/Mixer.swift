@@ -1,9 +1,11 @@
 /// A simple 64-bit hash that is equal in all processes, unlike `Hasher`. Not cryptographic.
-struct Mixer {
+package struct Mixer {
     private var state: UInt64 = 0x243f_6a88_85a3_08d3
 
+    package init() {}
+
     /// Adds a number. The full-width multiplication spreads each input bit over the whole state.
-    mutating func combine(_ value: UInt64) { state = Self.fold(value, into: state) }
+    package mutating func combine(_ value: UInt64) { state = Self.fold(value, into: state) }
 
     @inline(__always)
     private static func fold(_ value: UInt64, into state: UInt64) -> UInt64 {
@@ -11,39 +13,39 @@ struct Mixer {
         return (product.high ^ product.low) &+ value.byteSwapped &+ 0x1319_8a2e_0370_7344
     }
 
-    mutating func combine(_ bytes: [UInt8]) {
+    package mutating func combine(_ bytes: [UInt8]) {
         bytes.withUnsafeBytes { combine($0) }
     }
 
-    mutating func combine(_ text: String) {
+    package mutating func combine(_ text: String) {
         let done: Void? = text.utf8.withContiguousStorageIfAvailable { combine(UnsafeRawBufferPointer($0)) }
         if done == nil { combine(Array(text.utf8)) }
     }
 
-    mutating func combine(_ value: UInt64?) {
+    package mutating func combine(_ value: UInt64?) {
         combine(value == nil ? 0 : 1 as UInt64)
         if let value { combine(value) }
     }
 
-    mutating func combine(_ value: UInt32?) {
+    package mutating func combine(_ value: UInt32?) {
         combine(value.map(UInt64.init))
     }
 
-    mutating func combine(_ moment: JobTimestamp?) {
+    package mutating func combine(_ moment: JobTimestamp?) {
         combine(moment.map { UInt64(bitPattern: $0.milliseconds) })
     }
 
-    mutating func combine(_ text: String?) {
+    package mutating func combine(_ text: String?) {
         combine(text == nil ? 0 : 1 as UInt64)
         if let text { combine(text) }
     }
 
-    mutating func combine(_ id: JobID) {
+    package mutating func combine(_ id: JobID) {
         combine(id.high)
         combine(id.low)
     }
 
-    mutating func combine(_ end: KeyEnd) {
+    package mutating func combine(_ end: KeyEnd) {
         switch end {
         case .claimed: combine(1 as UInt64)
         case .ended: combine(2 as UInt64)
@@ -51,7 +53,7 @@ struct Mixer {
         }
     }
 
-    mutating func combine(_ book: JobBook?) {
+    package mutating func combine(_ book: JobBook?) {
         combine(book == nil ? 0 : 1 as UInt64)
         guard let book else { return }
         combine(book.uuid)
@@ -76,7 +78,7 @@ struct Mixer {
     }
 
     /// The hash of everything combined so far. Snapshots contain it, so it shares no code with the random generator.
-    var value: UInt64 {
+    package var value: UInt64 {
         var mixed = state
         mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
@@ -88,7 +90,7 @@ extension NewJob {
     /// A hash of the posted content and the board. It distinguishes a repeated post from a different one with the same UUID, even
     /// if the job has changed since or has lost its details. The trace context is left out: each attempt to post has its own.
     /// So is what to do with another job that has the key.
-    func content(on board: String) -> UInt64 {
+    package func content(on board: String) -> UInt64 {
         var mixer = Mixer()
         mixer.combine(board)
         mixer.combine(name)

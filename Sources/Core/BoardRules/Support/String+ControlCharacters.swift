@@ -1,7 +1,7 @@
 extension String {
     /// Whether the text contains a C0 or C1 control character (U+0000 to U+001F, U+007F to U+009F). A zero byte would truncate a
     /// name in a process's environment, and other control characters can manipulate a terminal.
-    var hasControlCharacter: Bool {
+    package var hasControlCharacter: Bool {
         utf8.withContiguousStorageIfAvailable { UnsafeRawBufferPointer($0).hasControlCharacter }
             ?? Array(utf8).withUnsafeBytes { $0.hasControlCharacter }
     }

@@ -1,9 +1,3 @@
-/// Raft's logical clock: at most one leader per term.
-package typealias Term = UInt64
-
-/// The number of an entry in the log, from 1. Index 0 stands for the state before the first entry.
-package typealias LogIndex = UInt64
-
 /// A sealed entry. Every disk and every peer gets the same bytes.
 package struct Entry: Sendable, Equatable {
     package let kind: EntryKind

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 // `status` and metrics show how often each budget was exceeded, so that an operator sees which limits clients reach. The error

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Consensus
 
 /// The leader's claims of the next job, from their arrival to their outcome.

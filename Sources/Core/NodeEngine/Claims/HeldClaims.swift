@@ -1,5 +1,5 @@
 import DequeModule
-import BoardRules
+import BoardState
 
 /// Claims that the leader holds while it builds an index of the board's names which they need: claims by name, and all claims on
 /// a board with paused names. An answer from a partial index could be wrong. They are admitted again, first come, first served,

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 // The node's event journal has the events that are no longer in memory. The engine gives it all events, and asks it for old

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import WireFormat
 
 // Requests that are parked at this node: claims (at the leader), waits and watches.

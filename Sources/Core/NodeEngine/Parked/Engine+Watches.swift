@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 // Sends events to watches. `Watches` has their positions, the state's history has the events.

@@ -1,6 +1,6 @@
 import Consensus
 import DequeModule
-import BoardRules
+import BoardState
 
 /// Claims of the next job that wait at the leader until there is one.
 ///

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 
 /// When a parked request has waited long enough, in monotonic milliseconds.
 struct ParkedDeadline: Comparable, Sendable {

@@ -1,6 +1,6 @@
 import Consensus
 import DequeModule
-import BoardRules
+import BoardState
 
 /// Requests that wait, at any node, for a board to have a claimable job or for a job to end.
 ///

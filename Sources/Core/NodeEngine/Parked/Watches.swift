@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 
 /// Clients that receive the events of one board or of all, every one or those that meet a filter.
 ///

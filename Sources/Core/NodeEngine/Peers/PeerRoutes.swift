@@ -1,5 +1,6 @@
 import Consensus
 import OrderedCollections
+import PeerProtocol
 import WireFormat
 
 /// Chooses the channel for each message to a peer.

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 // Answers that need both the boards and the claims that wait at this node, which leads.

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 package import WireFormat
 
 extension Engine {

@@ -1,6 +1,6 @@
 import Consensus
 import DequeModule
-import BoardRules
+import BoardState
 import WireFormat
 
 /// All reads from their arrival to their answer. A read waits for the next read round, then for the round's end, then for the

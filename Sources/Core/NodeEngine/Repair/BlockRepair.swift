@@ -1,5 +1,6 @@
 package import Consensus
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Decides which corrupt blocks to request from which peer, one peer after the other, until no block is missing. If no peer has
 /// an intact copy of a block, it is combined from the corrupt copies of all.
@@ -88,33 +89,6 @@ package struct BlockRepair: Sendable {
         switch action {
         case .ask(let peer, let block): .ask(peer, .askCorruptBlock(index: block.index, digest: block.digest))
         case .combine(let block, let copies): .combine(block, copies)
-        }
-    }
-}
-
-extension Engine {
-    /// Blocks of the log are corrupt on disk. The node continues from memory, and the peers are asked for the blocks.
-    mutating func blocksMissing(_ missing: [MissingBlock]) {
-        repair.set(missing)
-        effects.append(.notice(.blocksMissing(missing.count)))
-        askForBlocks()
-    }
-
-    mutating func askForBlocks() {
-        guard repair.isWanting else { return }
-        perform(repair.tick(now: turn.now.monotonic))
-    }
-
-    mutating func receive(_ copy: BlockCopy?, of block: MissingBlock, from peer: NodeID) {
-        perform(repair.received(copy, of: block, from: peer, now: turn.now.monotonic))
-    }
-
-    private mutating func perform(_ actions: [BlockRepair.Action]) {
-        for action in actions {
-            switch action {
-            case .ask(let peer, let question): effects.append(.transfer(to: peer, question))
-            case .combine(let block, let copies): effects.append(.combine(block, copies))
-            }
         }
     }
 }

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Consensus
 
 /// When this leader last heard of each session that owns claims, and which of them it has proposed to end.

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 
 /// Maps the session numbers that clients use on their connections to the cluster's sessions.
 ///

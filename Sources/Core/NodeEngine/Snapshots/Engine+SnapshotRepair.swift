@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import PeerProtocol
 import WireFormat
 
 /// Corrupt snapshots of this node are fetched from its peers, as a lagging node fetches one.

@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import PeerProtocol
 import WireFormat
 
 /// When snapshots are taken and fetched, and which part of the log can then be released.

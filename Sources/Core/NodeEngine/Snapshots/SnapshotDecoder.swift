@@ -1,4 +1,4 @@
-package import BoardRules
+package import BoardState
 import WireFormat
 
 /// Reads the bytes of a `SnapshotEncoder`, in pieces that can be cut anywhere.

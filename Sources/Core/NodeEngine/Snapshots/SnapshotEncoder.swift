@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 /// Encodes a copy of an applied state, piece by piece, on a separate thread while the engine continues with the original. See

@@ -1,6 +1,7 @@
 package import Consensus
 import DequeModule
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Fetches one snapshot from the peers, chunk by chunk. A value without I/O: it receives answers and the time, and returns what
 /// to request, store or give up.

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 extension Engine {

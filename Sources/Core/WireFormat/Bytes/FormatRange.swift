@@ -39,13 +39,13 @@ package struct GreetingExtension: Sendable, Equatable {
 }
 
 extension ByteWriter {
-    mutating func formats(_ formats: FormatRange) {
+    package mutating func formats(_ formats: FormatRange) {
         u16(formats.oldest)
         u16(formats.newest)
     }
 
     /// A count, then the type, the length and the bytes of each, in ascending order of type.
-    mutating func extensions(_ extensions: [GreetingExtension]) {
+    package mutating func extensions(_ extensions: [GreetingExtension]) {
         precondition(extensions.count <= GreetingExtension.maximumCount, "\(extensions.count) extensions")
         varint(UInt64(extensions.count))
         for offset in extensions.indices {
@@ -57,13 +57,13 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func formats() throws(WireError) -> FormatRange {
+    package mutating func formats() throws(WireError) -> FormatRange {
         let (oldest, newest) = (try u16(), try u16())
         guard oldest > 0, oldest <= newest else { throw WireError("formats \(oldest) to \(newest)") }
         return FormatRange(oldest, newest)
     }
 
-    mutating func extensions() throws(WireError) -> [GreetingExtension] {
+    package mutating func extensions() throws(WireError) -> [GreetingExtension] {
         let count = try count(minimumSize: 2, maximum: GreetingExtension.maximumCount)
         var extensions: [GreetingExtension] = []
         for _ in 0..<count {

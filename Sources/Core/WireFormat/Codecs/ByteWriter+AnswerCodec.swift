@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 package import BoardRules
 
 // The encoding of the parts of responses other than jobs: events, errors and a node's status.
@@ -9,7 +9,7 @@ extension ByteWriter {
         if let value { string(value) }
     }
 
-    mutating func error(_ error: JobboardError) {
+    package mutating func error(_ error: JobboardError) {
         varint(
             flag(error.owner != nil, 0) | flag(error.fence != nil, 1) | flag(error.leaseUntil != nil, 2)
                 | flag(error.reason != nil, 3) | flag(error.oldest != nil, 4))
@@ -134,7 +134,7 @@ extension ByteReader {
         try bool() ? string() : nil
     }
 
-    mutating func error() throws(WireError) -> JobboardError {
+    package mutating func error() throws(WireError) -> JobboardError {
         let flags = try flags(known: 0b1_1111)
         let outcome: JobboardError.Outcome = try tag("effect")
         let code = JobboardError.Code(rawValue: try string())

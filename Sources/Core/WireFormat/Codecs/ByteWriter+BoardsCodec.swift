@@ -1,4 +1,4 @@
-import BoardRules
+package import BoardRules
 
 extension ByteWriter {
     mutating func boards(_ page: BoardsPage) {
@@ -29,7 +29,7 @@ extension ByteWriter {
         settings(status.settings)
     }
 
-    mutating func pauses(_ pauses: [BoardPause]) {
+    package mutating func pauses(_ pauses: [BoardPause]) {
         varint(UInt64(pauses.count))
         for pause in pauses {
             varint(flag(pause.name != nil, 0) | flag(pause.reason != nil, 1) | flag(pause.until != nil, 2))
@@ -42,7 +42,7 @@ extension ByteWriter {
         }
     }
 
-    mutating func settings(_ settings: BoardSettings) {
+    package mutating func settings(_ settings: BoardSettings) {
         varint(
             flag(settings.completeJobs != nil, 0) | flag(settings.completeBytes != nil, 1)
                 | flag(settings.completeMilliseconds != nil, 2) | flag(settings.trashedMilliseconds != nil, 3)
@@ -88,7 +88,7 @@ extension ByteReader {
         BoardStatus(summary: try board(), pauses: try pauses(), settings: try settings())
     }
 
-    mutating func pauses() throws(WireError) -> [BoardPause] {
+    package mutating func pauses() throws(WireError) -> [BoardPause] {
         var pauses: [BoardPause] = []
         // The smallest has flags, directions, a time and a position.
         for _ in 0..<(try count(minimumSize: 4, maximum: AnswerBounds.pauses)) {
@@ -102,7 +102,7 @@ extension ByteReader {
         return pauses
     }
 
-    mutating func settings() throws(WireError) -> BoardSettings {
+    package mutating func settings() throws(WireError) -> BoardSettings {
         let flags = try flags(known: 0b11_1111)
         var settings = BoardSettings()
         if flags.has(0) { settings.completeJobs = try varint32() }

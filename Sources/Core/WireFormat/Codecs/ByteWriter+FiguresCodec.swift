@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 
 // The encoding of what a node counts and measures over time, in its status. Each part is left out while there is nothing in it.
 

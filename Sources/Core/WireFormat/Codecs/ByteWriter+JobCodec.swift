@@ -1,18 +1,18 @@
-import BoardRules
+package import BoardRules
 
 // The encoding of a job, and of a job to post. The bits of a flags varint say which optional fields are present, in the order
 // of these fields.
 
 extension ByteWriter {
-    mutating func jobID(_ id: JobID) {
+    package mutating func jobID(_ id: JobID) {
         pair(high: id.high, low: id.low)
     }
 
-    mutating func sessionKey(_ key: SessionKey) {
+    package mutating func sessionKey(_ key: SessionKey) {
         pair(high: key.high, low: key.low)
     }
 
-    mutating func timestamp(_ time: JobTimestamp) {
+    package mutating func timestamp(_ time: JobTimestamp) {
         signedVarint(time.milliseconds)
     }
 
@@ -73,7 +73,7 @@ extension ByteWriter {
     }
 
     /// `withBoard`: false if the reader knows the board.
-    mutating func job(_ job: Job, withBoard: Bool = true) {
+    package mutating func job(_ job: Job, withBoard: Bool = true) {
         let rare = job.rare?.values
         varint(jobFlags(job, rare))
         u8(job.state.rawValue)
@@ -113,7 +113,7 @@ extension ByteWriter {
         }
     }
 
-    mutating func jobIDs(_ ids: [JobID]) {
+    package mutating func jobIDs(_ ids: [JobID]) {
         varint(UInt64(ids.count))
         for id in ids { jobID(id) }
     }
@@ -141,20 +141,20 @@ extension ByteWriter {
         endFrame(item)
     }
 
-    mutating func jobs(_ jobs: [Job]) {
+    package mutating func jobs(_ jobs: [Job]) {
         varint(UInt64(jobs.count))
         for job in jobs { answered(job) }
     }
 }
 
 /// A flags value with only this bit set if the condition is true; otherwise 0.
-func flag(_ condition: Bool, _ bit: UInt64) -> UInt64 {
+package func flag(_ condition: Bool, _ bit: UInt64) -> UInt64 {
     condition ? 1 << bit : 0
 }
 
 extension UInt64 {
     /// Whether a bit of a flags field is set.
-    func has(_ bit: UInt64) -> Bool {
+    package func has(_ bit: UInt64) -> Bool {
         self >> bit & 1 == 1
     }
 }
@@ -169,21 +169,21 @@ extension ByteReader {
     /// The flags of a job's rare fields.
     private static let rareFlags: UInt64 = 0xf_f7f8
 
-    mutating func jobID() throws(WireError) -> JobID {
+    package mutating func jobID() throws(WireError) -> JobID {
         let (high, low) = try pair()
         return JobID(high: high, low: low)
     }
 
-    mutating func sessionKey() throws(WireError) -> SessionKey {
+    package mutating func sessionKey() throws(WireError) -> SessionKey {
         let (high, low) = try pair()
         return SessionKey(high: high, low: low)
     }
 
-    mutating func timestamp() throws(WireError) -> JobTimestamp {
+    package mutating func timestamp() throws(WireError) -> JobTimestamp {
         JobTimestamp(milliseconds: try signedVarint())
     }
 
-    mutating func priority() throws(WireError) -> JobPriority {
+    package mutating func priority() throws(WireError) -> JobPriority {
         try tag("priority")
     }
 
@@ -240,7 +240,7 @@ extension ByteReader {
     }
 
     /// `known`: the board, if the bytes don't contain it.
-    mutating func job(on known: String? = nil) throws(WireError) -> Job {
+    package mutating func job(on known: String? = nil) throws(WireError) -> Job {
         let flags = try flags(known: 0x3f_ffff)
         let state: JobState = try tag("job state")
         let priority = try priority()
@@ -297,7 +297,7 @@ extension ByteReader {
     }
 
     /// A list that is left out if it is empty.
-    mutating func jobIDs() throws(WireError) -> [JobID] {
+    package mutating func jobIDs() throws(WireError) -> [JobID] {
         let count = try count(minimumSize: 16, maximum: AnswerBounds.jobs)
         guard count > 0 else { throw WireError("an empty list of jobs") }
         var ids: [JobID] = []
@@ -313,7 +313,7 @@ extension ByteReader {
         return job
     }
 
-    mutating func jobs() throws(WireError) -> [Job] {
+    package mutating func jobs() throws(WireError) -> [Job] {
         let count = try count(minimumSize: Self.smallestJob, maximum: AnswerBounds.jobs)
         var jobs: [Job] = []
         jobs.reserveCapacity(count)

@@ -1,9 +1,9 @@
-import BoardRules
+package import BoardRules
 
 // The encoding of sessions that own claims, and of their entities.
 
 extension ByteWriter {
-    mutating func newEntity(_ entity: NewEntity) {
+    package mutating func newEntity(_ entity: NewEntity) {
         varint(flag(entity.board != nil, 0))
         string(entity.kind)
         string(entity.name)
@@ -45,7 +45,7 @@ extension ByteReader {
     /// The size of the smallest entity in bytes: flags, three lengths, a number, a length and a time.
     private static let smallestEntity = 7
 
-    mutating func newEntity() throws(WireError) -> NewEntity {
+    package mutating func newEntity() throws(WireError) -> NewEntity {
         let flags = try flags(known: 0b1)
         return NewEntity(
             kind: try name(), name: try name(), board: try flags.has(0) ? name() : nil, details: try byteString())

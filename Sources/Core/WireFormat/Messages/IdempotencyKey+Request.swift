@@ -45,7 +45,7 @@ extension Command {
 }
 
 extension ByteWriter {
-    mutating func digest(_ digest: ContentDigest) {
+    package mutating func digest(_ digest: ContentDigest) {
         pair(high: digest.high, low: digest.low)
     }
 
@@ -56,7 +56,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func digest() throws(WireError) -> ContentDigest {
+    package mutating func digest() throws(WireError) -> ContentDigest {
         let (high, low) = try pair()
         return ContentDigest(high: high, low: low)
     }

@@ -1,4 +1,4 @@
-package import Consensus
+package import Primitives
 
 /// A node has another leader than before.
 package struct LeaderChange: Sendable, Equatable {

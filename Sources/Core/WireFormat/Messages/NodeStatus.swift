@@ -1,4 +1,4 @@
-package import Consensus
+package import Primitives
 
 /// The status of a node and of its cluster, as the node sees it.
 package struct NodeStatus: Sendable, Equatable {

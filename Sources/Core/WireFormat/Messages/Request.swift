@@ -1,4 +1,4 @@
-package import Consensus
+package import Primitives
 package import BoardRules
 
 /// A client's request to a node. The client gives each request a number, which is unique among the open requests of the

@@ -22,13 +22,13 @@ enum RequestBounds {
 }
 
 /// The limits for decoding responses, snapshots and messages between nodes.
-enum AnswerBounds {
+package enum AnswerBounds {
     private static let limits = BoardLimits()
 
-    static let jobs = max(Int(limits.pageJobs), limits.postJobs, Int(limits.claimCount))
+    package static let jobs = max(Int(limits.pageJobs), limits.postJobs, Int(limits.claimCount))
     static let boards = Int(limits.pageBoards)
     /// The maximum number of pauses of one board.
-    static let pauses = 1 + limits.pausedNames
+    package static let pauses = 1 + limits.pausedNames
     /// The maximum number of reasons in an explanation.
     static let reasons = 64
     /// The maximum number of events in one frame. Nodes begin a new frame before it gets large enough for more.
@@ -43,7 +43,7 @@ enum AnswerBounds {
     /// A page ends with the last entity of a session.
     static let entities = Int(limits.pageSessions) + limits.sessionEntities
     /// The maximum number of blocks in one AppendEntries.
-    static let entries = 1 << 15
+    package static let entries = 1 << 15
 }
 
 extension ByteReader {

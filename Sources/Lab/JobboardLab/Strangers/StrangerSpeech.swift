@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import PeerProtocol
 import WireFormat
 
 /// The attacks' messages that depend on the format of handshakes and sessions.

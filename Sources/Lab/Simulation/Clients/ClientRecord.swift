@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import WireFormat
 
 /// What the simulated clients asked for and were told.

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import NodeEngine
 import NodeStorage
 

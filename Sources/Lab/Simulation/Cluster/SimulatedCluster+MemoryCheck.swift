@@ -1,6 +1,7 @@
 import Consensus
-import BoardRules
+import BoardState
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {

@@ -1,6 +1,7 @@
 import Consensus
 import EventLog
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {

@@ -1,9 +1,10 @@
 import Consensus
 import DiskSimulation
 import EventLog
-import BoardRules
+import BoardState
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {

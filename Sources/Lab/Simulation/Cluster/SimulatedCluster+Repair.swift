@@ -2,6 +2,7 @@ import Consensus
 import EventLog
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// Nodes that found their logs damaged and fetch the missing parts from peers.

@@ -3,6 +3,7 @@ import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// The same block is corrupt on all nodes, but in different bytes, so that it can be restored by combining the copies.

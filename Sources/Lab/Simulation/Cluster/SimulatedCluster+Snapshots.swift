@@ -1,9 +1,10 @@
-import BoardRules
+import BoardState
 import Consensus
 import DiskSimulation
 import EventLog
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// A task of a node's snapshot worker.

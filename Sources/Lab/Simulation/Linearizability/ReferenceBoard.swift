@@ -1,6 +1,6 @@
 import Consensus
 import EventLog
-import BoardRules
+import BoardState
 import NodeEngine
 
 /// The committed log applied once, outside all nodes: the state that every node and watcher must agree with.

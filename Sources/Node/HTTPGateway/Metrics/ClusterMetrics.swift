@@ -1,4 +1,4 @@
-import Consensus
+import Primitives
 package import WireFormat
 
 /// How the nodes of a cluster stand, as Prometheus text (its exposition format, version 0.0.4): for `status --metrics` of all

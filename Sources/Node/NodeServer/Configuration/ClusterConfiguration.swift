@@ -2,6 +2,7 @@ import Consensus
 import EventLog
 package import Logging
 import NodeEngine
+import Primitives
 
 /// The contents of a cluster file. `Docs/Configuration.md` describes its keys.
 package struct ClusterConfiguration: Sendable, Equatable {
@@ -110,7 +111,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
 }
 
 /// A cluster file that can't be used: one line that names the file and the key.
-package struct ConfigurationError: Error, Sendable, CustomStringConvertible {
+package struct ConfigurationError: UsageError {
     package var description: String
 
     package init(_ description: String) {

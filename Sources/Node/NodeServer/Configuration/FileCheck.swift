@@ -3,6 +3,7 @@ import EventLog
 import Foundation
 package import NIOCore
 import NIOPosix
+import PeerProtocol
 import WireFormat
 
 /// Checks a cluster file against a node's data folder and the running nodes, without changing either: the folder is only read,

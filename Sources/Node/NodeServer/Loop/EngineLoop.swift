@@ -4,6 +4,7 @@ import BoardRules
 import Logging
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// Runs the engine on one event loop. Inputs are collected while the loop reads its sockets; then one turn of the engine

@@ -2,6 +2,7 @@ import Consensus
 import EventLog
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// Passes what the disk's and the snapshots' threads report to the engine's loop. It exists before the `EngineLoop`, which needs

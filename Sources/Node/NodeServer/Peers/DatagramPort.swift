@@ -2,6 +2,7 @@ import Consensus
 import Logging
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import Transport
 import WireFormat
 

@@ -1,6 +1,7 @@
 package import Consensus
 import EventLog
-package import WireFormat
+package import PeerProtocol
+import WireFormat
 
 /// Authenticates datagrams. A datagram consists of magic, version, cluster, sender, receiver, the sender's epoch and counter, the
 /// message, and a code over all of it.

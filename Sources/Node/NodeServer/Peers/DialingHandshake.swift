@@ -1,4 +1,5 @@
 import Consensus
+import PeerProtocol
 import WireFormat
 
 /// The dialling side of the handshake between nodes. Both sides send a hello; then the dialler proves that it knows the cluster

@@ -1,4 +1,5 @@
 import Consensus
+import PeerProtocol
 import Synchronization
 import WireFormat
 

@@ -3,6 +3,7 @@ import EventLog
 import Logging
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import Transport
 import WireFormat
 

@@ -3,6 +3,7 @@ import EventLog
 import Glibc
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// What a node needs for the handshakes with its peers.

@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// The streams between this node and one peer: one that this node dials and sends on, and one that the peer dials and this node

@@ -2,6 +2,7 @@ import Consensus
 import Logging
 import NIOCore
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// Handles the messages of peers on its event loop: a running node (`EngineLoop`), or one that is being repaired (`RepairLoop`).

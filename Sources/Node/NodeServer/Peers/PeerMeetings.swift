@@ -1,4 +1,5 @@
 import Consensus
+import PeerProtocol
 import WireFormat
 
 /// Peers that have proved their identity to this node. A handshake continues once the opening of the peer's data folder is

@@ -1,5 +1,6 @@
 import Consensus
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// The ways from a running node to its peers: a stream to each, and one port for datagrams. Used on the node's event loop only.

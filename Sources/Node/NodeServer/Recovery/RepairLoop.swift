@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// A node that is being repaired, on one event loop; `RepairWorker` does what needs the disk. With an empty log, the node first

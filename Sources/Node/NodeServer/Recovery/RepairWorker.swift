@@ -3,6 +3,7 @@ import Dispatch
 import EventLog
 import Logging
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// Carries out a repair on a queue of its own. It uses the disk, and may load a whole snapshot, which takes many seconds for

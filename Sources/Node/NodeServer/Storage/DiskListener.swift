@@ -1,6 +1,7 @@
 import Consensus
 import EventLog
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// Where the disk's thread reports to. Called on that thread.

@@ -7,6 +7,7 @@ import Logging
 import NIOCore
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// The only thread that uses the log. It takes all queued work at once, makes the writes durable with a single sync, and reports

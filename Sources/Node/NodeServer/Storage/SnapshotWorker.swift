@@ -1,10 +1,11 @@
 import Consensus
 import Dispatch
 import EventLog
-import BoardRules
+import BoardState
 import Logging
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import WireFormat
 
 /// Writes, serves and receives a node's snapshots, apart from the log's thread. Writing has a queue of its own, so that a long

@@ -1,5 +1,6 @@
 import Dispatch
 import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// The threads that use a running node's data folder: one for the log, those for its snapshots, and one for its event journal.

@@ -1,4 +1,5 @@
 package import Consensus
+package import WireFormat
 
 /// The encoding of transfers. They use the same streams as `PeerCodec`'s frames and are distinguished by their first byte.
 package enum TransferCodec {

@@ -1,4 +1,5 @@
-package import BoardRules
+package import BoardState
+package import WireFormat
 
 // The encoding of the parts of a board machine's state that a snapshot consists of.
 

@@ -12,7 +12,7 @@ package struct SplitMix64: RandomNumberGenerator, Sendable, Equatable {
     }
 
     /// Spreads each bit of a number over all bits.
-    static func mixed(_ value: UInt64) -> UInt64 {
+    package static func mixed(_ value: UInt64) -> UInt64 {
         var mixed = (value ^ (value >> 30)) &* 0xbf58_476d_1ce4_e5b9
         mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
         return mixed ^ (mixed >> 31)

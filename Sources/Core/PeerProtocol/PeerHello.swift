@@ -1,4 +1,5 @@
 package import Consensus
+package import WireFormat
 
 /// The first frame that each node sends on a TCP connection to another node.
 package struct PeerHello: Sendable, Equatable {

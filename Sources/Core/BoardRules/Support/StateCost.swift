@@ -4,56 +4,40 @@
 /// node refuses to load more than that.
 package enum StateCost {
     /// A job without its texts.
-    static let job = 384
+    package static let job = 384
     /// The fields that most jobs leave empty, without their texts.
-    static let rareFields = 224
+    package static let rareFields = 224
     package static let session = 320
-    static let owningSession = 384
+    package static let owningSession = 384
     /// A claim that such a session owns, besides its job.
-    static let ownedClaim = 16
+    package static let ownedClaim = 16
     /// An entity without its texts.
-    static let entity = 192
-    static let board = 1024
+    package static let entity = 192
+    package static let board = 1024
     /// What was set for a board, without its pauses, and a pause without its texts.
-    static let policy = 512
+    package static let policy = 512
     static let pause = 192
     /// A key that is held until a certain time, without its text.
-    static let timedKey = 224
+    package static let timedKey = 224
     /// A bulk operation without its texts.
     static let bulkOperation = 512
     /// An outcome that a session keeps, with its first job.
-    static let retained = 96
+    package static let retained = 96
     /// Each further job of the outcome, if it was posted and if it was claimed.
-    static let retainedJob = 40
-    static let retainedClaim = 48
+    package static let retainedJob = 40
+    package static let retainedClaim = 48
     /// An idempotency key, with its outcome and the first job of that.
     package static let idempotencyKey = 128
     /// The fixed part of every state.
     package static let empty = 4096
 
-    static func job(_ job: Job) -> Int {
+    package static func job(_ job: Job) -> Int {
         Self.job + job.name.utf8.count + job.details.count + (job.owner?.utf8.count ?? 0) + rareFields(job)
     }
 
     /// The size of a job's rare fields alone.
-    static func rareFields(_ job: Job) -> Int {
+    package static func rareFields(_ job: Job) -> Int {
         guard let rare = job.rare else { return 0 }
         return Self.rareFields + rare.values.textBytes
-    }
-}
-
-extension BoardMachine {
-    /// The accounted size of the outcomes that sessions keep.
-    package var retainedBytes: Int { sessions.keptBytes }
-
-    /// The number of idempotency keys that are kept, and their accounted size.
-    package var idempotencyKeyCount: Int { idempotencyKeys.count }
-    package var idempotencyBytes: Int { idempotencyKeys.bytes }
-
-    /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
-    /// bulk operations and boards.
-    package var accountedBytes: Int {
-        StateCost.empty + slots.bytes + sessions.accountedBytes + owningSessions.bytes + boardCount * StateCost.board
-            + boards.policies.bytes + timedKeys.bytes + idempotencyKeys.bytes + bulk.bytes
     }
 }

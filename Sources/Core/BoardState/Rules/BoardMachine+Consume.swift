@@ -92,3 +92,12 @@ extension BoardMachine {
         return ids
     }
 }
+
+extension Job {
+    /// The job as the answer to a consume: without details and result, but with the follow-ups.
+    func consumed(with followUps: [JobID]) -> Job {
+        var job = withoutBody
+        if !followUps.isEmpty { job.changeRare { $0.followUps = FollowUps(jobs: followUps) } }
+        return job
+    }
+}

@@ -36,12 +36,8 @@ extension BoardMachine {
 
     /// Throws `not_found`.
     func knownBulk(_ id: UInt64) throws(JobboardError) -> BulkOperation {
-        guard let operation = bulk[id] else { throw Self.forgotten(id) }
+        guard let operation = bulk[id] else { throw BulkOperation.forgotten(id) }
         return operation
-    }
-
-    package static func forgotten(_ id: UInt64, outcome: JobboardError.Outcome = .notApplied) -> JobboardError {
-        JobboardError(.notFound, "there is no bulk operation \(id), or it is no longer remembered", outcome: outcome)
     }
 
     mutating func startBulk(_ want: BulkRequest, on board: Int32, into events: inout [JobEvent]) -> BulkOperation {

@@ -84,12 +84,3 @@ extension BoardMachine {
         }
     }
 }
-
-extension NewJob {
-    /// The bytes that count towards the size limit of a post.
-    var textBytes: Int {
-        let bytes = name.utf8.count + details.count
-        guard options != nil else { return bytes }
-        return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
-    }
-}

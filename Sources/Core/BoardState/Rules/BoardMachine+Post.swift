@@ -240,15 +240,6 @@ extension NewJob {
         delayMilliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? notBefore
     }
 
-    /// Whether the job holds its key until a certain time.
-    var hasTimedKey: Bool { if case .time? = keyEnd(at: JobTimestamp(milliseconds: 0)) { true } else { false } }
-
-    /// Nil if the job holds its key as long as it is on the board.
-    private func keyEnd(at now: JobTimestamp) -> KeyEnd? {
-        if let keyMilliseconds { return .time(now.adding(milliseconds: Int64(clamping: keyMilliseconds))) }
-        return keyUntil == .ended ? nil : keyUntil
-    }
-
     fileprivate func rareFields(at now: JobTimestamp) -> RareFields.Values {
         var values = RareFields.Values()
         values.book = book

@@ -67,34 +67,6 @@ extension Board {
     var hasWholeIndexes: Bool { names?.isComplete ?? true && unpaused?.isComplete ?? true }
 }
 
-/// The number of jobs in each state.
-struct StateCounts: Sendable, Equatable {
-    var unclaimed = 0
-    var claimed = 0
-    /// The number of all jobs ever consumed, whether still remembered or not.
-    var complete = 0
-    var trashed = 0
-
-    subscript(state: JobState) -> Int {
-        get {
-            switch state {
-            case .unclaimed: unclaimed
-            case .claimed: claimed
-            case .complete: complete
-            case .trashed: trashed
-            }
-        }
-        set {
-            switch state {
-            case .unclaimed: unclaimed = newValue
-            case .claimed: claimed = newValue
-            case .complete: complete = newValue
-            case .trashed: trashed = newValue
-            }
-        }
-    }
-}
-
 extension StateCounts {
     /// Counts a state change; `old` is nil for a new job.
     mutating func move(from old: JobState?, to new: JobState) {

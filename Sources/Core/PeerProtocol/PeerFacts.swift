@@ -1,4 +1,5 @@
 package import Consensus
+package import WireFormat
 
 /// What a node says about itself in the extensions of its hello. The receiver trusts it only after the sender has proved that
 /// it knows the cluster's secret.

@@ -1,4 +1,5 @@
 package import Consensus
+import WireFormat
 
 /// The encoding of messages between nodes: frames on TCP, or a body alone in a datagram.
 package enum PeerCodec {

@@ -1,0 +1,21 @@
+public import BoardRules
+
+extension JobboardClient {
+    /// Puts a job on a board. When this returns, the job is durable on a majority of the cluster's disks.
+    ///
+    /// The parameters are those of `NewJob`.
+    /// - Throws: `invalid_argument` if the details can't be encoded; `duplicate` if the id was posted before with other content;
+    ///   `read_only` while the cluster is short of disk space or memory; `too_large`, `overloaded`.
+    @discardableResult
+    public func post(
+        _ name: String, details: some Encodable & Sendable, id: JobID? = nil, priority: JobPriority = .normal,
+        book: JobBook? = nil, key: String? = nil, notBefore: JobTimestamp? = nil, delay: Duration? = nil,
+        expiresAfter: Duration? = nil, lease: Duration? = nil, maxFailures: Int? = nil, maxLostClaims: Int? = nil,
+        tags: [String] = [], board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> PostedJob {
+        let job = try NewJob(
+            name, details: details, id: id, priority: priority, book: book, key: key, notBefore: notBefore, delay: delay,
+            expiresAfter: expiresAfter, lease: lease, maxFailures: maxFailures, maxLostClaims: maxLostClaims, tags: tags)
+        return try await post(job, board: board, timeout: timeout)
+    }
+}

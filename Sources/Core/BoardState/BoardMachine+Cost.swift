@@ -1,0 +1,15 @@
+extension BoardMachine {
+    /// The accounted size of the outcomes that sessions keep.
+    package var retainedBytes: Int { sessions.keptBytes }
+
+    /// The number of idempotency keys that are kept, and their accounted size.
+    package var idempotencyKeyCount: Int { idempotencyKeys.count }
+    package var idempotencyBytes: Int { idempotencyKeys.bytes }
+
+    /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
+    /// bulk operations and boards.
+    package var accountedBytes: Int {
+        StateCost.empty + slots.bytes + sessions.accountedBytes + owningSessions.bytes + boardCount * StateCost.board
+            + boards.policies.bytes + timedKeys.bytes + idempotencyKeys.bytes + bulk.bytes
+    }
+}

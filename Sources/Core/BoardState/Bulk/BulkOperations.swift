@@ -1,0 +1,34 @@
+/// The bulk operations that run, and those that ended last, by id.
+struct BulkOperations: Sendable, Equatable {
+    private(set) var all: [BulkOperation] = []
+    /// Their accounted size.
+    private(set) var bytes = 0
+    private(set) var running = 0
+
+    func index(of id: UInt64) -> Int? { all.firstIndex { $0.id == id } }
+
+    subscript(id: UInt64) -> BulkOperation? { index(of: id).map { all[$0] } }
+
+    /// Adds an operation that is newer than all others, and forgets the oldest of those that have ended if there are more than
+    /// `remembered`.
+    mutating func add(_ operation: BulkOperation, remembered: Int) {
+        all.append(operation)
+        bytes += operation.cost
+        if operation.isRunning { running += 1 }
+        forget(over: remembered)
+    }
+
+    mutating func replace(_ operation: BulkOperation, remembered: Int) {
+        guard let index = index(of: operation.id) else { return }
+        running += (operation.isRunning ? 1 : 0) - (all[index].isRunning ? 1 : 0)
+        all[index] = operation
+        forget(over: remembered)
+    }
+
+    private mutating func forget(over remembered: Int) {
+        while all.count - running > remembered, let oldest = all.firstIndex(where: { !$0.isRunning }) {
+            bytes -= all[oldest].cost
+            all.remove(at: oldest)
+        }
+    }
+}

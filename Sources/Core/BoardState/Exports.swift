@@ -1,0 +1,2 @@
+// The API of this module is written in these types.
+@_exported public import BoardRules
