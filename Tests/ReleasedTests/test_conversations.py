@@ -1,0 +1,30 @@
+"""What was asked of a release gets the same answers today."""
+
+import unittest
+
+import wire
+from cluster import Cluster
+from releases import NUMBERED, load, program
+from steps import Conversation
+
+
+class Conversations(unittest.TestCase):
+    def replay(self, name, differences):
+        for release in NUMBERED:
+            with self.subTest(release=release.name), Cluster(program()) as cluster:
+                found = differences(load(release / f"{name}.json.xz"), cluster.start())
+                self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
+
+    @staticmethod
+    def check_steps(steps, cluster):
+        talk = Conversation(cluster)
+        return [line for step in steps for line in talk.check(step)]
+
+    def test_command_line(self):
+        self.replay("commands", self.check_steps)
+
+    def test_http(self):
+        self.replay("http", self.check_steps)
+
+    def test_binary_protocol(self):
+        self.replay("binary", lambda frames, cluster: wire.replay(frames, cluster.nodes[1]["client_port"]))

@@ -1,0 +1,190 @@
+"""Takes a cluster of three nodes from one version to another and back, under load. Scripts/upgrade-test runs it.
+
+    python3 Tests/ReleasedTests/upgrade.py OLD_PROGRAM NEW_PROGRAM
+"""
+
+import json
+import os
+import sys
+import uuid
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from pathlib import Path
+
+from cluster import Cluster, wait_for
+
+# Jobs that each client must get through between two restarts.
+ROUNDS = 3
+
+
+def require(condition, failure):
+    if not condition:
+        raise AssertionError(failure)
+
+
+def json_lines(text):
+    """Leaves out a last line that is still being written."""
+    return [json.loads(line) for line in text.split("\n")[:-1]]
+
+
+class Load:
+    """The clients of one version: a worker and a watcher that stay connected throughout, and a stream of commands."""
+
+    def __init__(self, cluster, name, program):
+        self.cluster, self.name, self.program = cluster, name, program
+        self.posted, self.rounds, self.is_wanted = [], 0, False
+        self._consumed = []
+        self._record, self._events = cluster.folder / f"{name}.consumed", cluster.folder / f"{name}.events"
+        self._record.touch()
+        with open(self._events, "w") as events, open(cluster.folder / f"{name}.log", "w") as log:
+            work = ["work", "--who", name, "--concurrency", 4, "--just-consume", "--record", self._record]
+            self._processes = [
+                cluster.spawn(work, program, stderr=log),
+                cluster.spawn(["watch", "--all-boards", "--from", 1], program, stdout=events, stderr=log),
+            ]
+
+    def call(self, *arguments, stdin="", expected=0):
+        done = self.cluster.run([*arguments, "-o", "jsonl"], self.program, stdin=stdin)
+        require(done.returncode == expected, f"the {self.name} client's call failed: {done}")
+        return json_lines(done.stdout)
+
+    def run(self):
+        while self.is_wanted:
+            # Random details don't compress, so the log soon needs another snapshot.
+            batch = "".join(json.dumps({"name": "batch", "details": os.urandom(500).hex()}) + "\n" for _ in range(20))
+            self.posted += [job["uuid"] for job in self.call("post", "--from", "-", stdin=batch)]
+            self._single_job()
+            self.rounds += 1
+
+    def _single_job(self):
+        job, own = str(uuid.uuid4()), ["--board", "single", "--who", self.name]
+        self.call("post", "single", "--uuid", job, "--board", "single", "--tag", self.name, "--lease", "1h")
+        self.posted.append(job)
+        self.call("claim", job, *own)
+        self.call("abandon", job, *own, "--failure", "once", "--delay", "0s")
+        fence = self.call("claim", job, *own)[0]["fence"]
+        # A refusal is replicated state too, so both versions must compute the same one.
+        self.call("consume", job, *own, "--fence", fence + 1, expected=4)
+        self.call("consume", job, *own, "--fence", fence, "--result", "[1]", "--idempotency-key", job)
+        self._consumed.append({"uuid": job, "fence": fence})
+
+    def _read(self, path):
+        log = (self.cluster.folder / f"{self.name}.log").read_text()
+        require(all(process.poll() is None for process in self._processes), f"a {self.name} client has exited:\n{log[-2000:]}")
+        return json_lines(path.read_text())
+
+    def consumed(self):
+        return self._consumed + self._read(self._record)
+
+    def events(self):
+        return self._read(self._events)
+
+
+class Upgrade:
+    def __init__(self, cluster, programs):
+        self.cluster, self.programs = cluster, programs
+        self.versions = dict.fromkeys(cluster.nodes, "old")
+        self._running = []
+        self.loads = [Load(cluster, name, program) for name, program in programs.items()]
+
+    def statuses(self):
+        """Asks with the old client, which must understand the nodes of both versions."""
+        return {each["status"]["node"]: each["status"] for each in self.loads[0].call("status") if each["status"]}
+
+    @contextmanager
+    def under_load(self):
+        with ThreadPoolExecutor() as pool:
+            for load in self.loads:
+                load.is_wanted = True
+            self._running = [pool.submit(load.run) for load in self.loads]
+            try:
+                yield
+            finally:
+                for load in self.loads:
+                    load.is_wanted = False
+        for running in self._running:
+            running.result()
+
+    def await_rounds(self):
+        goals = [load.rounds + ROUNDS for load in self.loads]
+        wait_for(
+            "the clients to make progress",
+            lambda: any(running.done() for running in self._running)
+            or all(load.rounds >= goal for load, goal in zip(self.loads, goals, strict=True)),
+        )
+        for running in self._running:
+            if running.done():
+                running.result()
+
+    def await_snapshots(self):
+        """Waits until every node has a newer snapshot, which the other version will have to read."""
+        index = max(status["applied"] for status in self.statuses().values())
+        wait_for("snapshots", lambda: all((status["snapshot_index"] or 0) > index for status in self.statuses().values()))
+
+    def restart(self, version):
+        """Moves one more node to a version. The leader goes last, so each version leads followers of the other."""
+        statuses = self.statuses()
+        remaining = [node for node in self.versions if self.versions[node] != version]
+        node = min(remaining, key=lambda node: statuses[node]["role"] == "leader")
+        with self.under_load():
+            self.await_rounds()
+            self.cluster.stop(node)
+            self.await_rounds()
+            self.cluster.start(node, program=self.programs[version])
+            self.versions[node] = version
+            self.await_rounds()
+            self.await_snapshots()
+
+    def check(self):
+        posted = Counter(job for load in self.loads for job in load.posted)
+        wait_for("all jobs to be consumed", lambda: sum(len(load.consumed()) for load in self.loads) >= len(posted))
+        consumed = Counter((job["uuid"], job["fence"]) for load in self.loads for job in load.consumed())
+        require(Counter(job for job, _ in consumed.elements()) == posted, "a job was lost, or consumed twice")
+
+        def settled():
+            reports = self.loads[0].call("status", "--digest")
+            indexes = {report.get("state_digest_index") for report in reports}
+            return len(reports) == 3 and len(indexes) == 1 and None not in indexes and reports
+
+        reports = wait_for("the nodes to apply the same entries", settled)
+        require(len({report["state_digest"] for report in reports}) == 1, f"the nodes' states differ: {self.versions}")
+        statuses = [report["status"] for report in reports]
+        for load in self.loads:
+            self._check_events(load, max(status["position"] for status in statuses), posted, consumed)
+        leader = self.versions[statuses[0]["leader"]]
+        print(f"nodes {' '.join(self.versions.values())}, leader {leader}: {len(posted)} jobs, equal states", flush=True)
+
+    @staticmethod
+    def _check_events(load, position, posted, consumed):
+        wait_for(f"the {load.name} watcher", lambda: len(load.events()) >= position)
+        events = load.events()
+        require([event["position"] for event in events] == list(range(1, position + 1)), "events are missing or repeated")
+        require(Counter(event["uuid"] for event in events if event["event"] == "POSTED") == posted, "the posts differ")
+        ends = Counter((event["uuid"], event["fence"]) for event in events if event["event"] == "CONSUMED")
+        require(ends == consumed, "the CONSUMED events differ from the acknowledgements")
+
+
+def main():
+    if len(sys.argv) != 3:
+        sys.exit(__doc__)
+    programs = {name: str(Path(path).resolve()) for name, path in zip(("old", "new"), sys.argv[1:], strict=True)}
+    with Cluster(programs["old"], 3, snapshot_bytes=1 << 16) as cluster:
+        upgrade = Upgrade(cluster.start(), programs)
+        with upgrade.under_load():
+            upgrade.await_snapshots()
+        for version in ["new"] * 3 + ["old"] * 3:
+            upgrade.restart(version)
+            upgrade.check()
+        for node in cluster.nodes:
+            cluster.stop(node)
+        for program in programs.values():
+            for node in cluster.nodes:
+                for command in (["verify", f"n{node}"], ["diff", f"n{node}", f"n{node % 3 + 1}"]):
+                    done = cluster.run(["log", *command], program)
+                    require(done.returncode == 0, done)
+    print("upgraded and downgraded: no call failed, and every job was consumed exactly once")
+
+
+if __name__ == "__main__":
+    main()

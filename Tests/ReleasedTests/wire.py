@@ -1,0 +1,185 @@
+"""Records and replays the binary client protocol (Docs/Formats/Messages.md).
+
+A conversation is a list of frames in the order in which a proxy saw them. Each has its `connection`, and either `sent`, the
+client's bytes in hexadecimal, or `answer`, the node's bytes as `described` returns them.
+"""
+
+import re
+import socket
+import threading
+import time
+from collections import defaultdict
+from contextlib import ExitStack, suppress
+
+from cluster import PATIENCE, free_port
+from matching import differences, relative_time
+
+_HELLO = b"JBCL"
+_REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
+
+
+class _Reader:
+    def __init__(self, data):
+        self.rest = data
+
+    def take(self, count):
+        if count > len(self.rest):
+            raise AssertionError("an answer ends in the middle of a field")
+        taken, self.rest = self.rest[:count], self.rest[count:]
+        return taken
+
+    def varint(self):
+        byte = self.take(1)[0]
+        return byte if byte < 0x80 else byte - 0x80 + (self.varint() << 7)
+
+    def varints(self, count):
+        return [self.varint() for _ in range(count)]
+
+    def string(self):
+        return self.take(self.varint()).decode()
+
+
+def _text(data):
+    """The bytes as text, with placeholders for ports and times. A time is a zigzag varint of six bytes until 2039."""
+
+    def placeholder(match):
+        return (relative_time(_Reader(match[0]).varint() / 2000) or "").encode() or match[0]
+
+    data = re.sub(rb"127\.0\.0\.1:\d{5}", b"<address>", data)
+    return repr(re.sub(rb"[\x80-\xff]{5}[\x00-\x7f]", placeholder, data))[2:-1]
+
+
+def _status(reader):
+    """Reads a status up to its budgets, and keeps what doesn't depend on the machine or on timing."""
+    flags = reader.varint()
+    # The other flags announce measurements, which are left out until there are any.
+    status = {"flags": flags & 0b1_1011_1111, "role": reader.take(1)[0], "cluster": reader.string()}
+    status["node, leader, term"] = reader.varints(3)
+    status["position"] = reader.varints(4)[-1]
+    status["jobs"] = reader.varints(9)[-4:]
+    status["members"] = [
+        [*reader.varints(2), _text(reader.string().encode()), reader.varint() > 0] for _ in range(reader.varint())
+    ]
+    if flags & 1 << 6:
+        reader.varints(9)  # The scrubber's progress, if it has started.
+    status["budgets"] = {reader.string(): len(reader.varints(3)) for _ in range(reader.varint())}
+    return status
+
+
+def described(body):
+    """A node's frame without what varies: times, ports, measurements and the wording of errors."""
+    if body.startswith(_HELLO):
+        return {"number": "hello", "body": _text(body)}
+    reader = _Reader(body)
+    answer = {"tag": reader.take(1)[0], "number": reader.varint()}
+    if answer["tag"] == _STATUS:
+        return answer | _status(reader)
+    if answer["tag"] in (_REFUSED, _FAILED):
+        answer |= {"flags": reader.varint(), "outcome": reader.take(1)[0], "code": reader.string()}
+        reader.string()
+    elif answer["tag"] == _DIGEST:
+        reader.varint()
+        reader.take(8)
+    elif answer["tag"] == _ALIVE:
+        answer |= {"session": reader.varint(), "hours": round(reader.varint() / 3_600_000)}
+    elif answer["tag"] == _SESSIONS:
+        # The last field says how long the only session has been silent.
+        reader.rest = re.sub(rb"[\x80-\xff]*[\x00-\x7f]\Z", b"", reader.rest)
+    return answer | {"body": _text(reader.rest)}
+
+
+def _is_keepalive(body):
+    """Whether this is a watch's frame without events, which comes when enough time has passed."""
+    reader = _Reader(body)
+    if reader.take(1)[0] != _EVENTS:
+        return False
+    reader.varint(), reader.string(), reader.string()
+    return reader.varint() == 0
+
+
+def _receive(stream):
+    prefix = stream.read(4)
+    return stream.read(int.from_bytes(prefix, "little")) if len(prefix) == 4 else None
+
+
+def _send(connection, body):
+    connection.sendall(len(body).to_bytes(4, "little") + body)
+
+
+class _Connection:
+    def __init__(self, port, stack):
+        self._socket = stack.enter_context(socket.create_connection(("127.0.0.1", port), PATIENCE))
+        self._stream = stack.enter_context(self._socket.makefile("rb"))
+        self._arrived = defaultdict(list)
+        self.last_request = None
+
+    def send(self, body):
+        self.last_request = body
+        _send(self._socket, body)
+
+    def answer(self, number):
+        """The next answer to one request. Answers to others may overtake it."""
+        while not self._arrived[number]:
+            if (body := _receive(self._stream)) is None:
+                raise AssertionError(f"the node closed the connection after the request {self.last_request.hex()}")
+            if not _is_keepalive(body):
+                answer = described(body)
+                self._arrived[answer["number"]].append(answer)
+        return self._arrived[number].pop(0)
+
+
+def replay(frames, port):
+    """Sends a conversation's requests to a node. Returns the differences of the first answer that has any."""
+    with ExitStack() as stack:
+        connections = defaultdict(lambda: _Connection(port, stack))
+        for index, frame in enumerate(frames):
+            connection = connections[frame["connection"]]
+            if "sent" in frame:
+                connection.send(bytes.fromhex(frame["sent"]))
+                continue
+            recorded, deadline = frame["answer"], time.monotonic() + PATIENCE
+            while found := list(differences(recorded, connection.answer(recorded["number"]), f"frame {index}")):
+                # A bulk operation ends in the background, so ask again.
+                if recorded.get("tag") != _BULK_OPERATIONS or time.monotonic() > deadline:
+                    return found
+                connection.send(connection.last_request)
+    return []
+
+
+class Proxy:
+    """Passes connections on to a node and keeps their frames."""
+
+    def __init__(self, node_port):
+        self.frames = []
+        self.address = f"127.0.0.1:{(port := free_port())}"
+        self._node_port = node_port
+        self._listener = socket.create_server(("127.0.0.1", port))
+        threading.Thread(target=self._accept, daemon=True).start()
+
+    def ask(self, bodies):
+        """Sends frames through the proxy, each after the answer to the one before."""
+        with socket.create_connection(self._listener.getsockname(), PATIENCE) as connection, connection.makefile("rb") as stream:
+            for body in bodies:
+                _send(connection, body)
+                _receive(stream)
+
+    def _accept(self):
+        name = 0
+        while True:
+            client, _ = self._listener.accept()
+            node = socket.create_connection(("127.0.0.1", self._node_port))
+            name += 1
+            for ends in ((client, node, True), (node, client, False)):
+                threading.Thread(target=self._pass_on, args=(name, *ends), daemon=True).start()
+
+    def _pass_on(self, name, source, target, is_request):
+        with suppress(OSError), source.makefile("rb") as stream:
+            while (body := _receive(stream)) is not None:
+                if is_request:
+                    self.frames.append({"connection": name, "sent": body.hex()})
+                elif not _is_keepalive(body):
+                    self.frames.append({"connection": name, "answer": described(body)})
+                # A client that learned the node's own address would go around the proxy.
+                _send(target, body.replace(f"127.0.0.1:{self._node_port}".encode(), self.address.encode()))
+        with suppress(OSError):
+            target.shutdown(socket.SHUT_WR)
