@@ -71,6 +71,7 @@ var package = Package(
         .executable(name: "jobboard-lab", targets: ["JobboardLab"]),
         .library(name: "Jobboard", targets: ["Jobboard"]),
         .library(name: "JobboardTesting", targets: ["JobboardTesting"]),
+        .library(name: "JobboardClient", targets: ["JobboardClient"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
@@ -132,6 +133,11 @@ package.targets += layer(
     program(
         "JobboardLab", node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", argumentParser] + nio))
 
+// Deprecated forms that keep programs of earlier releases working.
+package.targets += layer(
+    "Compatibility",
+    module("JobboardClient", ["BoardRules", "Jobboard", logging, lifecycle] + nio))
+
 package.targets += [
     // The README's program, so that it stays correct; outside the repository it is a package of its own.
     .executableTarget(
@@ -155,7 +161,8 @@ package.targets += [
     tests("SimulationTests", node + ["DiskSimulation", "Simulation"]),
     tests("FuzzTests", ["FuzzTargets"]),
     tests("TidyTests", exclude: ["Exceptions"]),
-    tests("JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
+    tests(
+        "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
     tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle] + http + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", logging, embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),
@@ -166,7 +173,22 @@ package.targets += [
     tests("JobboardLabTests", ["BoardRules", "CommandSupport", "JobboardLab", "Simulation", argumentParser]),
     tests(
         "ClusterTests",
-        ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"] + nio),
+        ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
+            + ["ReleasedHelloJobboard"] + nio),
+]
+
+/// For code that uses deprecated forms on purpose. SwiftPM has no setting that silences one group of warnings, and it allows
+/// unsafe flags in targets that no product contains.
+let withoutWarnings: [SwiftSetting] = [.unsafeFlags(["-suppress-warnings"])]
+
+// Code written against 8e58e42, compiled as a user's would be: without access to `package` declarations.
+package.targets += [
+    .executableTarget(
+        name: "ReleasedHelloJobboard", dependencies: ["JobboardClient"], path: "Tests/Released/8e58e42/HelloJobboard",
+        packageAccess: false, swiftSettings: withoutWarnings),
+    .testTarget(
+        name: "JobboardClientTests", dependencies: ["Jobboard", "JobboardClient", "JobboardTesting", logging, lifecycle],
+        packageAccess: false, swiftSettings: withoutWarnings),
 ]
 
 /// The simulator and everything below it.
