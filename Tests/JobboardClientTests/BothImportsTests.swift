@@ -30,6 +30,9 @@ import Testing
             let number: Int = try await client.count(state: .unclaimed)
             #expect(plain == 1 && timed == 1 && number == 1)
 
+            #expect(try await client.post(NewJob("one")).job.name == "one")
+            #expect(try await client.post([NewJob("two")]).count == 1)
+
             let (kind, cursor) = (JobEvent.Kind(rawValue: 99), JobsQuery.Cursor(text: "any"))
             #expect(!kind.isKnown && cursor.text == "any")
         }

@@ -52,6 +52,19 @@ import Testing
         }
     }
 
+    @Test func `details need not be Sendable, and fail to decode with a DecodingError`() async throws {
+        final class Resize: Codable {
+            var width = 320
+        }
+        try await JobboardClient.inMemory { client in
+            let job = try await client.post("resize", details: Resize(), priority: .high, board: "mail").job
+            #expect(try job.details(as: Resize.self).width == 320 && job.priority == .high && job.board == "mail")
+            #expect(throws: DecodingError.self) { try job.details(as: Int.self) }
+            let error = await #expect(throws: JobboardError.self) { try await client.post("resize", details: Double.nan) }
+            #expect(error?.code == .invalidArgument)
+        }
+    }
+
     @Test func `listings come as a page or as a sequence`() async throws {
         try await JobboardClient.inMemory { client in
             let ids = [try await client.postOne(), try await client.postOne(), try await client.postOne()]
@@ -68,7 +81,7 @@ import Testing
 
             let all = try await client.count()
             let claimed = try await client.count(state: .claimed, fresh: false)
-            let timed: UInt64 = try await client.count(timeout: long)
+            let timed = try await client.count(timeout: long)
             #expect([all, claimed, timed] == [3, 0, 3] && inferredType(all) == UInt64.self)
         }
     }
@@ -102,7 +115,10 @@ import Testing
                 await #expect(throws: CancellationError.self) { try await client.waitForClaimable(upTo: long) }
                 await #expect(throws: CancellationError.self) { try await client.waitForEnd(of: id, upTo: long) }
                 _ = try await client.claim(id, who: "ann", lease: long)
-                #expect(try await client.count(board: "mail", state: .claimed) == 1)
+                _ = try await client.post(NewJob(name: "one"))
+                _ = try await client.post([NewJob(name: "two")])
+                _ = try await client.post("three", details: 3)
+                #expect(try await client.count() == 3)
                 #expect(try await client.allJobs(JobsQuery(board: "mail")).contains { $0.id == id })
                 return try await client.abandon(id, who: "ann").state
             }

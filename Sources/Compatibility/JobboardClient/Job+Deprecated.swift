@@ -1,3 +1,8 @@
+#if canImport(FoundationEssentials)
+    import FoundationEssentials
+#else
+    import Foundation
+#endif
 public import BoardRules
 
 extension Job {
@@ -19,6 +24,14 @@ extension Job {
     /// The lease of claims that don't ask for one.
     @available(*, deprecated, message: "use 'lease', which is a Duration")
     public var leaseMilliseconds: UInt32? { rare?.values.leaseMilliseconds }
+
+    /// The job's details, decoded from JSON.
+    /// - Throws: `DecodingError`, also if there are no details.
+    @available(*, deprecated, message: "import Jobboard, where this throws a JobboardError")
+    @_disfavoredOverload
+    public func details<Details: Decodable>(as type: Details.Type) throws -> Details {
+        try JSONDecoder().decode(type, from: Data(details))
+    }
 }
 
 extension JobState {

@@ -1,54 +1,28 @@
 public import BoardRules
 public import Jobboard
 
-// A call without `fresh:` also fits the methods of `Jobboard`, and a default for `fresh` would make it ambiguous. The shorter
-// overloads win instead: they have fewer parameters, or take their timeout without wrapping it in an optional.
+// Calls that also fit a method of `Jobboard` select these, which have fewer parameters.
 extension JobboardClient {
     /// The job with this id, on any board.
     @available(*, deprecated, message: "use 'job(_:board:consistency:)'")
-    public func job(_ id: JobID, fresh: Bool, timeout: Duration? = nil) async throws(JobboardError) -> Job {
+    public func job(_ id: JobID, fresh: Bool = true, timeout: Duration? = nil) async throws(JobboardError) -> Job {
         let consistency = ReadConsistency(fresh: fresh)
         return try await call(about: id, consistency: consistency) { board throws(JobboardError) in
             try await self.job(id, board: board, consistency: consistency, timeout: timeout)
         }
     }
 
-    /// The job with this id, on any board.
-    @available(*, deprecated, message: "use 'job(_:board:)'")
-    public func job(_ id: JobID) async throws(JobboardError) -> Job {
-        try await job(id, fresh: true)
-    }
-
-    /// The job with this id, on any board.
-    @available(*, deprecated, message: "use 'job(_:board:timeout:)'")
-    public func job(_ id: JobID, timeout: Duration) async throws(JobboardError) -> Job {
-        try await job(id, fresh: true, timeout: timeout)
-    }
-
     /// The worker that has claimed the job, on any board.
     @available(*, deprecated, message: "use 'owner(of:board:consistency:)'")
-    public func owner(of id: JobID, fresh: Bool, timeout: Duration? = nil) async throws(JobboardError) -> String? {
+    public func owner(of id: JobID, fresh: Bool = true, timeout: Duration? = nil) async throws(JobboardError) -> String? {
         let consistency = ReadConsistency(fresh: fresh)
         return try await call(about: id, consistency: consistency) { board throws(JobboardError) in
             try await self.owner(of: id, board: board, consistency: consistency, timeout: timeout)
         }
     }
 
-    /// The worker that has claimed the job, on any board.
-    @available(*, deprecated, message: "use 'owner(of:board:)'")
-    public func owner(of id: JobID) async throws(JobboardError) -> String? {
-        try await owner(of: id, fresh: true)
-    }
-
-    /// The worker that has claimed the job, on any board.
-    @available(*, deprecated, message: "use 'owner(of:board:timeout:)'")
-    public func owner(of id: JobID, timeout: Duration) async throws(JobboardError) -> String? {
-        try await owner(of: id, fresh: true, timeout: timeout)
-    }
-
     /// The number of jobs on a board.
     @available(*, deprecated, message: "use 'count(board:state:consistency:)', which returns an Int")
-    @_disfavoredOverload
     public func count(
         board: String? = nil, state: JobState? = nil, fresh: Bool = true, timeout: Duration? = nil
     ) async throws(JobboardError) -> UInt64 {
@@ -56,12 +30,6 @@ extension JobboardClient {
             try await self.count(board: board, state: state, consistency: ReadConsistency(fresh: fresh), timeout: timeout)
         }
         return UInt64(number)
-    }
-
-    /// The number of jobs on a board.
-    @available(*, deprecated, message: "use 'count(board:state:consistency:)', which returns an Int")
-    public func count(board: String? = nil, state: JobState? = nil) async throws(JobboardError) -> UInt64 {
-        try await count(board: board, state: state, fresh: true)
     }
 
     /// One page of a board's jobs.

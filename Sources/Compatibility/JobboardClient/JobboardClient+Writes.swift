@@ -2,6 +2,35 @@ public import BoardRules
 public import Jobboard
 
 extension JobboardClient {
+    /// Puts a job on a board.
+    @available(*, deprecated, message: "import Jobboard, where this ends when its task is cancelled")
+    @_disfavoredOverload @discardableResult
+    public func post(_ job: NewJob, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> PostedJob {
+        try await ignoringCancellation { () throws(JobboardError) in
+            try await self.Jobboard::post(job, board: board, timeout: timeout)
+        }
+    }
+
+    /// Puts several jobs on a board: all or none.
+    @available(*, deprecated, message: "import Jobboard, where this ends when its task is cancelled")
+    @_disfavoredOverload @discardableResult
+    public func post(
+        _ jobs: [NewJob], board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> [PostedJob] {
+        try await ignoringCancellation { () throws(JobboardError) in
+            try await self.Jobboard::post(jobs, board: board, timeout: timeout)
+        }
+    }
+
+    /// Puts a job on a board, with `details` encoded as JSON.
+    @available(*, deprecated, message: "import Jobboard instead of JobboardClient, and make the details Sendable")
+    @discardableResult
+    public func post(
+        _ name: String, details: some Encodable, priority: JobPriority = .normal, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> PostedJob {
+        try await post(NewJob(name, details: details, priority: priority), board: board, timeout: timeout)
+    }
+
     /// Claims one particular job, on any board.
     @available(*, deprecated, message: "use 'claim(_:worker:)', with 'board:' for a job on another board")
     public func claim(
