@@ -17,9 +17,9 @@ extension JobEvent.Kind {
     @available(*, deprecated, renamed: "name")
     public var word: String { name }
 
-    /// The known kind with this number.
+    /// The known kind with this number. The unused parameter keeps a call that needs no optional from being ambiguous.
     @available(*, deprecated, message: "import Jobboard, where this can't fail, and check 'isKnown'")
-    public init?(rawValue: UInt8) {
+    public init?(rawValue: UInt8, _: Void = ()) {
         guard let kind = Self.allCases.first(where: { $0.rawValue == rawValue }) else { return nil }
         self = kind
     }
