@@ -10,9 +10,10 @@ import Testing
             let event = try #require(try await client.watchAllBoards(from: 1).first { _ in true })
             let query = JobsQuery(board: "default", states: [.claimed], limit: 5)
             let inferred = [job.claims, job.failures, query.limit]
-            #expect(inferred == [0, 0, 5] && inferredType(inferred) == [Int].self)
-            #expect(inferredType(event.job) == JobID?.self && inferredType(event.name) == String?.self)
-            #expect(inferredType(job.maxFailures) == Int?.self && inferredType(NewJob("resize").maxFailures) == Int?.self)
+            #expect(inferred == [0, 0, 5] && inferredType(inferred) == "Array<Int>")
+            #expect(inferredType(event.job) == "Optional<JobID>" && inferredType(event.name) == "Optional<String>")
+            #expect(
+                inferredType(job.maxFailures) == "Optional<Int>" && inferredType(NewJob("resize").maxFailures) == "Optional<Int>")
 
             let (most, limit, id): (UInt32?, UInt32, JobID) = (job.maxFailures, query.limit, event.job)
             #expect(most == 2 && limit == 5 && id == job.id)
@@ -28,7 +29,8 @@ import Testing
             #expect(try await client.owner(of: id, timeout: timeout) == nil)
             let (plain, timed) = (try await client.count(), try await client.count(timeout: timeout))
             let number: Int = try await client.count(state: .unclaimed)
-            #expect(plain == 1 && timed == 1 && number == 1)
+            let (named, unclaimed) = (try await client.count(board: "default"), try await client.count(state: .unclaimed))
+            #expect(named == 1 && unclaimed == 1 && plain == 1 && timed == 1 && number == 1)
 
             #expect(try await client.post(NewJob("one")).job.name == "one")
             #expect(try await client.post([NewJob("two")]).count == 1)

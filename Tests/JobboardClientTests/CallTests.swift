@@ -27,7 +27,7 @@ import Testing
             let next = NewJob(name: "notify")
             let done = try await client.consume(id, who: "ann", result: Array("true".utf8), followUps: [next])
             #expect(done.state == .complete && done.result == Array("true".utf8) && done.claims == 2 && done.failures == 1)
-            #expect(inferredType(done.claims) == UInt32.self && inferredType(done.failures) == UInt32.self)
+            #expect(inferredType(done.claims) == "UInt32" && inferredType(done.failures) == "UInt32")
             #expect(try await client.waitForEnd(of: id, upTo: long).result == done.result)
             #expect(try await client.job(next.id).board == board)
         }
@@ -48,7 +48,7 @@ import Testing
             (new.leaseMilliseconds, new.maxFailures) = (250, 3)
             let job = try await client.post(new).job
             #expect(job.book == new.book && job.notBefore == new.notBefore && job.leaseMilliseconds == 250)
-            #expect(job.maxFailures == 3 && inferredType(job.maxFailures) == UInt32?.self)
+            #expect(job.maxFailures == 3 && inferredType(job.maxFailures) == "Optional<UInt32>")
         }
     }
 
@@ -76,13 +76,12 @@ import Testing
             guard let cursor = JobsQuery.Cursor(text: page.cursor!.text) else { throw JobboardError(.internal, "no cursor") }
             query.cursor = cursor
             #expect(try await client.jobs(query, fresh: false).jobs.map(\.id) == [ids[2]])
-            query.cursor = JobsQuery.Cursor(text: "no cursor")
-            #expect(query.cursor == nil)
+            for text in ["", "no cursor", "2-812"] { #expect(JobsQuery.Cursor(text: text) == nil) }
 
             let all = try await client.count()
             let claimed = try await client.count(state: .claimed, fresh: false)
-            let timed = try await client.count(timeout: long)
-            #expect([all, claimed, timed] == [3, 0, 3] && inferredType(all) == UInt64.self)
+            let timed: UInt64 = try await client.count(timeout: long)
+            #expect([all, claimed, timed] == [3, 0, 3] && inferredType(all) == "UInt64")
         }
     }
 
@@ -118,7 +117,8 @@ import Testing
                 _ = try await client.post(NewJob(name: "one"))
                 _ = try await client.post([NewJob(name: "two")])
                 _ = try await client.post("three", details: 3)
-                #expect(try await client.count() == 3)
+                _ = try await client.post(NewJob(name: "four"), board: "default")
+                #expect(try await client.count() == 4)
                 #expect(try await client.allJobs(JobsQuery(board: "mail")).contains { $0.id == id })
                 return try await client.abandon(id, who: "ann").state
             }

@@ -22,4 +22,4 @@ extension JobboardClient {
 let long = Duration.seconds(86_400)
 
 /// The type that an expression has without a context.
-func inferredType<Value>(_ value: Value) -> Any.Type { Value.self }
+func inferredType<Value>(_ value: Value) -> String { "\(Value.self)" }

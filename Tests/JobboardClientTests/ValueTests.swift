@@ -12,7 +12,7 @@ struct ValueTests {
     }
 
     @Test func `only the number of a known kind makes a kind`() {
-        let kinds = [0, 7, 99].compactMap { number -> String? in
+        let kinds = [0, 7, 99].compactMap { (number: UInt8) -> String? in
             guard let kind = EventKind(rawValue: number) else { return nil }
             return kind.word
         }
@@ -31,7 +31,7 @@ struct ValueTests {
         job.maxFailures = UInt32(3)
         #expect(job.delay == .milliseconds(1500) && job.lease == .milliseconds(250))
         #expect(job.delayMilliseconds == 1500 && job.expiresAfterMilliseconds == .max && job.leaseMilliseconds == 250)
-        #expect(job.maxFailures == 3 && inferredType(job.maxFailures) == UInt32?.self)
+        #expect(job.maxFailures == 3 && inferredType(job.maxFailures) == "Optional<UInt32>")
 
         let plain = NewJob(name: "resize")
         #expect(plain.details.isEmpty && plain.priority == .normal && plain.id != NewJob(name: "resize").id)
@@ -45,7 +45,7 @@ struct ValueTests {
         let (states, limit): ([JobState], UInt32) = ([.claimed], 7)
         var query = JobsQuery(board: "mail", states: states, owner: "ann", name: "send", limit: limit)
         #expect(query.states == [.claimed] && query.owner == "ann" && query.name == "send" && query.limit == 7)
-        #expect(inferredType(query.limit) == UInt32.self)
+        #expect(inferredType(query.limit) == "UInt32")
 
         query.states.append(.trashed)
         query.owner = nil

@@ -1,7 +1,7 @@
 public import BoardRules
 public import Jobboard
 
-// Calls that also fit a method of `Jobboard` select these, which have fewer parameters.
+// `job(id)` and `owner(of: id)` also fit the methods of `Jobboard`. These win, since they have fewer parameters.
 extension JobboardClient {
     /// The job with this id, on any board.
     @available(*, deprecated, message: "use 'job(_:board:consistency:)'")
@@ -23,6 +23,7 @@ extension JobboardClient {
 
     /// The number of jobs on a board.
     @available(*, deprecated, message: "use 'count(board:state:consistency:)', which returns an Int")
+    @_disfavoredOverload
     public func count(
         board: String? = nil, state: JobState? = nil, fresh: Bool = true, timeout: Duration? = nil
     ) async throws(JobboardError) -> UInt64 {
@@ -30,6 +31,12 @@ extension JobboardClient {
             try await self.count(board: board, state: state, consistency: ReadConsistency(fresh: fresh), timeout: timeout)
         }
         return UInt64(number)
+    }
+
+    /// The number of jobs on a board. The longer overload is disfavoured, since its calls would be ambiguous; this one wins.
+    @available(*, deprecated, message: "use 'count(board:state:consistency:)', which returns an Int")
+    public func count(board: String? = nil, state: JobState? = nil) async throws(JobboardError) -> UInt64 {
+        try await count(board: board, state: state, fresh: true)
     }
 
     /// One page of a board's jobs.

@@ -11,6 +11,15 @@ extension JobboardClient {
         }
     }
 
+    /// Puts a job on the client's board. Without this overload, the short form in `JobBoard` would be chosen.
+    @available(*, deprecated, message: "import Jobboard instead of JobboardClient; there this ends when its task is cancelled")
+    @discardableResult
+    public func post(_ job: NewJob) async throws(JobboardError) -> PostedJob {
+        try await ignoringCancellation { () throws(JobboardError) in
+            try await self.Jobboard::post(job, board: nil, timeout: nil)
+        }
+    }
+
     /// Puts several jobs on a board: all or none.
     @available(*, deprecated, message: "import Jobboard, where this ends when its task is cancelled")
     @_disfavoredOverload @discardableResult
@@ -28,7 +37,10 @@ extension JobboardClient {
     public func post(
         _ name: String, details: some Encodable, priority: JobPriority = .normal, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> PostedJob {
-        try await post(NewJob(name, details: details, priority: priority), board: board, timeout: timeout)
+        let job = try NewJob(name, details: details, priority: priority)
+        return try await ignoringCancellation { () throws(JobboardError) in
+            try await self.Jobboard::post(job, board: board, timeout: timeout)
+        }
     }
 
     /// Claims one particular job, on any board.
