@@ -67,7 +67,7 @@ import Testing
                 try $0.lastPathComponent != other.lastPathComponent && Data(contentsOf: $0).prefix(4) == Data("evts".utf8)
             }
         }
-        let lines = cluster.words(of: 1).split(separator: "\n").filter { $0.contains("found a bad file of the event journal") }
+        let lines = cluster.words(of: 1).split(separator: "\n").filter { $0.contains("found an invalid event journal file") }
         #expect(lines.count == 2, "\(lines)")
         await client.shutdown()
     }

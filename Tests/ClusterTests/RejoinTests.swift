@@ -24,7 +24,7 @@ import WireFormat
         let waiting = try await client.status(of: cluster.addresses[2], timeout: .seconds(10))
         #expect(waiting.role == .repairing && waiting.repair.waitsFor == [2] && waiting.repair.reason != nil)
         let table = try TestCluster.run(["status", "--nodes", cluster.addresses[2], "-o", "table"])
-        #expect(table.output.contains("repairing") && table.output.contains("waits for node 2"), "\(table.output)")
+        #expect(table.output.contains("repairing") && table.output.contains("waiting for node 2"), "\(table.output)")
         let other = try JobboardClient(nodes: [cluster.addresses[2], cluster.addresses[0]])
         // Node 1 may not know of the last commits yet.
         #expect(try await other.count(consistency: .stale, timeout: .seconds(10)) > 0)

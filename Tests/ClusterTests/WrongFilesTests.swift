@@ -41,7 +41,7 @@ import WireFormat
             #expect(
                 refused.errors.contains("it belongs to a cluster of nodes 1, 2, 3, and this node's cluster file lists \(list);"),
                 "\(refused.errors)")
-            #expect(refused.errors.contains("give node 3 the cluster file of the other nodes"))
+            #expect(refused.errors.contains("start node 3 with the same cluster file as the other nodes"))
         }
         try cluster.start(3)
         try await client.awaitNode(cluster.addresses[2], withJobs: 20)

@@ -62,7 +62,7 @@ import Testing
         #expect(!check.isWhole && check.entries == 4)
         #expect(
             check.lines.dropFirst() == [
-                "missing: entry 2", "corrupt: segment-00000001: 1 frame behind offset 4266 can't be read", "DAMAGED",
+                "missing: entry 2", "corrupt: segment-00000001: 1 frame after offset 4266 can't be read", "DAMAGED",
             ])
         let log = try EventLog.open(on: disk, identity: Self.identity).0
         #expect(try log.repair(with: [entries[1]]) == [2])
@@ -130,7 +130,9 @@ import Testing
         let whole = try Self.report(Self.folder([entries], node: 2).0)
         let difference = try LogDifference(Self.report(disk), whole, names: ("a", "b"))
         #expect(
-            difference.lines == ["equal up to entry 5; neither has more", "1 entries could not be compared: a log lacks them"])
+            difference.lines == [
+                "equal up to entry 5; neither has more", "1 entries could not be compared: missing from one log",
+            ])
     }
 
     @Test func `another clusters log is refused`() throws {

@@ -53,11 +53,9 @@ import Testing
         #expect(Array(one.proof(by: .dialer, of: greetings).prefix(16)) != one.code(over: text))
     }
 
-    @Test func `a short secret is refused with advice`() throws {
-        let text = try configuration(#""secret": "thirty-one characters, sadly..","#)
-        #expect(refusal(text.secret).contains("has 30 characters and needs at least 32; `jobboard secret new` makes one"))
+    @Test func `a short secret file is refused with advice`() throws {
         let file = try write("thirty-one characters, sadly...\n", to: "secret")
-        #expect(refusal(.file(file)).contains("has 31 characters and needs at least 32"))
+        #expect(refusal(.file(file)).contains("has 31 characters and needs at least 32; generate one with 'jobboard secret new'"))
     }
 
     @Test func `a secret file lies beside the cluster file, and ends with its line`() throws {
@@ -66,19 +64,17 @@ import Testing
         let configuration = try configuration(#""secret_file": "secret","#, mode: 0o644)
         #expect(configuration.secret == .file(file))
         #expect(try configuration.secret?.read() == secret)
-        #expect(refusal(.file(try write("\(secret)\n\(secret)\n", to: "two"))).contains("has one line"))
+        #expect(refusal(.file(try write("\(secret)\n\(secret)\n", to: "two"))).contains("a single line"))
         #expect(refusal(.file("\(folder)/none")).contains("No such file"))
         #expect(refusal(.file(folder)).contains("not a regular file"))
     }
 
     @Test(arguments: [0o640, 0o604, 0o620, 0o644])
-    func `a secret that others can read or replace is refused`(mode: Int) throws {
+    func `a secret file that others can read or replace is refused`(mode: Int) throws {
         let file = try write(ClusterSecret.fresh(), to: "secret", mode: mode)
         let octal = String(mode, radix: 8)
-        let expected = "\(file): it is the \"secret_file\" and is open to other users (mode \(octal)); run: chmod 600 \(file)"
+        let expected = "\(file): the \"secret_file\" is accessible to other users (mode \(octal)); run: chmod 600 \(file)"
         #expect(refusal(.file(file)) == expected)
-        let inside = try configuration("\"secret\": \"\(ClusterSecret.fresh())\",", mode: mode)
-        #expect(refusal(inside.secret).contains("it holds the \"secret\" and is open to other users (mode \(octal))"))
     }
 
     @Test func `a symbolic link counts when its owner is trusted`() throws {
@@ -90,7 +86,7 @@ import Testing
         // Only root can change the owner of a link.
         guard getuid() == 0 else { return }
         #expect(lchown(link, 65_534, 65_534) == 0)
-        #expect(refusal(.file(link)).contains("is a symbolic link of another user (uid 65534)"))
+        #expect(refusal(.file(link)).contains("is a symlink owned by another user (uid 65534)"))
         #expect(chown(file, 65_534, 65_534) == 0)
         #expect(refusal(.file(file)).contains("belongs to another user (uid 65534)"))
     }

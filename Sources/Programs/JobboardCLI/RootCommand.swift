@@ -2,17 +2,17 @@ import ArgumentParser
 
 /// `jobboard`. Each subcommand has its own file.
 struct RootCommand: AsyncParsableCommand {
-    /// The version that runs.
-    static let number = "0.1.0"
+    /// This program's version.
+    static let number = "0.2.0"
 
     static let configuration = CommandConfiguration(
         commandName: "jobboard",
         abstract: "A replicated job board: post work, claim it, consume it exactly once.",
         discussion: """
-            Begin with 'jobboard demo': it starts a cluster of its own, processes ten thousand jobs, kills the leader \
-            meanwhile, and checks that every job was consumed exactly once.
+            Start with 'jobboard demo': it runs a temporary cluster, processes 10,000 jobs, kills the leader along the \
+            way, and checks that every job was consumed exactly once.
 
-            By hand:
+            Basic use:
               jobboard serve                                    one node on loopback, in ./jobboard-data
               jobboard post resize --details '{"width":640}'    prints the job
               jobboard work --who me -- ./resize.sh             runs a command for each job
@@ -32,7 +32,7 @@ struct RootCommand: AsyncParsableCommand {
                     ExplainClaimCommand.self,
                 ]),
             CommandGroup(
-                name: "Looking after jobs",
+                name: "Maintenance",
                 subcommands: [
                     TrashCommand.self, RestoreCommand.self, PurgeCommand.self, SetCommand.self, ReleaseCommand.self,
                     BulkCommand.self,

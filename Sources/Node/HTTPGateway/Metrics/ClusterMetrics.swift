@@ -42,11 +42,11 @@ package enum ClusterMetrics {
     }
 
     private static let metrics: [Metric] = [
-        .gauge("raft_term", "The term that the node is in.") { $0.term },
-        .gauge("raft_is_leader", "1 when the node leads.") { $0.role == .leader ? 1 : 0 },
+        .gauge("raft_term", "The node's current term.") { $0.term },
+        .gauge("raft_is_leader", "1 if the node is the leader.") { $0.role == .leader ? 1 : 0 },
         Metric(
             name: "raft_leader_changes_total", kind: "counter",
-            help: "Times that the node had another leader, by why it lost the one before."
+            help: "Leader changes seen by the node, by reason."
         ) { status in
             LeaderChangeReason.allCases.map { ([("reason", $0.name)], Double(status.leaderChanges.count($0))) }
         },
@@ -58,17 +58,17 @@ package enum ClusterMetrics {
             [("UNCLAIMED", $0.unclaimed), ("CLAIMED", $0.claimed), ("COMPLETE", $0.complete), ("TRASHED", $0.trashed)]
                 .map { ([("state", $0.0)], Double($0.1)) }
         },
-        .gauge("log_raw_bytes", "Commands in the log, before compression.") { $0.rawBytes },
-        .gauge("log_stored_bytes", "Blocks of the log, compressed, with their headers.") { $0.storedBytes },
-        .gauge("log_disk_bytes", "What the log's blocks take in files.") { $0.diskBytes },
-        .counter("log_syncs_total", "Times that the node made its log durable.") { $0.syncs },
-        Metric(name: "log_sync_p99_seconds", kind: "gauge", help: "The 99th percentile of the last writes to disk.") {
+        .gauge("log_raw_bytes", "Size of the commands in the log, before compression.") { $0.rawBytes },
+        .gauge("log_stored_bytes", "Size of the log's blocks after compression, with headers.") { $0.storedBytes },
+        .gauge("log_disk_bytes", "Disk space used by the log's blocks.") { $0.diskBytes },
+        .counter("log_syncs_total", "Syncs of the log.") { $0.syncs },
+        Metric(name: "log_sync_p99_seconds", kind: "gauge", help: "99th percentile of recent log sync times.") {
             [([], Double($0.syncP99Microseconds) / 1_000_000)]
         },
         .gauge("log_headroom", "Headroom on the node's disk: 3 ample, 2 low, 1 reserve, 0 exhausted.") {
             UInt64($0.headroom.rawValue)
         }.ofRepair,
-        .gauge("read_only", "1 while the node leads and refuses posts because disks or memory are nearly full.") {
+        .gauge("read_only", "1 while the leader refuses posts because disk space or memory is low.") {
             $0.isReadOnly ? 1 : 0
         },
         .gauge("repairing", "1 while the node repairs itself and serves no clients.") { $0.role == .repairing ? 1 : 0 }
@@ -76,7 +76,7 @@ package enum ClusterMetrics {
         .gauge("log_missing_blocks", "Blocks of the node's log that are damaged and not yet fetched.") {
             $0.repair.missingBlocks
         }.ofRepair,
-        .gauge("log_unobtainable_blocks", "Missing blocks that no other node has whole at present.") {
+        .gauge("log_unobtainable_blocks", "Missing blocks of which no other node has an intact copy.") {
             $0.repair.unobtainableBlocks
         }.ofRepair,
         .counter("log_repaired_blocks_total", "Missing blocks that were fetched from other nodes.") { $0.repair.repairedBlocks }
@@ -85,18 +85,18 @@ package enum ClusterMetrics {
             $0.repair.repairedSnapshots
         }
         .ofRepair,
-        .gauge("snapshots_unreadable", "Snapshots in a row that the node could not read after writing them; its log grows.") {
+        .gauge("snapshots_unreadable", "Consecutive snapshots that the node could not read back; its log keeps growing.") {
             $0.repair.unreadableSnapshots
         },
         .counter("log_scrubbed_bytes_total", "Bytes of the log that the scrubber has read to find corrupt blocks.") {
             $0.repair.scrubbedBytes
         },
-        .counter("log_scrub_rounds_total", "Times that the whole log was read again.") { $0.repair.scrubRounds },
+        .counter("log_scrub_rounds_total", "Completed scrubs of the whole log.") { $0.repair.scrubRounds },
         budget(.used), budget(.limit), budget(.refused),
-        Metric(name: "peer_reachable", kind: "gauge", help: "1 when the node has heard lately of that peer.") { status in
+        Metric(name: "peer_reachable", kind: "gauge", help: "1 if the node has heard from the peer recently.") { status in
             status.members.map { ([("peer", "\($0.node)")], $0.reachable ? 1 : 0) }
         },
-        Metric(name: "peer_datagrams", kind: "gauge", help: "0 when datagrams of that peer are lost.") { status in
+        Metric(name: "peer_datagrams", kind: "gauge", help: "0 if the peer's datagrams are being lost.") { status in
             status.members.map { ([("peer", "\($0.node)")], $0.datagrams ? 1 : 0) }
         },
     ]
@@ -109,9 +109,9 @@ package enum ClusterMetrics {
 
     private static let histograms: [Histogram] = [
         Histogram(
-            name: "commit_seconds", help: "How long entries took until a majority had them on disk; only while the node led."
+            name: "commit_seconds", help: "Time until an entry is durable on a majority, measured on the leader."
         ) { $0.commitTimes },
-        Histogram(name: "log_sync_seconds", help: "How long writes to the node's disk took, the sync included.") { $0.syncTimes },
+        Histogram(name: "log_sync_seconds", help: "Duration of log writes, including the sync.") { $0.syncTimes },
     ]
 
     private static func budget(_ series: BudgetSeries) -> Metric {
@@ -121,7 +121,7 @@ package enum ClusterMetrics {
     }
 
     package static func text(_ reports: [Report]) -> String {
-        let up = Metric(name: "up", kind: "gauge", help: "1 when the node has answered.") { _ in [([], 1)] }
+        let up = Metric(name: "up", kind: "gauge", help: "1 if the node answered.") { _ in [([], 1)] }
         var text = MetricsText()
         text.head(up.name, up.kind, up.help)
         for report in reports { text.line(up.name, [("address", report.address)], report.status == nil ? 0 : 1) }

@@ -71,7 +71,7 @@ extension ClusterSecret {
     /// Why a secret is not acceptable, as the end of a sentence that names it; nil if it is acceptable.
     static func refusal(of secret: String) -> String? {
         guard secret.count < minimumLength else { return nil }
-        return "has \(secret.count) characters and needs at least \(minimumLength); `jobboard secret new` makes one"
+        return "has \(secret.count) characters and needs at least \(minimumLength); generate one with 'jobboard secret new'"
     }
 }
 

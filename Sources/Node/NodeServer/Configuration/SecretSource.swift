@@ -7,23 +7,19 @@ package enum SecretSource: Sendable, Equatable {
     /// In a file of its own.
     case file(String)
 
-    /// Reads the secret. Throws if it is too short, or if other users could read or replace the file.
+    /// Reads the secret. Throws if a secret file is too short, or other users could read or replace it. For a secret in the
+    /// cluster file, see `weaknesses`.
     func read() throws(ConfigurationError) -> String {
         switch self {
-        case .text(let secret, let file):
-            if let refusal = ClusterSecret.refusal(of: secret) {
-                throw ConfigurationError("\(file.map { "\($0): " } ?? "")\"secret\" \(refusal)")
-            }
-            if let file { _ = try PrivateFile.read(file, as: "it holds the \"secret\" and") }
-            return secret
+        case .text(let secret, _): return secret
         case .file(let path):
-            let bytes = try PrivateFile.read(path, as: "it is the \"secret_file\" and")
+            let bytes = try PrivateFile.read(path, as: "the \"secret_file\"")
             guard var secret = String(validating: bytes, as: UTF8.self) else {
                 throw ConfigurationError("\(path): the secret is not UTF-8 text")
             }
             while let last = secret.last, last.isNewline { secret.removeLast() }
             guard !secret.contains(where: \.isNewline) else {
-                throw ConfigurationError("\(path): a \"secret_file\" has one line, the secret")
+                throw ConfigurationError("\(path): the \"secret_file\" must contain a single line")
             }
             if let refusal = ClusterSecret.refusal(of: secret) { throw ConfigurationError("\(path): the secret \(refusal)") }
             return secret
@@ -41,7 +37,7 @@ enum PrivateFile {
         var status = stat()
         guard lstat(path, &status) == 0 else { throw failure(path) }
         if status.st_mode & S_IFMT == S_IFLNK, !isTrusted(status.st_uid) {
-            throw ConfigurationError("\(path): \(role) is a symbolic link of another user (uid \(status.st_uid))")
+            throw ConfigurationError("\(path): \(role) is a symlink owned by another user (uid \(status.st_uid))")
         }
         // Without O_NONBLOCK the opening of a named pipe waits for its writer.
         let file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
@@ -54,7 +50,7 @@ enum PrivateFile {
         }
         guard status.st_mode & 0o077 == 0 else {
             let mode = String(status.st_mode & 0o777, radix: 8)
-            throw ConfigurationError("\(path): \(role) is open to other users (mode \(mode)); run: chmod 600 \(path)")
+            throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: chmod 600 \(path)")
         }
         guard status.st_size <= mostBytes else { throw ConfigurationError("\(path): larger than \(mostBytes) bytes") }
         return try read(file, path)

@@ -44,7 +44,7 @@ enum NodeOpening {
             return found
         } catch let error where isTransient(error) {
             logger.warning(
-                "the data folder can't be opened for now: descriptors or memory are short",
+                "can't open the data folder: out of file descriptors or memory; retrying",
                 metadata: [LogKey.folder: "\(folder)", LogKey.reason: "\(error)"])
             return nil
         } catch let error as DiskError {
@@ -52,15 +52,14 @@ enum NodeOpening {
         } catch let error as EventLogError where error.code == .damaged {
             let advice =
                 configuration.nodes.count > 1
-                ? "restore a backup; or move the folder away and start with --rejoin: "
-                    + "the node then fetches everything from the others"
+                ? "restore a backup, or move the folder away and start with --rejoin to fetch everything from the other nodes"
                 : affected(on: disk) + "the cluster has no other node to repair it from: restore a backup"
             throw NodeError(.usage, "data folder: \(error.description); \(advice)")
         } catch let error as EventLogError where error.code == .wrongMembership {
             throw NodeError(
                 .usage,
                 "data folder \(folder): \(error.description); "
-                    + "give node \(node) the cluster file of the other nodes, or another data folder")
+                    + "start node \(node) with the same cluster file as the other nodes, or with another data folder")
         } catch let error as EventLogError {
             throw NodeError(error.code == .disk ? .failed : .usage, "data folder: \(error.description)")
         } catch let error as ApplyError {
@@ -84,27 +83,27 @@ enum NodeOpening {
 
     private static func report(badFiles notes: [String], _ logger: Logger) {
         for note in notes.prefix(mostNotes) {
-            logger.warning("found a bad file of the event journal", metadata: [LogKey.reason: "\(note)"])
+            logger.warning("found an invalid event journal file", metadata: [LogKey.reason: "\(note)"])
         }
         guard notes.count > mostNotes else { return }
-        logger.warning("found more bad files of the event journal", metadata: [LogKey.count: "\(notes.count - mostNotes)"])
+        logger.warning("found more invalid event journal files", metadata: [LogKey.count: "\(notes.count - mostNotes)"])
     }
 
     private static func report(_ found: NodeRecovery.Found, _ folder: String, _ logger: Logger) {
         switch found {
         case .damaged(let repair) where repair.state.isUnexplained:
             logger.info(
-                "the log is empty: asking all other nodes whether the cluster begins", metadata: [LogKey.folder: "\(folder)"])
+                "the log is empty: asking all other nodes whether the cluster is new", metadata: [LogKey.folder: "\(folder)"])
         case .damaged(let repair):
             logger.warning(
-                "damaged: asking the other nodes for what is missing",
+                "the data folder is damaged: fetching the missing data from other nodes",
                 metadata: [
                     LogKey.folder: "\(folder)", LogKey.reason: "\(repair.state.reason)",
                     LogKey.missing: "\(repair.state.missingCount)",
                 ])
         case .whole(let node):
             for reason in node.damagedSnapshots {
-                logger.warning("refused a snapshot", metadata: [LogKey.reason: "\(reason)"])
+                logger.warning("skipped a damaged snapshot", metadata: [LogKey.reason: "\(reason)"])
             }
             logger.info(
                 "log recovered",

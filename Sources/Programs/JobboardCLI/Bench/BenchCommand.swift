@@ -90,7 +90,7 @@ struct BenchCommand: AsyncParsableCommand {
         if let failover {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
             if nodesOwn ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --nodes-own 3 or 5") }
-            if mode != .cycle || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
+            if ![.cycle, .life].contains(mode) || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
                 throw ValidationError("--failover excludes --mode, --held, --jobs, --repeat, --seconds and --warm-up")
             }
         }

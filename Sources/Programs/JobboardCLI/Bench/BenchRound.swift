@@ -27,7 +27,7 @@ struct BenchRound: Sendable {
         var done = Done()
         done.times.reserveCapacity(mode.operations.count)
         switch mode {
-        case .cycle, .watch:
+        case .cycle, .life, .watch:
             let new = newJob(&random)
             watch?.posting(new.id)
             let job = try await timed(0, &done) { try await client.post(new).job }

@@ -7,10 +7,10 @@ import Jobboard
 struct AbandonCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "abandon",
-        abstract: "Give a claimed job back; it keeps its position in the order of jobs.",
+        abstract: "Give up a claim; the job keeps its position in the claim order.",
         discussion: """
-            With --failure the job has failed: it can be claimed again after a delay that grows with each failure, and is \
-            TRASHED instead when it has failed as often as its --max-failures allows.
+            --failure records a failure: the job can be claimed again after a backoff that grows with each failure, and is \
+            TRASHED once it reaches its --max-failures.
 
             Examples:
               jobboard abandon 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me
@@ -31,8 +31,9 @@ struct AbandonCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
+        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
             try await $0.abandon(credential.job, worker: credential.who, fence: credential.fence, delay: delay, failure: failure)
+                .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
     }

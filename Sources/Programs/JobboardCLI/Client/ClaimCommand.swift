@@ -56,7 +56,7 @@ struct ClaimCommand: AsyncParsableCommand {
 
     func run() async throws {
         if let job {
-            let claimed = try await cluster.withClient(board: board.board, key: idempotency.key) {
+            let claimed = try await cluster.withClient(finding: job, board: board.board, key: idempotency.key) {
                 try await $0.claim(job, worker: who, lease: lease)
             }
             return try JobPrinter.printOne(claimed, output.format)

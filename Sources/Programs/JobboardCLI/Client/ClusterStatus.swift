@@ -16,6 +16,8 @@ enum ClusterStatus {
         var node: UInt64?
         /// The digest of its boards and the entry after which it was computed; nil if that was not asked for.
         var digest: (index: UInt64, digest: UInt64)?
+        /// Deprecated: see `LegacyDigest`.
+        var legacyDigest: UInt64?
 
         /// Nil when it has answered.
         var trouble: NodeTrouble? { status == nil ? error.map { NodeTrouble($0) } ?? .unreachable : nil }
@@ -30,11 +32,12 @@ enum ClusterStatus {
         let count = serving.map(\.members.count).max() ?? reports.count
         let voters = Set(serving.map(\.node)).count
         guard voters > count / 2 else {
-            return CommandFailure(.unavailable, code: "no_majority", "\(voters) of \(count) nodes serve, which is no majority")
+            return CommandFailure(
+                .unavailable, code: "no_majority", "only \(voters) of \(count) nodes are serving; \(count / 2 + 1) are needed")
         }
         let term = serving.map(\.term).max() ?? 0
         guard serving.contains(where: { $0.role == .leader && $0.term == term }) else {
-            return CommandFailure(.unavailable, code: "no_leader", "no node leads")
+            return CommandFailure(.unavailable, code: "no_leader", "the cluster has no leader")
         }
         return nil
     }
@@ -115,7 +118,7 @@ enum ClusterStatus {
         let changes = LeaderChanges.merged(reports.compactMap(\.status?.leaderChanges)).filter { $0.reason != .start }
         return changes.suffix(3).map { change in
             let time = RFC3339.text(JobTimestamp(milliseconds: Int64(clamping: change.at)))
-            return "node \(change.leader) leads since \(time): \(change.reason.name)\n"
+            return "node \(change.leader) became leader at \(time): \(change.reason.name)\n"
         }.joined()
     }
 
@@ -147,7 +150,7 @@ enum ClusterStatus {
         if repair.unobtainableBlocks > 0 { words.append("\(repair.unobtainableBlocks) of them on no other node") }
         if repair.unreadableSnapshots > 0 { words.append("can't read its new snapshots") }
         if !repair.waitsFor.isEmpty {
-            words.append("waits for node " + repair.waitsFor.map { "\($0)" }.joined(separator: " and "))
+            words.append("waiting for node " + repair.waitsFor.map { "\($0)" }.joined(separator: " and "))
         }
         if words.isEmpty, repair.reason != nil { words.append("fetching a snapshot") }
         return words.isEmpty ? "none" : words.joined(separator: ", ")
@@ -172,7 +175,11 @@ enum ClusterStatus {
         writer.field("reachable", report.status != nil)
         writer.field("trouble", report.trouble?.rawValue)
         writer.key("status")
-        if let status = report.status { writer.write(status) } else { writer.null() }
+        if let status = report.status {
+            writer.raw(LegacyJSON.status(status, digest: report.legacyDigest))
+        } else {
+            writer.null()
+        }
         if let digest = report.digest {
             writer.field("state_digest", JSONWriter.hex(digest.digest))
             writer.field("state_digest_index", digest.index)

@@ -15,8 +15,8 @@ struct ConsumeCommand: AsyncParsableCommand {
               ./resize.sh | jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --result -
               jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --post '{"name":"publish"}'
 
-            With --fence the command can be repeated: while the job is remembered, the answer is the same, and the \
-            first result stays.
+            With --fence the command is safe to retry: as long as the job is remembered, the output is the same and the \
+            first result is kept.
             """)
 
     @OptionGroup var credential: CredentialOptions
@@ -40,9 +40,11 @@ struct ConsumeCommand: AsyncParsableCommand {
         var json: [UInt8]?
         if let result { json = try JSONArgument.read(result, option: "--result") }
         let followUps = try followUps()
-        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
+        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
             try await $0.consume(
-                credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps)
+                credential.job, worker: credential.who, fence: credential.fence, resultJSON: json, followUps: followUps
+            )
+            .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
     }

@@ -20,7 +20,7 @@ struct ExtendCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How far the work has come; stays with the job for its next owner. At most 1 KiB.", valueName: "JSON|@FILE|-"))
+            "Progress so far, kept with the job for its next owner. At most 1 KiB.", valueName: "JSON|@FILE|-"))
     var progress: String?
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -30,14 +30,15 @@ struct ExtendCommand: AsyncParsableCommand {
 
     func run() async throws {
         let json = try progress.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--progress") }
-        let job = try await cluster.withClient(board: board.board, key: idempotency.key) {
+        let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
             try await $0.extend(credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json)
+                .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
         if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }
     }
 
-    /// Why a lease that was asked for is not given. That is no error: a script need not know how its job was claimed.
+    /// Why the requested lease is ignored. This is not an error: a script need not know how its job was claimed.
     static func note(lease: Duration?, session: UInt64?) -> String? {
         guard lease != nil, let session else { return nil }
         return "--lease has no effect: this claim lasts as long as session \(session), which owns it"

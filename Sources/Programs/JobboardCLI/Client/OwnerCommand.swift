@@ -10,7 +10,7 @@ struct OwnerCommand: AsyncParsableCommand {
         commandName: "owner",
         abstract: "Print the owner of a job, or nothing if it is not claimed.",
         discussion: """
-            Prints the bare name, unless -o asks for JSON.
+            Prints only the name, unless -o asks for JSON.
 
             Example:
               jobboard owner 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
@@ -19,7 +19,7 @@ struct OwnerCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Read the node's local state, which may lag behind the leader's.")
     var stale = false
 
     @OptionGroup var board: BoardOptions
@@ -27,7 +27,7 @@ struct OwnerCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let owner = try await cluster.withClient(board: board.board) {
+        let owner = try await cluster.withClient(finding: job, board: board.board, stale: stale) {
             try await $0.owner(of: job, consistency: stale ? .stale : .linearizable)
         }
         try output.print(owner.map { [$0] } ?? []) { $0.field("owner", owner) }

@@ -9,7 +9,7 @@ struct ShowCommand: AsyncParsableCommand {
         commandName: "show",
         abstract: "Show all fields of one job.",
         discussion: """
-            Recently consumed jobs are still known, as COMPLETE.
+            Recently consumed jobs are shown as COMPLETE.
 
             Example:
               jobboard show 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 -o json
@@ -18,7 +18,7 @@ struct ShowCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Read the node's local state, which may lag behind the leader's.")
     var stale = false
 
     @OptionGroup var board: BoardOptions
@@ -26,7 +26,7 @@ struct ShowCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let found = try await cluster.withClient(board: board.board) {
+        let found = try await cluster.withClient(finding: job, board: board.board, stale: stale) {
             try await $0.job(job, consistency: stale ? .stale : .linearizable)
         }
         if output.format == .table {

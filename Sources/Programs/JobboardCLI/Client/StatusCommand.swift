@@ -13,12 +13,12 @@ struct StatusCommand: AsyncParsableCommand {
         discussion: """
             Asks the given nodes, and the other members that they report. A node is "unreachable" if no connection can be made, \
             "no answer" if it accepts the connection but does not reply in time, and "refuses" if it closes the connection. \
-            Exits with 5 if no node leads or fewer than a majority serve; with --metrics, only if no node answered.
+            Exits with 5 if there is no leader or no majority is serving; with --metrics, only if no node answered.
 
-            Columns: LOG is the size of the commands before compression, STORED that of the blocks after it, and DISK what they \
-            take in files. FSYNC P99 is the 99th percentile of recent syncs. Jobs are counted over all boards. CONNS is the \
-            number of client connections and FILES that of open files and sockets, each with its limit; the JSON has these and \
-            all other budgets under "budgets". DAMAGE lists the parts of a node's log or snapshots that can't be read. A node \
+            Columns: LOG is the size of the log before compression, STORED its size after compression, and DISK the space it \
+            takes on disk. FSYNC P99 is the 99th percentile of recent syncs. Jobs are counted over all boards. CONNS is the \
+            number of client connections and FILES the number of open files and sockets, each with its limit; the JSON lists \
+            all budgets under "budgets". DAMAGE lists the parts of a node's log or snapshots that can't be read. A node \
             whose role is "repairing" serves no clients until it is repaired.
 
             --digest adds a digest of each node's boards, and the log entry at which it was taken. A node computes it in the \
@@ -39,17 +39,19 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(help: "Print Prometheus text.")
     var metrics = false
 
-    @Flag(help: "Also compute the digest of each node's boards; nodes that have applied the same entries have the same.")
+    @Flag(help: "Also compute the digest of each node's boards; it is equal on nodes that have applied the same entries.")
     var digest = false
 
     func validate() throws {
-        if metrics, output.output != nil { throw ValidationError("--metrics is a form of its own; leave --output out") }
+        if metrics, output.output != nil { throw ValidationError("--metrics can't be combined with --output") }
     }
 
     func run() async throws {
         let (addresses, _) = try cluster.addresses()
         let reports = try await cluster.withClient { client in
-            let found = await ClusterStatus.ask(addresses, through: client, timeout: min(cluster.timeout, .seconds(3)))
+            let timeout = min(cluster.timeout, .seconds(3))
+            var found = await ClusterStatus.ask(addresses, through: client, timeout: timeout)
+            if isJSON { found = await LegacyDigest.add(to: found, through: client, timeout: timeout) }
             return digest ? await ClusterStatus.askDigests(found, through: client, timeout: cluster.timeout) : found
         }
         try Console.write(text(of: reports))
@@ -58,8 +60,12 @@ struct StatusCommand: AsyncParsableCommand {
         if let failure = ClusterStatus.failure(reports) { throw failure }
     }
 
+    private var isJSON: Bool { !metrics && (output.format == .json || output.format == .jsonl) }
+
     private func text(of reports: [ClusterStatus.Report]) -> String {
-        if metrics { return ClusterMetrics.text(reports.map { .init(address: $0.address, status: $0.status) }) }
+        if metrics {
+            return LegacyMetrics.added(to: ClusterMetrics.text(reports.map { .init(address: $0.address, status: $0.status) }))
+        }
         return switch output.format {
         case .table: ClusterStatus.table(reports)
         case .json: "[" + reports.map(ClusterStatus.json).joined(separator: ",\n") + "]\n"

@@ -7,11 +7,10 @@ import Jobboard
 struct WatchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "watch",
-        abstract: "Print every event, or those that meet a filter, once and in order, across fail-overs.",
+        abstract: "Print events that match a filter, or all events, once and in order, across fail-overs.",
         discussion: """
-            Prints lines of JSON, unless -o asks for another form. Each has the event's "cursor". To continue after an \
-            interruption, give that of the last line to --from. Filters select events by state (in which they leave the job), \
-            board, name, owner, position and failure.
+            Prints JSON lines unless -o selects another format. To resume after an interruption, pass the "cursor" of the \
+            last line to --from. Filters select events by the job's resulting state, board, name, owner, position and failure.
 
             Examples:
               jobboard watch -o table
@@ -23,11 +22,11 @@ struct WatchCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The first position to print, 0 for the oldest kept, or the cursor after which to go on. Default: only new events.",
+            "The first position to print (0: the oldest available), or a cursor to resume after. Default: only new events.",
             valueName: "position"))
     var from: String?
 
-    @Flag(help: "The events of all boards.")
+    @Flag(help: "Watch all boards.")
     var allBoards = false
 
     @OptionGroup var board: BoardOptions
@@ -38,7 +37,7 @@ struct WatchCommand: AsyncParsableCommand {
         let (watch, filter) = (self, try filter.read())
         _ = try await Interruption.cancelling {
             try await watch.cluster.withClient(board: watch.board.board) { client in
-                var printer = EventPrinter(watch.output.output ?? .jsonl)
+                var printer = EventPrinter(watch.output.output ?? .jsonl, withLegacyKeys: true)
                 do {
                     for try await event in watch.events(of: client, filter) {
                         try printer.add(event)

@@ -26,6 +26,7 @@ struct LogDiffCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        for folder in [first, second] { try LegacyDataFolder.refuse(folder) }
         let reports = try [first, second].map { folder in
             try EventLog.scan(PosixDisk(path: folder, access: .reader)) { _ in false }
         }
@@ -48,7 +49,7 @@ struct LogDifference {
 
     init(_ first: LogReport, _ second: LogReport, names: (String, String)) throws(CommandFailure) {
         guard first.identity.cluster == second.identity.cluster else {
-            throw .failed("\(names.0) is of cluster \(first.identity.cluster), \(names.1) of \(second.identity.cluster)")
+            throw .failed("\(names.0) belongs to cluster \(first.identity.cluster), \(names.1) to \(second.identity.cluster)")
         }
         reports = (first, second)
         self.names = names
@@ -79,7 +80,7 @@ struct LogDifference {
             lines.append(
                 "no entry in common: \(range(reports.0, names.0)), \(range(reports.1, names.1))")
         }
-        if unknown > 0 { lines.append("\(Figures.grouped(unknown)) entries could not be compared: a log lacks them") }
+        if unknown > 0 { lines.append("\(Figures.grouped(unknown)) entries could not be compared: missing from one log") }
         return lines
     }
 
@@ -97,7 +98,7 @@ struct LogDifference {
     }
 
     private func describe(_ report: LogReport, _ name: String, _ index: LogIndex) -> String {
-        guard let entry = report.summary(at: index) else { return "  \(name): nothing is known" }
+        guard let entry = report.summary(at: index) else { return "  \(name): the entry is missing" }
         let committed = index <= report.commit ? "committed" : "not known to be committed"
         return "  \(name): term \(entry.term), digest \(entry.digest), \(committed)"
     }

@@ -6,17 +6,17 @@ import CommandSupport
 struct LogDumpCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dump",
-        abstract: "Print every event of a data folder, as lines of JSON or with -o in another form.",
+        abstract: "Print every event of a data folder, as JSON lines unless -o selects another format.",
         discussion: """
-            Replays the log from its beginning or, if it was compacted, from the oldest snapshot that it continues; earlier \
+            Replays the log from the start or, if it was compacted, from the oldest usable snapshot; earlier \
             events are no longer stored. Nothing is changed, and the node may be running. The checksum of every block is \
             verified. A summary goes to standard error.
 
             Only events that the log itself records as committed are printed. The log records commits a little later than the \
             node learns of them, so the newest events can be missing: --all prints them as well, although some may never be \
-            committed. A line on standard error says where they begin.
+            committed. A line on standard error says where they start.
 
-            --from, --to and --job choose what is printed; the whole log is replayed in any case.
+            --from, --to and --job only select what is printed; the whole log is always replayed.
 
             Example:
               jobboard log dump jobboard-data | jq -r 'select(.event == "CONSUMED") | .job'
@@ -28,13 +28,13 @@ struct LogDumpCommand: AsyncParsableCommand {
     @Flag(help: "Also print events that may not be committed.")
     var all = false
 
-    @Option(help: ArgumentHelp("Print up to this entry of the log, which you know to be committed.", valueName: "index"))
+    @Option(help: ArgumentHelp("Print up to this log entry, treating it as committed.", valueName: "index"))
     var through: UInt64?
 
-    @Option(help: ArgumentHelp("Print from this entry of the log on.", valueName: "index"))
+    @Option(help: ArgumentHelp("Start printing at this log entry.", valueName: "index"))
     var from: UInt64?
 
-    @Option(help: ArgumentHelp("Print up to this entry of the log, as far as it is committed.", valueName: "index"))
+    @Option(help: ArgumentHelp("Stop at this log entry, or at the last committed one.", valueName: "index"))
     var to: UInt64?
 
     @Option(help: ArgumentHelp("Print only the events of this job.", valueName: "uuid"))
@@ -48,15 +48,16 @@ struct LogDumpCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        try LegacyDataFolder.refuse(folder)
         let log = try LogReplay(folder: folder)
         let last = min(all ? .max : through ?? log.commit, to ?? .max)
         let first = from ?? 0
-        var printer = EventPrinter(output.output ?? .jsonl)
+        var printer = EventPrinter(output.output ?? .jsonl, withLegacyKeys: true)
         var isMarked = through != nil
         let summary = try log.replay(through: last) { entry, events in
             if entry >= first, entry > log.commit, !isMarked {
                 try printer.flush()
-                Console.note("from here on (entry \(entry)) the log does not know whether the events are committed")
+                Console.note("events from entry \(entry) onwards may not be committed")
                 isMarked = true
             }
             guard entry >= first else { return }
@@ -64,6 +65,8 @@ struct LogDumpCommand: AsyncParsableCommand {
         }
         try printer.finish()
         for line in summary.lines { Console.note(line) }
-        if summary.damage != nil { throw CommandFailure(.failed, code: "damaged", "the log can't be read to its end") }
+        if summary.damage != nil {
+            throw CommandFailure(.failed, code: "damaged", "the log is damaged; run 'jobboard log verify'")
+        }
     }
 }

@@ -15,7 +15,7 @@ struct LogVerifyCommand: AsyncParsableCommand {
             snapshot, and checks the chain of entries. Nothing is changed, and the node may be running.
 
             Exits with 1 if an acknowledged entry is missing or a snapshot is damaged, and prints a line for each. A running \
-            node fetches what is missing from the others. Corrupt data without consequences, because it was repaired or is \
+            node fetches what is missing from the others. Harmless corruption, in data that was repaired or is \
             stored elsewhere, is listed too.
 
             Example:
@@ -28,11 +28,12 @@ struct LogVerifyCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
+        try LegacyDataFolder.refuse(folder)
         let check = try LogCheck(disk: PosixDisk(path: folder, access: .reader))
         try output.print(check.lines, ids: ["\(check.report.identity.node)"]) { check.write(to: &$0) }
         guard !check.isWhole else { return }
         throw CommandFailure(
-            .failed, code: "damaged", check.report.damage == nil ? "a snapshot is damaged" : "the log lacks acknowledged entries"
+            .failed, code: "damaged", check.report.damage == nil ? "a snapshot is damaged" : "acknowledged entries are missing"
         )
     }
 }
@@ -67,7 +68,7 @@ struct LogCheck {
             // A running node may have removed the snapshot meanwhile.
             guard var check = try? store.check(index) else { continue }
             if let known = report.summary(at: index), let last = check.snapshot?.last, last != known {
-                check.faults.append("the snapshot up to entry \(index) is of another log")
+                check.faults.append("the snapshot up to entry \(index) belongs to another log")
             }
             checks.append(check)
         }
@@ -94,12 +95,12 @@ struct LogCheck {
         lines += missing
         lines += snapshots.flatMap(\.faults).map { "damaged: \($0)" }
         lines += report.corruptLocations.map {
-            "corrupt: \($0.file): \(counted($0.frames, "frame")) behind offset \($0.offset) can't be read"
+            "corrupt: \($0.file): \(counted($0.frames, "frame")) after offset \($0.offset) can't be read"
         }
         if !report.isSuperblockWhole { lines.append("corrupt: a copy of the superblock can't be read") }
         if let torn = report.torn {
             lines.append(
-                "torn tail: \(torn.bytes) bytes in \(torn.file) from offset \(torn.offset) on; they were never acknowledged")
+                "torn tail: \(torn.bytes) bytes in \(torn.file) starting at offset \(torn.offset); they were never acknowledged")
         }
         lines.append(isWhole ? "nothing is missing" : "DAMAGED")
         return lines
@@ -124,7 +125,7 @@ struct LogCheck {
                 ? "missing: entry \(range.lowerBound)"
                 : "missing: entries \(range.lowerBound) to \(range.upperBound)"
         }
-        if let from = damage.lostFrom { lines.append("missing: entries from \(from) on; how many can't be told") }
+        if let from = damage.lostFrom { lines.append("missing: an unknown number of entries, starting at \(from)") }
         if damage.isHardStateLost { lines.append("missing: the newest term and vote") }
         if let affected { lines.append("affected: \(affected.description)") }
         return lines

@@ -81,9 +81,13 @@ struct ServeCommand: AsyncParsableCommand {
         let logs = Console.queueNotes()
         let configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
         let number = node ?? 1
+        try LegacyDataFolder.refuse(folder(configuration, number))
         let level = NIOLockedValueBox(logLevel?.level ?? configuration.logLevel ?? Self.defaultLogLevel)
         var logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: level) })
         logger[metadataKey: "node"] = "\(number)"
+        for weakness in configuration.secret?.weaknesses ?? [] {
+            logger.warning("the cluster secret is not safe", metadata: ["error.reason": "\(weakness)"])
+        }
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
         let gateway = gateway(configuration, number, connections, logger)
         let server = try NodeServer(
@@ -148,6 +152,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func checkFiles(_ config: String, _ node: UInt64) async throws {
         let configuration = try ClusterConfiguration.load(file: config)
+        try LegacyDataFolder.refuse(folder(configuration, node))
+        for weakness in configuration.secret?.weaknesses ?? [] { Console.note("jobboard: warning: \(weakness)") }
         let check = try FileCheck(configuration: configuration, node: node)
         try Console.write("\(config): right for node \(node) of cluster \"\(configuration.cluster)\"\n")
         let findings = [check.folder(folder(configuration, node))] + (await check.peers())

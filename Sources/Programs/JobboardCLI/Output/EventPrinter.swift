@@ -12,11 +12,13 @@ struct EventPrinter {
     ]
 
     private let format: OutputFormat
+    private let hasLegacyKeys: Bool
     private var pending: [UInt8] = []
     private var isFirst = true
 
-    init(_ format: OutputFormat) {
+    init(_ format: OutputFormat, withLegacyKeys: Bool = false) {
         self.format = format
+        hasLegacyKeys = withLegacyKeys
     }
 
     /// The event may be printed later, together with others; see `flush`.
@@ -48,9 +50,8 @@ struct EventPrinter {
         case .json, .jsonl:
             var writer = JSONWriter()
             writer.write(event)
-            if format == .json { return Array((isFirst ? "[\n" : ",\n").utf8) + writer.bytes }
-            writer.endLine()
-            return writer.bytes
+            let json = hasLegacyKeys ? LegacyJSON.event(writer.bytes, event) : writer.bytes
+            return format == .json ? Array((isFirst ? "[\n" : ",\n").utf8) + json : json + [UInt8(ascii: "\n")]
         }
     }
 

@@ -17,19 +17,19 @@ struct WorkCommand: AsyncParsableCommand {
             JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. A session of this worker owns its claims, and one \
             heartbeat keeps them all.
 
-            Exit 0 consumes the job. Any other end counts as a failure: the job can be claimed again after a delay that grows \
-            with each failure, and after its --max-failures it is TRASHED. When the claim is lost, for instance because this \
+            Exit 0 consumes the job. Anything else is a failure: the job can be claimed again after a backoff that grows \
+            with each failure, and is TRASHED at its --max-failures. When the claim is lost, for instance because this \
             machine was suspended for longer than the lease, the command gets SIGTERM, and SIGKILL five seconds later: another \
             worker may have the job then, with a higher fence. The same happens after --max-run, which counts as a failure, \
             and to processes that a command leaves in the background when it ends. When the worker is killed, its commands are \
             killed.
 
-            If a command can't be started, the job is given back and has not failed. If the cause may be temporary (a lack of \
-            processes, descriptors or memory), the worker claims nothing for a while; otherwise it ends with exit code 1.
+            If a command can't be started, the job is abandoned without a failure. If the cause may be temporary (a lack of \
+            processes, descriptors or memory), the worker claims nothing for a while; otherwise it exits with 1.
 
             SIGTERM, SIGINT and, unless it is ignored as under nohup, SIGHUP end the worker: running commands are stopped in \
-            the same way, and their jobs are given back at once and have not failed; the exit code is 0. With --until-idle, \
-            exit code 5 means that no node could say whether there are jobs to claim.
+            the same way, and their jobs are abandoned at once without a failure; the exit code is 0. With --until-idle, \
+            exit code 5 means that no node answered whether any job is claimable.
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
@@ -38,7 +38,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The name under which to claim; two workers need two names.", valueName: "name", variable: "JOBBOARD_WHO"))
+            "The worker's name; each worker needs its own.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String
 
     @Option(
@@ -49,7 +49,7 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long after the last heartbeat of this worker its jobs go to others; from 1 s to 24 h.", valueName: "duration",
+            "How long claims last after this worker's last heartbeat; from 1 s to 24 h.", valueName: "duration",
             variable: "JOBBOARD_WORK_LEASE"))
     var lease: Duration = .seconds(30)
 
@@ -58,12 +58,12 @@ struct WorkCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Exit with 0 when nothing was claimable for this time.", valueName: "duration", variable: "JOBBOARD_WORK_UNTIL_IDLE"))
+            "Exit with 0 after this long without a claimable job.", valueName: "duration", variable: "JOBBOARD_WORK_UNTIL_IDLE"))
     var untilIdle: Duration?
 
     @Option(
         help: ArgumentHelp(
-            "Stop a command that runs longer, and count it as a failure.", valueName: "duration",
+            "Stop commands that run longer than this, as a failure.", valueName: "duration",
             variable: "JOBBOARD_WORK_MAX_RUN"))
     var maxRun: Duration?
 
@@ -81,11 +81,11 @@ struct WorkCommand: AsyncParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-        if command.isEmpty != justConsume { throw ValidationError("give a command after --, or --just-consume") }
-        if maxRun != nil, justConsume { throw ValidationError("--max-run goes with a command") }
+        if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
+        if maxRun != nil, justConsume { throw ValidationError("--max-run can't be combined with --just-consume") }
         if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0") }
-        if record != nil, !justConsume { throw ValidationError("--record goes with --just-consume") }
-        if !(1...1000).contains(concurrency) { throw ValidationError("-n must be from 1 to 1000") }
+        if record != nil, !justConsume { throw ValidationError("--record requires --just-consume") }
+        if !(1...1000).contains(concurrency), !hasLegacyConcurrency { throw ValidationError("-n must be from 1 to 1000") }
     }
 
     func run() async throws {
@@ -144,8 +144,8 @@ struct WorkCommand: AsyncParsableCommand {
                     recorder: recorder, idle: idle))
         }
         var configuration = JobboardWorker.Configuration()
-        configuration.concurrency = concurrency
-        configuration.lease = lease
+        configuration.concurrency = min(concurrency, 1000)
+        configuration.lease = Self.sessionTime(forLease: lease)
         configuration.shutdown = .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
