@@ -61,7 +61,8 @@ import Testing
     @Test(arguments: ["simulate", "search", "chaos", "check-history"])
     func `a command of the lab is forwarded`(name: String) throws {
         let forwarded = try TestCluster.run([name, "--help"])
-        #expect(forwarded.status == 0 && forwarded.output == (try TestCluster.run(lab: [name, "--help"]).output))
+        let direct = try TestCluster.run(lab: [name, "--help"])
+        #expect(forwarded.status == 0 && forwarded.output == direct.output)
     }
 
     @Test func `the lab is found in PATH, or its absence is reported`() throws {
