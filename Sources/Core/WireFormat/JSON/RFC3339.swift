@@ -2,35 +2,13 @@ package import BoardRules
 
 /// Times as text: `2026-03-01T12:00:00.250Z` (RFC 3339, section 5.6).
 package enum RFC3339 {
-    private static let dayMilliseconds: Int64 = 86_400_000
     /// From 0000-03-01 to 1970-01-01. Years are counted from March here, so that a leap day is a year's last day.
     private static let daysBeforeEpoch: Int64 = 719_468
     /// The number of days in 400 years, after which the calendar repeats.
     private static let cycleDays: Int64 = 146_097
-    /// From 0000-01-01T00:00:00.000Z to 9999-12-31T23:59:59.999Z. RFC 3339 can't express other times.
-    private static let representableRange: ClosedRange<Int64> = -62_167_219_200_000...253_402_300_799_999
 
-    /// The time in UTC with milliseconds. Times before year 0 or after year 9999 become the first or last time that can be
-    /// expressed.
-    package static func text(_ time: JobTimestamp) -> String {
-        var bytes: [UInt8] = []
-        append(time, to: &bytes)
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
-    /// As `text`, appended to bytes.
-    package static func append(_ time: JobTimestamp, to output: inout [UInt8]) {
-        let moment = min(max(time.milliseconds, representableRange.lowerBound), representableRange.upperBound)
-        let inDay = (moment % dayMilliseconds + dayMilliseconds) % dayMilliseconds
-        let (year, month, day) = JobTimestamp.civil(days: (moment - inDay) / dayMilliseconds)
-        appendDigits(year, 4, UInt8(ascii: "-"), to: &output)
-        appendDigits(month, 2, UInt8(ascii: "-"), to: &output)
-        appendDigits(day, 2, UInt8(ascii: "T"), to: &output)
-        appendDigits(inDay / 3_600_000, 2, UInt8(ascii: ":"), to: &output)
-        appendDigits(inDay / 60_000 % 60, 2, UInt8(ascii: ":"), to: &output)
-        appendDigits(inDay / 1000 % 60, 2, UInt8(ascii: "."), to: &output)
-        appendDigits(inDay % 1000, 3, UInt8(ascii: "Z"), to: &output)
-    }
+    /// The time in UTC with milliseconds, clamped to the years 0 to 9999.
+    package static func text(_ time: JobTimestamp) -> String { time.rfc3339 }
 
     /// Reads any RFC 3339 date-time, with any offset; nil for other text. Digits beyond milliseconds are dropped, and a leap
     /// second becomes the second after it.
@@ -51,7 +29,7 @@ package enum RFC3339 {
         return JobTimestamp(milliseconds: seconds * 1000 + fraction)
     }
 
-    /// The day counted from 1970-01-01; the inverse of `JobTimestamp.civil(days:)`.
+    /// The day counted from 1970-01-01.
     private static func dayNumber(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
         let marchMonth = (month + 9) % 12
         let marchYear = (month < 3 ? year - 1 : year) + 400
@@ -65,15 +43,6 @@ package enum RFC3339 {
         case 4, 6, 9, 11: 30
         default: 31
         }
-    }
-
-    private static func appendDigits(_ value: Int64, _ count: Int, _ end: UInt8, to output: inout [UInt8]) {
-        var unit: Int64 = count == 4 ? 1000 : count == 3 ? 100 : 10
-        while unit > 0 {
-            output.append(UInt8(ascii: "0") + UInt8(value / unit % 10))
-            unit /= 10
-        }
-        output.append(end)
     }
 
     private static func digits(_ count: Int, _ rest: inout Substring.UTF8View) -> Int64? {
