@@ -7,7 +7,7 @@ extension NewJob {
         self.init(name: name, details: detailsJSON)
     }
 
-    /// A job with all options; the properties of the same names say more about each.
+    /// A job with the common options; see the properties of the same names. Set the others, such as `keyUntil`, afterwards.
     /// - Parameters:
     ///   - name: the kind of work, 1 to 255 bytes; workers can claim jobs by name.
     ///   - details: the input of the job; stored as JSON of at most 256 KiB.
@@ -15,14 +15,14 @@ extension NewJob {
     ///     same id and content has no effect.
     ///   - priority: jobs of higher priority are claimed first.
     ///   - book: a reference to a logbook; the board keeps it and never opens the book.
-    ///   - key: at most one job on the board has this key; while it is there, posting another has no effect.
+    ///   - key: at most one job on the board has this key; while it holds the key, posting another has no effect.
     ///   - notBefore: the job can't be claimed before this time.
     ///   - delay: the job can't be claimed for this long after the post; not together with `notBefore`.
     ///   - expiresAfter: the job is trashed if it is unclaimed this long after the post.
-    ///   - lease: how long a claim lasts unless it is extended, if the claim itself names no lease.
+    ///   - lease: how long a claim lasts unless it is extended, if the claim does not specify a lease.
     ///   - maxFailures: the job is trashed after this many failures; nil for no limit.
     ///   - maxLostClaims: the job is trashed after this many claims whose lease expired; 0 for no limit, nil for 16.
-    ///   - tags: words to find the job by, at most 8.
+    ///   - tags: labels to find the job by, at most 8.
     /// - Throws: `invalid_argument` if the details can't be encoded.
     public init(
         _ name: String, details: some Encodable, id: JobID? = nil, priority: JobPriority = .normal, book: JobBook? = nil,
