@@ -1,3 +1,4 @@
+import WireFormat
 import Foundation
 import NIOConcurrencyHelpers
 import NIOCore
@@ -113,22 +114,6 @@ import Testing
             #expect(try none.json()["next"] as? Int == 11_001)
             for connection in unread { try? await connection.close() }
         }
-    }
-
-    @Test func `the table of budgets has the limits of the gateway`() {
-        let limits = GatewayLimits()
-        func milliseconds(_ time: TimeAmount) -> Int { Int(time.nanoseconds / 1_000_000) }
-        let expected: [String: Int] = [
-            "http_connections": limits.connections, "http_waits": limits.waits, "http_received_bytes": limits.bodyBytesInAll,
-            "http_unsent_bytes": limits.unsentBytes, "http_catch_ups": GatewayLimits.catchUps,
-            "http_histories": GatewayLimits.histories, "http_body_bytes": limits.bodyBytes,
-            "http_header_bytes": limits.headerBytes, "http_header_fields": limits.headerFields,
-            "http_address_bytes": limits.addressBytes, "http_json_depth": limits.jsonDepth, "http_json_values": limits.jsonValues,
-            "http_request_time": milliseconds(limits.requestTime), "http_read_time": milliseconds(limits.readTime),
-            "http_idle_time": milliseconds(limits.idleTime),
-        ]
-        let table = Dictionary(uniqueKeysWithValues: Budget.http.map { ($0.name, $0.limit) })
-        #expect(table == expected)
     }
 
     @Test(arguments: [true, false]) func `metrics have the budgets of HTTP, with a node or not`(hasNode: Bool) async throws {

@@ -1,3 +1,4 @@
+import WireFormat
 import Foundation
 import NIOHTTP1
 import Testing

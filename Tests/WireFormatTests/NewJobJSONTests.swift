@@ -57,8 +57,8 @@ struct NewJobJSONTests {
     }
 
     @Test(arguments: [
-        ("", "not JSON: expected a value at byte 0"),
-        ("{\"name\":\"n\"} x", "not JSON: expected the end at byte 13"),
+        ("", "invalid JSON: expected a value at byte 0"),
+        ("{\"name\":\"n\"} x", "invalid JSON: expected the end at byte 13"),
         ("[]", "a job must be an object"),
         ("\"n\"", "a job must be an object"),
         ("{}", "\"name\" is missing"),
@@ -74,12 +74,15 @@ struct NewJobJSONTests {
         (#"{"name":"n","priority":1}"#, "\"priority\" must be one of VERY_HIGH, HIGH, NORMAL, LOW, VERY_LOW"),
         (#"{"name":"n","key":[]}"#, "\"key\" must be a string"),
         (#"{"name":"n","not_before":"tomorrow"}"#, "\"not_before\" must be a time such as \"2026-03-01T12:00:00.250Z\""),
-        (#"{"name":"n","key":"k","key_until":"ended","key_for_ms":5}"#, "\"key_until\" and \"key_for_ms\" exclude each other"),
-        (#"{"name":"n","delay_ms":"5s"}"#, "\"delay_ms\" must be a whole number from 0 to 18446744073709551615"),
-        (#"{"name":"n","delay_ms":-1}"#, "\"delay_ms\" must be a whole number from 0 to 18446744073709551615"),
-        (#"{"name":"n","expires_after_ms":1.5}"#, "\"expires_after_ms\" must be a whole number from 0 to 18446744073709551615"),
-        (#"{"name":"n","lease_ms":4294967296}"#, "\"lease_ms\" must be a whole number from 0 to 4294967295"),
-        (#"{"name":"n","max_failures":true}"#, "\"max_failures\" must be a whole number from 0 to 4294967295"),
+        (
+            #"{"name":"n","key":"k","key_until":"ended","key_for_ms":5}"#,
+            "\"key_until\" and \"key_for_ms\" are mutually exclusive"
+        ),
+        (#"{"name":"n","delay_ms":"5s"}"#, "\"delay_ms\" must be an integer from 0 to 18446744073709551615"),
+        (#"{"name":"n","delay_ms":-1}"#, "\"delay_ms\" must be an integer from 0 to 18446744073709551615"),
+        (#"{"name":"n","expires_after_ms":1.5}"#, "\"expires_after_ms\" must be an integer from 0 to 18446744073709551615"),
+        (#"{"name":"n","lease_ms":4294967296}"#, "\"lease_ms\" must be an integer from 0 to 4294967295"),
+        (#"{"name":"n","max_failures":true}"#, "\"max_failures\" must be an integer from 0 to 4294967295"),
         (#"{"name":"n","book":"b"}"#, "\"book\" must be an object with \"uuid\" and \"name\""),
         (#"{"name":"n","book":{}}"#, "\"book\" must have \"uuid\" and \"name\""),
         (#"{"name":"n","book":{"name":"b"}}"#, "\"book\" must have \"uuid\" and \"name\""),

@@ -1,3 +1,4 @@
+import WireFormat
 import HTTPTypes
 import HummingbirdCore
 package import Logging
@@ -109,7 +110,7 @@ package final class Gateway: Service {
             }
             for await _ in closures {
                 guard !services.activity.isClosing else { break }
-                logger.error("the HTTP port was closed by the system and is opened again")
+                logger.error("the system closed the HTTP listener; reopening it")
                 try await Task.sleep(for: .milliseconds(200))
                 servers.addTask {
                     do { try await self.server(services, group, closed).run() } catch { closed.yield() }
@@ -130,7 +131,7 @@ package final class Gateway: Service {
         let (limits, unsent) = (settings.limits, self.unsent)
         let configuration = HTTP1Channel.Configuration(
             additionalChannelHandlers: [ConnectionHandler(limits: limits, meters: services.meters, unsent: unsent)],
-            idleTimeout: limits.idleTime,
+            idleTimeout: TimeAmount(limits.idleTime),
             httpDecoderConfiguration: .init(
                 maxHeaderFieldSize: limits.headerBytes, maxHeaderListSize: limits.headerBytes,
                 maxHeaderFieldCount: limits.headerFields))
@@ -166,6 +167,6 @@ package struct GatewayError: UsageError {
         let address = "\(settings.host):\(settings.port)"
         description =
             error.errnoCode == EADDRINUSE
-            ? "port \(settings.port) on \(settings.host) is taken (HTTP)" : "can't listen on \(address) (HTTP): \(error)"
+            ? "can't listen for HTTP on \(address): the port is already in use" : "can't listen for HTTP on \(address): \(error)"
     }
 }

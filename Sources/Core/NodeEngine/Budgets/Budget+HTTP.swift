@@ -1,66 +1,71 @@
-/// What clients can take of the HTTP port. The gateway is a client of the cluster and does not know this module: it has the same
-/// numbers in `GatewayLimits`, and a test compares the two.
+import WireFormat
+
+/// Describes the limits of the HTTP interface. Their values are in `GatewayLimits`.
 extension Budget {
     package static let http = [
         Budget(
-            "http_connections", per: .node, 4096, .count,
-            meaning: "Connections to the HTTP port; at most a quarter of the descriptors.",
-            whenExceeded: "The newcomer gets 429 and is closed; from nine tenths on, so does an address with over half."),
+            "http_connections", per: .node, gateway.connections, .count,
+            meaning: "Connections to the HTTP port; at most a quarter of the file descriptors.",
+            whenExceeded: "New connections get 429 and are closed. Above 90%, so do those from an address that holds over half."),
         Budget(
-            "http_waits", per: .node, 4096, .count,
-            meaning: "HTTP requests that wait, and streams of events.",
+            "http_waits", per: .node, gateway.waits, .count,
+            meaning: "Long polls and event streams.",
             whenExceeded: "The request is refused as `overloaded`."),
         Budget(
-            "http_received_bytes", per: .node, 64 << 20, .bytes,
-            meaning: "Bodies of HTTP requests that are being read or are not answered yet.",
+            "http_received_bytes", per: .node, gateway.bodyBytesInAll, .bytes,
+            meaning: "Bodies of HTTP requests that are being read or await a response.",
             whenExceeded: "The request is refused as `overloaded`."),
         Budget(
-            "http_unsent_bytes", per: .node, 128 << 20, .bytes,
-            meaning: "HTTP answers that clients have not read yet, of all together.",
-            whenExceeded: "The connection that holds the most is closed."),
+            "http_unsent_bytes", per: .node, gateway.unsentBytes, .bytes,
+            meaning: "HTTP responses that clients have not read yet, in total.",
+            whenExceeded: "The connection with the most unread bytes is closed."),
         Budget(
-            "http_catch_ups", per: .node, 8, .count,
-            meaning: "HTTP readers of old events that ask the node at the same time, each on a connection of its own.",
+            "http_catch_ups", per: .node, GatewayLimits.catchUps, .count,
+            meaning: "Concurrent HTTP readers of old events, each with its own connection to the node.",
             whenExceeded: "The reader waits for its turn."),
         Budget(
-            "http_histories", per: .node, 16, .count,
-            meaning: "Histories that are collected for HTTP at the same time.",
-            whenExceeded: "The request waits for its turn; when 1024 wait, it is refused as `overloaded`."),
+            "http_histories", per: .node, GatewayLimits.histories, .count,
+            meaning: "Concurrent HTTP requests for a job's history.",
+            whenExceeded: "The request waits, or is refused as `overloaded` if \(GatewayLimits.waitingHistories) are waiting."),
         Budget(
-            "http_body_bytes", per: .request, 5 << 20, .bytes,
+            "http_body_bytes", per: .request, gateway.bodyBytes, .bytes,
             meaning: "The body of an HTTP request.",
             whenExceeded: "The request is refused with 413."),
         Budget(
-            "http_header_bytes", per: .request, 16 << 10, .bytes,
-            meaning: "The address and the header fields of an HTTP request.",
+            "http_header_bytes", per: .request, gateway.headerBytes, .bytes,
+            meaning: "The URL and headers of an HTTP request.",
             whenExceeded: "The request is refused with 431."),
         Budget(
-            "http_header_fields", per: .request, 100, .count,
-            meaning: "The header fields of an HTTP request.",
+            "http_header_fields", per: .request, gateway.headerFields, .count,
+            meaning: "The headers of an HTTP request.",
             whenExceeded: "The request is refused with 431."),
         Budget(
-            "http_address_bytes", per: .request, 8 << 10, .bytes,
-            meaning: "The path and the query of an HTTP request.",
+            "http_address_bytes", per: .request, gateway.addressBytes, .bytes,
+            meaning: "The path and query of an HTTP request.",
             whenExceeded: "The request is refused with 414."),
         Budget(
-            "http_json_depth", per: .request, 64, .count,
-            meaning: "How deep the JSON of a body is nested.",
+            "http_json_depth", per: .request, gateway.jsonDepth, .count,
+            meaning: "The nesting depth of a JSON body.",
             whenExceeded: "The request is refused."),
         Budget(
-            "http_json_values", per: .request, 1 << 18, .count,
-            meaning: "Values in the JSON of a body, without those in details and the like.",
+            "http_json_values", per: .request, gateway.jsonValues, .count,
+            meaning: "Values in a JSON body, not counting those inside details, results and progress.",
             whenExceeded: "The request is refused."),
         Budget(
-            "http_request_time", per: .connection, 10_000, .milliseconds,
+            "http_request_time", per: .connection, milliseconds(gateway.requestTime), .milliseconds,
             meaning: "How long an HTTP request may take to arrive.",
             whenExceeded: "The connection is closed."),
         Budget(
-            "http_read_time", per: .connection, 30_000, .milliseconds,
-            meaning: "How long an HTTP answer or a stream may stay unread.",
+            "http_read_time", per: .connection, milliseconds(gateway.readTime), .milliseconds,
+            meaning: "How long an HTTP response or stream may stay unread.",
             whenExceeded: "The connection is closed."),
         Budget(
-            "http_idle_time", per: .connection, 75_000, .milliseconds,
-            meaning: "How long an HTTP connection may be without a request.",
+            "http_idle_time", per: .connection, milliseconds(gateway.idleTime), .milliseconds,
+            meaning: "How long an HTTP connection may be idle.",
             whenExceeded: "The connection is closed."),
     ]
+
+    private static let gateway = GatewayLimits()
+
+    private static func milliseconds(_ time: Duration) -> Int { Int(time / .milliseconds(1)) }
 }

@@ -124,7 +124,7 @@ package struct JSONReader {
             let second = hexDigits()
             if second & 0xfc00 == 0xdc00 { code = 0x10000 + (code & 0x3ff) << 10 + second & 0x3ff }
         }
-        guard let scalar = Unicode.Scalar(code) else { throw WireError("half a surrogate pair at byte \(start)") }
+        guard let scalar = Unicode.Scalar(code) else { throw WireError("unpaired surrogate at byte \(start)") }
         return scalar
     }
 

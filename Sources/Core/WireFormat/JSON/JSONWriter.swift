@@ -1,3 +1,5 @@
+import BoardRules
+
 /// Writes JSON text (RFC 8259) without white space, and adds the commas.
 ///
 /// It does not check that names and ends are in the right places: the callers must take care of that.
@@ -5,7 +7,7 @@ package struct JSONWriter: Sendable {
     /// The bytes written so far.
     package private(set) var bytes: [UInt8] = []
     private var needsComma = false
-    /// `raw` leaves line breaks as they are: for a text that stands alone, and is no line of many.
+    /// `raw` leaves line breaks as they are: for a standalone document rather than JSON lines.
     private let keepsLineBreaks: Bool
 
     package init(keepsLineBreaks: Bool = false) {
@@ -44,6 +46,14 @@ package struct JSONWriter: Sendable {
         bytes.append(UInt8(ascii: "\""))
         var value = value
         value.withUTF8 { appendEscaped($0) }
+        bytes.append(UInt8(ascii: "\""))
+    }
+
+    /// A time as an RFC 3339 string.
+    mutating func time(_ value: JobTimestamp) {
+        separate()
+        bytes.append(UInt8(ascii: "\""))
+        value.appendRFC3339(to: &bytes)
         bytes.append(UInt8(ascii: "\""))
     }
 

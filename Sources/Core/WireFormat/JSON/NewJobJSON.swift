@@ -2,8 +2,8 @@ package import BoardRules
 
 /// Reads a job to post from a JSON object: a line of `post --from`, or the body of an HTTP post.
 ///
-/// For every key except `name`, `null` means the same as no value. A printed job is accepted too: the keys that the board
-/// itself sets are ignored. Lengths and other limits are checked by the board.
+/// The keys are those of `JobField.inputs`; for an optional one, `null` means no value. A printed job is accepted too: the keys
+/// that the board sets are ignored. Lengths and other limits are checked by the board.
 package enum NewJobJSON {
     /// Reads a whole text. `id` is the job's id if the text contains none; nil for a random one. Throws `invalid_argument` with a
     /// one-line message.
@@ -12,7 +12,7 @@ package enum NewJobJSON {
         do {
             value = try JSONReader.read(text)
         } catch {
-            throw invalid("not JSON: \(error.message)")
+            throw invalid("invalid JSON: \(error.message)")
         }
         return try read(value, of: text, otherwise: id)
     }
@@ -21,48 +21,45 @@ package enum NewJobJSON {
     package static func read(_ value: JSONValue, of text: [UInt8], otherwise id: JobID? = nil) throws(JobboardError) -> NewJob {
         guard let members = value.members else { throw invalid("a job must be an object") }
         var job = NewJob(id: id, name: "")
-        var seen: [String] = []
-        for member in members {
-            let key = member.name
-            guard !seen.contains(key) else { throw invalid("duplicate key \"\(key)\"") }
-            try set(key, member.value, of: text, in: &job)
-            seen.append(key)
+        for (index, member) in members.enumerated() {
+            guard !members[..<index].contains(where: { $0.name == member.name }) else {
+                throw invalid("duplicate key \"\(member.name)\"")
+            }
+            if let field = JobField.inputs.first(where: { $0.key == member.name }) {
+                if field.isRequired || !member.value.isNull { try set(field, to: member.value, of: text, in: &job) }
+            } else if !JobField.outputs.contains(where: { $0.key == member.name }) {
+                throw invalid("unknown key \(quoted(member.name))")
+            }
         }
-        guard seen.contains("name") else { throw invalid("\"name\" is missing") }
+        for field in requiredFields where !members.contains(where: { $0.name == field.key }) {
+            throw invalid("\"\(field.key)\" is missing")
+        }
         // The board can't tell "ended", the default, from no value.
         if job.keyMilliseconds != nil, members.contains(where: { $0.name == "key_until" && !$0.value.isNull }) {
-            throw invalid("\"key_until\" and \"key_for_ms\" exclude each other")
+            throw invalid("\"key_until\" and \"key_for_ms\" are mutually exclusive")
         }
         return job
     }
 
+    private static let requiredFields = JobField.inputs.filter(\.isRequired)
+
     private static func set(
-        _ key: String, _ value: JSONValue, of text: [UInt8], in job: inout NewJob
+        _ field: JobField, to value: JSONValue, of text: [UInt8], in job: inout NewJob
     ) throws(JobboardError) {
-        let isNull = value.isNull
-        switch key {
-        case "name": job.name = try string(key, value)
-        case "uuid": if !isNull { job.id = try uuid(key, value) }
-        case "details": if !isNull { job.details = [UInt8](text[value.range]) }
-        case "book": if !isNull { job.book = try book(value) }
-        case "priority": if !isNull { job.priority = try priority(value) }
-        case "key": if !isNull { job.key = try string(key, value) }
-        case "key_until": if !isNull { job.keyUntil = try keyEnd(value) }
-        case "key_for_ms": if !isNull { job.keyMilliseconds = try number(key, value, atMost: .max) }
-        case "on_conflict": if !isNull { job.onConflict = try conflict(value) }
-        case "not_before": if !isNull { job.notBefore = try moment(key, value) }
-        case "delay_ms": if !isNull { job.delayMilliseconds = try number(key, value, atMost: .max) }
-        case "expires_after_ms": if !isNull { job.expiresAfterMilliseconds = try number(key, value, atMost: .max) }
-        case "lease_ms": if !isNull { job.leaseMilliseconds = UInt32(try number(key, value, atMost: UInt64(UInt32.max))) }
-        case "max_failures": if !isNull { job.failureLimit = UInt32(try number(key, value, atMost: UInt64(UInt32.max))) }
-        case "max_lost_claims": if !isNull { job.lostClaimLimit = UInt32(try number(key, value, atMost: UInt64(UInt32.max))) }
-        case "tags": if !isNull { job.tags = try tags(value) }
-        case "traceparent": if !isNull { job.traceparent = try string(key, value) }
-        case "board", "state", "created_on", "last_modified", "position", "owner", "fence", "lease_until", "expires_on", "claims",
-            "failures", "lost_claims", "last_failure", "result", "session", "progress", "last_progress", "duplicate", "partial",
-            "follow_ups", "gone":
-            break
-        default: throw invalid("unknown key \(quoted(key))")
+        let key = field.key
+        switch field.input {
+        case .text(let store): store(&job, try string(key, value))
+        case .uint64(let store): store(&job, try number(key, value, atMost: .max))
+        case .uint32(let store): store(&job, UInt32(try number(key, value, atMost: UInt64(UInt32.max))))
+        case .time(let store): store(&job, try moment(key, value))
+        case .json(let store): store(&job, [UInt8](text[value.range]))
+        case .uuid(let store): store(&job, try uuid(key, value))
+        case .book(let store): store(&job, try book(value))
+        case .priority(let store): store(&job, try priority(value))
+        case .keyEnd(let store): store(&job, try keyEnd(value))
+        case .keyConflict(let store): store(&job, try conflict(value))
+        case .texts(let store): store(&job, try strings(key, value))
+        case nil: break
         }
     }
 
@@ -82,11 +79,11 @@ package enum NewJobJSON {
         return JobBook(uuid: id, name: name)
     }
 
-    private static func tags(_ value: JSONValue) throws(JobboardError) -> [String] {
-        guard let items = value.items else { throw invalid("\"tags\" must be a list of strings") }
-        var tags: [String] = []
-        for item in items { tags.append(try string("tags", item)) }
-        return tags
+    private static func strings(_ key: String, _ value: JSONValue) throws(JobboardError) -> [String] {
+        guard let items = value.items else { throw invalid("\"\(key)\" must be an array of strings") }
+        var strings: [String] = []
+        for item in items { strings.append(try string(key, item)) }
+        return strings
     }
 
     private static func string(_ key: String, _ value: JSONValue) throws(JobboardError) -> String {
@@ -133,7 +130,7 @@ package enum NewJobJSON {
 
     private static func number(_ key: String, _ value: JSONValue, atMost limit: UInt64) throws(JobboardError) -> UInt64 {
         guard let number = value.unsigned, number <= limit else {
-            throw invalid("\"\(key)\" must be a whole number from 0 to \(limit)")
+            throw invalid("\"\(key)\" must be an integer from 0 to \(limit)")
         }
         return number
     }

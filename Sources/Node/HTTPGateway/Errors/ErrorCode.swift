@@ -17,60 +17,62 @@ struct ErrorCode: Sendable {
 
     static let all: [ErrorCode] = [
         .init(
-            "invalid_argument", 400, "Invalid argument", "The request makes no sense as it stands; `key` names what is wrong.",
-            "Correct the request. Sending it again unchanged gives the same answer."),
+            "invalid_argument", 400, "Invalid argument", "The request is invalid; `key` names the offending field.",
+            "Correct the request. Retrying it unchanged fails again."),
         .init(
-            "unauthorized", 401, "Unauthorized", "The caller did not say who it is.", "Send credentials."),
+            "unauthorized", 401, "Unauthorized", "The request has no credentials.", "Send credentials."),
         .init(
-            "forbidden", 403, "Forbidden", "The caller may not do this, or the request came from a foreign web page.",
-            "Use an allowed name of the node (http_hosts) or a page of an allowed origin (http_origins)."),
-        .init("not_found", 404, "Not found", "There is no such job, board or route.", "Check the address."),
+            "forbidden", 403, "Forbidden", "The caller lacks permission, or the request's host or origin is not allowed.",
+            "Use a host name listed in http_hosts, or an origin listed in http_origins."),
+        .init("not_found", 404, "Not found", "There is no such job, board or route.", "Check the URL."),
         .init(
             "unclaimable", 409, "Unclaimable",
             "The job can't be claimed now: `owner` has claimed it until `lease_until`, or `reason` says why.",
-            "Claim the next job of the board instead."),
+            "Claim the board's next job instead."),
         .init(
-            "not_owner", 409, "Not the owner", "Another owner holds the job.",
-            "Stop working on it: the claim has expired or was taken away."),
-        .init("not_claimed", 409, "Not claimed", "The job is not claimed.", "Claim it again before you go on."),
+            "not_owner", 409, "Not the owner", "Another worker owns the job.",
+            "Stop working on it: your claim expired or was released."),
+        .init("not_claimed", 409, "Not claimed", "The job is not claimed.", "Claim it again before you continue."),
         .init(
-            "stale_fence", 409, "Stale fence", "The job was claimed again since this fence was given.",
+            "stale_fence", 409, "Stale fence", "The job has been claimed again since this fence was issued.",
             "Stop working on it: another claim has replaced this one."),
         .init(
-            "duplicate", 409, "Duplicate", "A job with this uuid was posted before, with other content.",
-            "Use a new uuid for new work."),
+            "duplicate", 409, "Duplicate", "A job with this uuid but different content exists, or another job holds the key.",
+            "Use a new uuid or key for new work."),
         .init(
             "not_trashed", 409, "Not in the trash", "The job is on the board or complete.",
-            "Move it to the trash first, if that is what you want."),
+            "Trash the job first."),
         .init(
-            "paused", 409, "Paused", "The board, or jobs of this name, take no posts for now; `message` says why.",
-            "Try again when they are resumed. Follow-up jobs of a consume are let through."),
+            "paused", 409, "Paused", "Posts are paused for this board or job name; `message` says why.",
+            "Retry after posts are resumed. Follow-up jobs of a consume are still accepted."),
         .init(
             "idempotency_key_reused", 422, "Idempotency key reused",
-            "The key was used for a request that asked for something else.",
-            "Take a new key for a new request, and the same key only to repeat one."),
+            "The key was already used for a different request.",
+            "Use a new key for each request, and reuse a key only to retry."),
         .init(
-            "compacted", 410, "Compacted", "The events asked for are no longer kept; `oldest` is the first that is, when known.",
+            "compacted", 410, "Compacted",
+            "The requested events were discarded; `oldest` is the first available position, if known.",
             "List the jobs again and continue with the events after the list's position."),
         .init(
-            "session_expired", 410, "Session expired", "The session is gone, and with it the memory of its requests.",
-            "Check what was done, then begin again."),
+            "session_expired", 410, "Session expired", "The session expired or was closed, and its claims are lost.",
+            "Stop working on its jobs and open a new session."),
         .init(
-            "moved", 503, "Moved", "Another part of the cluster has the board, and it could not be reached in time.",
-            "Try again."),
-        .init("too_large", 413, "Too large", "The request is larger than `limit` allows.", "Send less at once."),
+            "moved", 503, "Moved", "The board is in another part of the cluster, which could not be reached in time.",
+            "Retry."),
         .init(
-            "overloaded", 429, "Overloaded", "The node has too much to do, or too many connections, waits or streams are open.",
-            "Try again after the time in Retry-After."),
-        .init("internal", 500, "Internal error", "A fault of the server.", "Report it with the request_id."),
-        .init("unsupported", 501, "Unsupported", "The cluster does not know this operation yet.", "Upgrade all nodes."),
+            "too_large", 413, "Too large", "The request exceeds the size in `limit`.", "Make the request smaller, or split it."),
+        .init(
+            "overloaded", 429, "Overloaded", "The node is too busy, or too many connections, long polls or streams are open.",
+            "Retry after the delay in Retry-After."),
+        .init("internal", 500, "Internal error", "The server hit an unexpected error.", "Report it with the request_id."),
+        .init("unsupported", 501, "Unsupported", "The cluster does not support this operation yet.", "Upgrade all nodes."),
         .init(
             "unavailable", 503, "Unavailable",
-            "There was no leader or no majority in time. Status 503: nothing was done. Status 504: it may have been done.",
-            "After 503 try again. After 504 look at the job first; a post with a uuid of your own can simply be repeated."),
+            "No leader or quorum was available in time. With 503 the request had no effect; with 504 it may have had one.",
+            "After 503, retry. After 504, check the job first; a post with your own uuid is always safe to retry."),
         .init(
-            "read_only", 507, "Read-only", "The cluster takes no posts because disks are nearly full or memory.",
-            "Wait until there is space again; trying another node does not help. Claims and consumes still work."),
+            "read_only", 507, "Read-only", "The cluster refuses posts because disk space or memory is low.",
+            "Free some space or wait; trying another node does not help. Claims and consumes still work."),
     ]
 
     static func find(_ code: String) -> ErrorCode? {

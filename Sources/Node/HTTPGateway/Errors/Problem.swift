@@ -76,6 +76,25 @@ struct Problem: Error, Sendable, Equatable {
 }
 
 extension Problem {
+    /// Maps any error that a route throws, usually one of the client library.
+    init(_ error: any Error) {
+        if let problem = error as? Problem {
+            self = problem
+            return
+        }
+        let error = error as? JobboardError ?? JobboardError(.internal, "\(error)")
+        if error.code == .cancelled || error.code == .closed {
+            // Either the node is stopping, or the client has disconnected and won't see the response.
+            self = .shuttingDown
+        } else {
+            let code = error.code.rawValue
+            self.init(ErrorCode.find(code) == nil ? "internal" : code, error.message)
+        }
+        outcome = error.outcome.name
+        (owner, fence, leaseUntil) = (error.owner, error.fence, error.leaseUntil)
+        (reason, oldest) = (error.reason?.rawValue, error.oldest)
+    }
+
     static func invalid(_ message: String, key: String? = nil) -> Problem {
         Problem("invalid_argument", message, key: key)
     }

@@ -1,3 +1,5 @@
+import Jobboard
+import WireFormat
 import BoardRules
 
 /// A reader's way through the events of all boards: from the shared tail, or while it is further behind from the node.
@@ -83,10 +85,11 @@ struct EventReader: Sendable {
     }
 
     private func collect(limit: Int) async -> Collected {
-        var watch = services.client.events(from: beginsWithOldest && position == 0 ? 0 : position + 1)
+        let start = beginsWithOldest && position == 0 ? 0 : position + 1
+        var watch = services.client.near.watchAllBoards(from: start).makeAsyncIterator()
         var collected = Collected()
         var bytes = 0
-        do throws(Problem) {
+        do {
             while collected.events.count < limit, collected.examined < Self.mostInTurn, bytes < EventTail.sliceBytes {
                 guard let event = try await watch.next() else { break }
                 collected.position = event.position
@@ -98,7 +101,7 @@ struct EventReader: Sendable {
                 guard case .tooOld = services.tail.events(after: event.position, limit: 0) else { break }
             }
         } catch {
-            collected.problem = error
+            collected.problem = Problem(error)
         }
         return collected
     }

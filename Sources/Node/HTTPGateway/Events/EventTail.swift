@@ -1,3 +1,4 @@
+import Jobboard
 import BoardRules
 import DequeModule
 import Logging
@@ -52,20 +53,20 @@ final class EventTail: Sendable {
     /// Follows the node until the task is cancelled.
     func run(_ client: BoardClient) async {
         while !Task.isCancelled {
-            do throws(Problem) {
+            do throws(JobboardError) {
                 try await follow(client)
             } catch {
-                logger.debug("events can't be followed for now", metadata: ["jobboard.error": "\(error.message)"])
+                logger.debug("can't follow events; retrying", metadata: ["jobboard.error": "\(error.message)"])
             }
             try? await Task.sleep(for: .milliseconds(200))
         }
     }
 
-    private func follow(_ client: BoardClient) async throws(Problem) {
-        let status = try await client.status()
+    private func follow(_ client: BoardClient) async throws(JobboardError) {
+        let status = try await client.near.status(timeout: BoardClient.statusTimeout)
         guard status.role != .repairing else { return }
         begin(after: status.position)
-        var events = client.events(from: status.position + 1)
+        var events = client.near.watchAllBoards(from: status.position + 1).makeAsyncIterator()
         while let event = try await events.next() { add(event) }
     }
 

@@ -21,7 +21,7 @@ enum BoardMetrics {
         }
         text.head("board_ready", "gauge", "Jobs that can be claimed now, by board.")
         for board in rows { text.line("board_ready", labels + [("board", board.name)], Double(board.ready)) }
-        text.head("board_oldest_ready_seconds", "gauge", "How long the first ready job of a board has been ready.")
+        text.head("board_oldest_ready_seconds", "gauge", "How long a board's first ready job has been claimable.")
         for board in rows {
             let age = board.readySince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
             text.line("board_oldest_ready_seconds", labels + [("board", board.name)], age)

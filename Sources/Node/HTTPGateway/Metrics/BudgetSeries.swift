@@ -7,7 +7,7 @@ struct BudgetSeries: Sendable {
     ) { $0.used }
     static let limit = BudgetSeries(name: "budget_limit", kind: "gauge", help: "The limit of a budget.") { $0.limit }
     static let refused = BudgetSeries(
-        name: "budget_refused_total", kind: "counter", help: "Times that something was refused, shed or dropped for a budget."
+        name: "budget_refused_total", kind: "counter", help: "How often something was refused or dropped because of a budget."
     ) { $0.refused }
 
     let name: String

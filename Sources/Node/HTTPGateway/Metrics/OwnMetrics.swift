@@ -7,7 +7,7 @@ enum OwnMetrics {
         let status = services.facts.status
         let labels = [("cluster", status?.cluster ?? services.settings.cluster), ("node", status.map { "\($0.node)" } ?? "")]
         var text = MetricsText()
-        text.head("build_info", "gauge", "The version that runs.")
+        text.head("build_info", "gauge", "The running version.")
         text.line("build_info", labels + [("version", services.settings.version)], 1)
         add(services.meters.reading, services.activity.count, labels, to: &text)
         // Beside a node they are among that node's, since a series has one head.
@@ -31,13 +31,13 @@ enum OwnMetrics {
     ) {
         text.head("http_connections", "gauge", "Open HTTP connections.")
         text.line("http_connections", labels, Double(counts.connections))
-        text.head("http_waits", "gauge", "HTTP requests that wait, and streams.")
+        text.head("http_waits", "gauge", "Open long polls and event streams.")
         text.line("http_waits", labels, Double(waits))
         text.head("http_responses_total", "counter", "HTTP responses by status.")
         for (status, count) in counts.answers.sorted(by: { $0.key < $1.key }) {
             text.line("http_responses_total", labels + [("status", "\(status)")], Double(count))
         }
-        text.head("request_seconds", "histogram", "How long HTTP requests took, by operation; not those that wait.")
+        text.head("request_seconds", "histogram", "HTTP request latency by operation, excluding long polls.")
         for (name, times) in counts.operations.sorted(by: { $0.key < $1.key }) {
             text.histogram("request_seconds", labels + [("op", name)], times)
         }
@@ -46,11 +46,11 @@ enum OwnMetrics {
     /// Under the names that Prometheus' own libraries use.
     private static func add(_ process: ProcessReading, _ labels: [(String, String)], to text: inout MetricsText) {
         let readings = [
-            ("cpu_seconds_total", "counter", "Processor time spent.", process.cpuSeconds),
+            ("cpu_seconds_total", "counter", "CPU time used.", process.cpuSeconds),
             ("resident_memory_bytes", "gauge", "Memory in use.", Double(process.residentBytes)),
             ("threads", "gauge", "Threads.", Double(process.threads)),
             ("open_fds", "gauge", "Open files and sockets.", Double(process.openFiles)),
-            ("start_time_seconds", "gauge", "When the process began, since 1970.", process.startedAt),
+            ("start_time_seconds", "gauge", "Process start time, in seconds since 1970.", process.startedAt),
         ]
         for (name, kind, help, value) in readings {
             text.head(name, kind, help, prefix: "process_")

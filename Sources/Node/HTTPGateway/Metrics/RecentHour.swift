@@ -1,3 +1,4 @@
+import Jobboard
 import BoardRules
 import DequeModule
 import NIOConcurrencyHelpers
@@ -67,14 +68,14 @@ final class RecentHour: Sendable {
     private static func leader(_ services: Services) async -> NodeStatus? {
         guard let status = services.facts.status, status.role != .leader else { return services.facts.status }
         guard let leader = status.members.first(where: { $0.node == status.leader }) else { return nil }
-        return try? await services.client.status(of: leader.clientAddress, timeout: .seconds(1))
+        return try? await services.client.near.status(of: leader.clientAddress, timeout: .seconds(1))
     }
 
     private static func boards(_ client: BoardClient) async -> [BoardsPage.Board]? {
         var boards: [BoardsPage.Board] = []
         var next: String? = ""
         while let name = next, boards.count < mostBoards {
-            guard let page = try? await client.boards(from: name, fresh: false) else { return nil }
+            guard let page = try? await client.near.boards(from: name, consistency: .stale) else { return nil }
             boards += page.boards
             next = page.next
         }
@@ -101,14 +102,5 @@ final class RecentHour: Sendable {
             state.samples.append([Double(now.milliseconds)] + rates + gauges)
             if state.samples.count > Self.kept { state.samples.removeFirst() }
         }
-    }
-}
-
-extension JSONWriter {
-    /// With two digits after the point, or as null.
-    mutating func number(_ value: Double?) {
-        guard let value, value.isFinite else { return null() }
-        let rounded = (value * 100).rounded() / 100
-        raw(Array((Int64(exactly: rounded).map { "\($0)" } ?? "\(rounded)").utf8))
     }
 }

@@ -33,7 +33,7 @@ struct HealthCheck: Sendable, Equatable {
 
     static func response(_ checks: [HealthCheck], _ request: RouteRequest) throws(Problem) -> RouteResponse {
         if let failed = checks.first(where: { !$0.isPassed }), request.text("verbose") == nil {
-            throw Problem("unavailable", "failed: \(failed.name)")
+            throw Problem("unavailable", "health check failed: \(failed.name)")
         }
         guard request.text("verbose") != nil else { return .text("ok\n") }
         let lines = checks.map { "\($0.isPassed ? "ok    " : "FAILED") \($0.name)\n" }.joined()

@@ -2,9 +2,10 @@ import HTTPTypes
 
 /// One operation of the HTTP interface. The router, the checks of requests and the OpenAPI document are all made from these.
 ///
-/// A new operation is a new `Route` in one of the lists that `RouteTable.all` joins, and a method of `BoardClient`.
+/// A new operation is a new `Route` in one of the lists that `RouteTable.all` joins.
 struct Route: Sendable {
-    typealias Handler = @Sendable (RouteRequest, Services) async throws(Problem) -> RouteResponse
+    /// Throws a `Problem` or a `JobboardError`.
+    typealias Handler = @Sendable (RouteRequest, Services) async throws -> RouteResponse
 
     /// What a route answers when all goes well.
     struct Answer: Sendable {

@@ -36,49 +36,11 @@ struct RouteRequest: Sendable {
         text.utf8.count >= 2 && text.hasPrefix("\"") && text.hasSuffix("\"") ? String(text.dropFirst().dropLast()) : text
     }
 
-    /// How long a claim is to last.
-    func claimLength() throws(Problem) -> BoardClient.ClaimLength {
-        guard let session = body.session else { return .lease(body.milliseconds("lease_ms")) }
-        guard body.number("lease_ms") == nil else {
-            throw .invalid("a claim that a session owns has no lease: leave out lease_ms or session", key: "lease_ms")
-        }
-        return .session(session)
-    }
-
     /// A wait as the client asked for it, shortened at random by up to a sixteenth, so that clients that began together don't
     /// come back together.
     func wait(_ milliseconds: UInt64?) -> Duration {
         guard let milliseconds, milliseconds > 0 else { return .zero }
         let longest = min(milliseconds, Schemas.longestWait)
         return .milliseconds(Int64(longest - .random(in: 0...longest / 16)))
-    }
-}
-
-/// The JSON body of a request, or an object in it. Its fields have been checked; an absent one and null are both nil.
-struct RequestJSON: Sendable {
-    let text: [UInt8]
-    let value: JSONValue?
-
-    private func member(_ name: String) -> JSONValue? {
-        value?.members?.first { $0.name == name }.flatMap { $0.value.isNull ? nil : $0.value }
-    }
-
-    func string(_ name: String) -> String? { member(name)?.string }
-    func number(_ name: String) -> UInt64? { member(name)?.unsigned }
-    func flag(_ name: String) -> Bool? { if case .bool(let flag) = member(name)?.content { flag } else { nil } }
-    func has(_ name: String) -> Bool { member(name) != nil }
-    func items(_ name: String) -> [JSONValue]? { member(name)?.items }
-    func strings(_ name: String) -> [String] { (items(name) ?? []).compactMap(\.string) }
-    /// The token of a session.
-    var session: SessionToken? { string("session").flatMap { SessionToken($0) } }
-    func object(_ name: String) -> RequestJSON? { member(name).map { RequestJSON(text: text, value: $0) } }
-
-    /// The JSON text of a field, byte for byte; null counts as a value here.
-    func json(_ name: String) -> [UInt8]? {
-        value?.members?.first { $0.name == name }.map { Array(text[$0.value.range]) }
-    }
-
-    func milliseconds(_ name: String) -> Duration? {
-        number(name).map { .milliseconds(Int64(clamping: $0)) }
     }
 }

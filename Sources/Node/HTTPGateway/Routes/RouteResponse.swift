@@ -1,3 +1,5 @@
+import Jobboard
+import BoardRules
 import NIOCore
 import WireFormat
 
@@ -17,6 +19,8 @@ struct RouteResponse: Sendable {
         case minPosition = "min-position"
         /// What the asked node had.
         case stale
+
+        var consistency: ReadConsistency { self == .linearizable ? .linearizable : .stale }
     }
 
     var status = 200
@@ -35,6 +39,14 @@ struct RouteResponse: Sendable {
         write(&writer)
         return RouteResponse(status: status, body: .bytes(writer.bytes))
     }
+
+    static func json(read: Read, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
+        var response = json(200, write)
+        response.read = read
+        return response
+    }
+
+    static func job(_ job: Job) -> RouteResponse { .json { $0.write(job) } }
 
     static func text(_ text: String, type: String = "text/plain; charset=utf-8", status: Int = 200) -> RouteResponse {
         RouteResponse(status: status, mediaType: type, body: .bytes(Array(text.utf8)))

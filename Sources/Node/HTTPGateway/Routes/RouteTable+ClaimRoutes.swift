@@ -1,3 +1,4 @@
+import Jobboard
 import BoardRules
 import HTTPTypes
 import WireFormat
@@ -6,19 +7,19 @@ extension RouteTable {
     static let claims: [Route] = [
         Route(
             method: .post, path: "/v1/claim", operation: "claimFromBoards",
-            summary: "Claims jobs of whichever of several boards has any, and waits when none has.",
+            summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
             body: Schemas.claimFromBoards,
-            answers: [.json("What was claimed; empty when there was nothing in time.", Schemas.jobs)],
-            refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it is several writes"
-        ) { request, services throws(Problem) in
+            answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
+            refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
+        ) { request, services in
             let claim = Claim(request.body, try request.claimLength())
             let wait = request.wait(request.body.number("wait_ms"))
             return claimed(try await claim.run(services.client, wait: wait), by: claim.who, services)
         }
     ]
 
-    /// The answer to a claim. Jobs of a client that is gone go back to their boards, since they would otherwise wait until their
-    /// leases expire.
+    /// The answer to a claim. If the client has disconnected, its jobs are abandoned rather than left until their leases
+    /// expire.
     static func claimed(_ jobs: [Job], by who: String, _ services: Services) -> RouteResponse {
         var response = RouteResponse.json { json in
             json.beginObject()
@@ -30,7 +31,7 @@ extension RouteTable {
         }
         // With an idempotency key it can ask again.
         guard !services.client.hasKey else { return response }
-        response.unsent = { await services.client.giveBack(jobs, who: who) }
+        response.unsent = { await services.client.abandonAll(jobs, who: who) }
         return response
     }
 }
@@ -56,10 +57,10 @@ private struct Claim: Sendable {
         }
     }
 
-    func run(_ client: BoardClient, wait: Duration) async throws(Problem) -> [Job] {
+    func run(_ client: BoardClient, wait: Duration) async throws -> [Job] {
         var jobs: [Job] = []
         for board in inRandomOrder where jobs.count < count {
-            do throws(Problem) {
+            do {
                 jobs += try await next(board, count - jobs.count, client, wait: .zero)
             } catch {
                 // What was claimed before is answered.
@@ -85,22 +86,22 @@ private struct Claim: Sendable {
         return order
     }
 
-    /// Waits at all boards at once. Should several have a job at the same moment, the later ones give theirs back.
-    private func first(_ client: BoardClient, wait: Duration) async throws(Problem) -> [Job] {
-        let result = await withTaskGroup(of: Result<[Job], Problem>.self) { group in
+    /// Waits at all boards at once. Should several have a job at the same moment, the later ones abandon theirs.
+    private func first(_ client: BoardClient, wait: Duration) async throws -> [Job] {
+        let result = await withTaskGroup(of: Result<[Job], any Error>.self) { group in
             for board in boards {
                 group.addTask {
-                    do throws(Problem) {
+                    do {
                         return .success(try await next(board.name, count, client, wait: wait))
                     } catch {
                         return .failure(error)
                     }
                 }
             }
-            var answer = Result<[Job], Problem>.success([])
+            var answer = Result<[Job], any Error>.success([])
             for await result in group {
                 switch (result, answer) {
-                case (.success(let jobs), .success(let known)) where !known.isEmpty: await client.giveBack(jobs, who: who)
+                case (.success(let jobs), .success(let known)) where !known.isEmpty: await client.abandonAll(jobs, who: who)
                 case (.success(let jobs), _) where !jobs.isEmpty:
                     answer = result
                     group.cancelAll()
@@ -113,7 +114,7 @@ private struct Claim: Sendable {
         return try result.get()
     }
 
-    private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws(Problem) -> [Job] {
+    private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {
         try await client.claimNext(
             on: board, who: who, count: count, wait: wait, length, priorities: priorities, name: name)
     }

@@ -3,24 +3,24 @@ import HTTPTypes
 extension RouteTable {
     static let console: [Route] = [
         Route(
-            method: .get, path: "/", operation: "getConsole", summary: "The console, for browsers.",
+            method: .get, path: "/", operation: "getConsole", summary: "Serves the web console.",
             answers: [Route.Answer(note: "A web page.", content: ["text/html": nil])]
-        ) { _, services throws(Problem) in
+        ) { _, services in
             var response = try file(ConsoleFile.page)
             response.headers.append(("Content-Security-Policy", policy(services.settings)))
             response.headers.append(("Referrer-Policy", "no-referrer"))
             return response
         },
         Route(
-            method: .get, path: "/console/{file}", operation: "getConsoleFile", summary: "A file of the console.",
+            method: .get, path: "/console/{file}", operation: "getConsoleFile", summary: "Serves a file of the web console.",
             answers: [
                 Route.Answer(note: "Scripts and styles.", content: ["text/javascript": nil, "text/css": nil, "text/html": nil])
             ], refusals: ["not_found"]
-        ) { request, _ throws(Problem) in try file(request.path("file")) },
+        ) { request, _ in try file(request.path("file")) },
     ]
 
     private static func file(_ name: String) throws(Problem) -> RouteResponse {
-        guard let file = ConsoleFile.find(name) else { throw .notFound("the console has no such file") }
+        guard let file = ConsoleFile.find(name) else { throw Problem.notFound("no such console file") }
         // Browsers ask each time whether it has changed: after an upgrade, old scripts would not fit a new page.
         return RouteResponse(
             mediaType: "\(file.mediaType); charset=utf-8", headers: [("Cache-Control", "no-cache")], body: .bytes(file.bytes),

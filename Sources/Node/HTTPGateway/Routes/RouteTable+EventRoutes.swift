@@ -6,35 +6,35 @@ extension RouteTable {
     private static let parameters = [
         Parameter(
             "from", Schemas.cursor,
-            "The first position wanted, 0 for the oldest kept, or the cursor of the last event seen. Default: new events."),
-        Parameter("kinds", Schemas.eventKind, "Only these events.", isList: true),
-        Parameter("filter", Schemas.filter, "Only events that meet it, such as \"name^=re failure~timeout\"."),
+            "The position to start at, 0 for the oldest available, or the cursor of the last event seen. Default: new events."),
+        Parameter("kinds", Schemas.eventKind, "Only these kinds of event.", isList: true),
+        Parameter("filter", Schemas.filter, "Only events that match, such as \"name^=re failure~timeout\"."),
         Parameter("job", Schemas.uuid, "Only events of this job."),
-        Parameter("limit", .number(1...largestNumber), "Of a JSON page; more than 1,000 counts as 1,000. Default: 100."),
-        Parameter("wait_ms", Schemas.wait, "Of a JSON page: how long to wait for the first event."),
+        Parameter("limit", .number(1...largestNumber), "The size of a JSON page; capped at 1,000. Default: 100."),
+        Parameter("wait_ms", Schemas.wait, "For a JSON page: how long to wait for the first event."),
     ]
     private static let answers = [
         Route.Answer(
-            note: "A page of events, or an endless stream of them, by the header field Accept.",
+            note: "A page or an endless stream of events, depending on the Accept header.",
             content: ["application/json": Schemas.eventsPage, "text/event-stream": nil, "application/x-ndjson": nil])
     ]
 
     static let events: [Route] = ["/v1/events", "/v1/boards/{board}/events"].map { path in
         Route(
             method: .get, path: path, operation: path == "/v1/events" ? "watchAllEvents" : "watchEvents",
-            summary: "Gives events, each once and in order.", query: parameters,
+            summary: "Returns events in order, each exactly once.", query: parameters,
             headers: [
-                Parameter("Last-Event-ID", Schemas.cursor, "The cursor or position of the last event seen; wins over \"from\".")
+                Parameter("Last-Event-ID", Schemas.cursor, "The cursor or position of the last event seen; overrides \"from\".")
             ],
             answers: answers, refusals: ["compacted", "unavailable"], waits: true, handler: events)
     }
 
-    private static func events(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
+    private static func events(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         guard let last = await services.tail.begun(within: services.settings.limits.answerTime) else {
-            throw Problem("unavailable", "this node can't tell its events yet")
+            throw Problem("unavailable", "this node can't serve events yet; retry shortly")
         }
         let conditions = try request.filter()
-        if let refusal = conditions.refusalForEvents { throw .invalid(refusal.message, key: "filter") }
+        if let refusal = conditions.refusalForEvents { throw Problem.invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
             board: request.path["board"], kinds: (request.query["kinds"] ?? []).compactMap { JobEvent.Kind(name: $0) },
             job: request.text("job").flatMap { JobID($0) }, matcher: FilterMatcher(conditions, now: Clock.now))
@@ -58,7 +58,7 @@ extension RouteTable {
     /// Reads the first events before the answer begins, since only then it can still say that they are no longer kept.
     private static func stream(
         _ form: EventText.Form, _ filter: EventFilter, _ reader: EventReader, _ services: Services, _ type: String
-    ) async throws(Problem) -> RouteResponse {
+    ) async throws -> RouteResponse {
         var reader = reader
         let first = try await reader.next(limit: 256, limitBehind: 1, wait: .zero)
         let position = reader.position
@@ -75,7 +75,7 @@ extension RouteTable {
 
     private static func page(
         _ request: RouteRequest, _ filter: EventFilter, _ reader: EventReader
-    ) async throws(Problem) -> RouteResponse {
+    ) async throws -> RouteResponse {
         var reader = reader
         let limit = Int(min(request.number("limit") ?? 100, 1000))
         let end = ContinuousClock.now + request.wait(request.number("wait_ms"))

@@ -1,3 +1,4 @@
+import Jobboard
 import BoardRules
 import HTTPTypes
 import WireFormat
@@ -6,50 +7,37 @@ extension RouteTable {
     static let explanations: [Route] = [
         Route(
             method: .get, path: "/v1/boards/{board}/jobs/{id}/explain", operation: "explainJob",
-            summary: "Says why a job is not running.", answers: [.json("Every reason that holds.", Schemas.jobExplanation)],
+            summary: "Explains why a job is not running.", answers: [.json("All reasons that apply.", Schemas.jobExplanation)],
             refusals: ["not_found", "unavailable"]
-        ) { request, services throws(Problem) in try await explain(request, services, on: request.board) },
+        ) { request, services in try await explain(request, services, on: request.board) },
         Route(
             method: .get, path: "/v1/jobs/{id}/explain", operation: "findExplanation",
-            summary: "Says why a job is not running, if its board is not known.",
-            answers: [.json("Every reason that holds.", Schemas.jobExplanation)], refusals: ["not_found", "unavailable"]
-        ) { request, services throws(Problem) in
-            let board = try await services.client.job(request.job, on: nil, fresh: true).board
+            summary: "Finds a job on any board and explains why it is not running.",
+            answers: [.json("All reasons that apply.", Schemas.jobExplanation)], refusals: ["not_found", "unavailable"]
+        ) { request, services in
+            let board = try await services.client.leading.findJob(request.job).board
             return try await explain(request, services, on: board)
         },
         Route(
             method: .get, path: "/v1/boards/{board}/explain-claim", operation: "explainClaim",
-            summary: "Says what a worker would get now, and if nothing, why. Claims nothing.",
+            summary: "Shows which job a worker would get now, or why there is none, without claiming it.",
             query: [
-                Parameter("who", Schemas.name, "The name under which the worker claims. It makes no difference yet."),
-                Parameter("name", Schemas.name, "Only jobs of this name."),
-                Parameter("priority", Schemas.priority, "Only jobs of these priorities.", isList: true),
-            ], answers: [.json("The job, or all reasons.", Schemas.claimExplanation)], refusals: ["unavailable"]
-        ) { request, services throws(Problem) in
+                Parameter("who", Schemas.name, "The worker's name. It does not affect the result."),
+                Parameter("name", Schemas.name, "Only jobs with this name."),
+                Parameter("priority", Schemas.priority, "Only jobs with these priorities.", isList: true),
+            ], answers: [.json("The job, or the reasons why there is none.", Schemas.claimExplanation)], refusals: ["unavailable"]
+        ) { request, services in
             let priorities = JobPriorities(words: request.query["priority"] ?? [])
-            let explanation = try await services.client.explainClaim(
-                on: request.board, who: request.text("who") ?? "worker", priorities: priorities, name: request.text("name"))
+            let explanation = try await services.client.leading.explainClaim(
+                worker: request.text("who") ?? "worker", priorities: priorities, name: request.text("name"), board: request.board)
             return .json(read: .linearizable) { $0.write(explanation) }
         },
     ]
 
     private static func explain(
         _ request: RouteRequest, _ services: Services, on board: String
-    ) async throws(Problem) -> RouteResponse {
-        let explanation = try await services.client.explain(request.job, on: board)
+    ) async throws -> RouteResponse {
+        let explanation = try await services.client.leading.explain(request.job, board: board)
         return .json(read: .linearizable) { $0.write(explanation) }
-    }
-}
-
-extension RouteRequest {
-    /// The parameter `filter`, with conditions that were given as parameters of their own.
-    func filter(adding parameters: [JobFilter.Term?] = []) throws(Problem) -> JobFilter {
-        do throws(JobboardError) {
-            var filter = try JobFilter(text("filter") ?? "")
-            for case .some(let term) in parameters { try filter.add(term) }
-            return filter
-        } catch {
-            throw .invalid(error.message, key: "filter")
-        }
     }
 }

@@ -1,42 +1,44 @@
+import Jobboard
 import Primitives
 import HTTPTypes
 import WireFormat
 
 extension RouteTable {
-    private static let answers = [Route.Answer(note: "It is.", content: ["text/plain": nil])]
-    private static let verbose = Parameter("verbose", .text(bytes: 0...8), "A line for each check.")
+    private static let answers = [Route.Answer(note: "All checks passed.", content: ["text/plain": nil])]
+    private static let verbose = Parameter("verbose", .text(bytes: 0...8), "Prints one line per check.")
 
     static let health: [Route] = [
         Route(
-            method: .get, path: "/livez", operation: "isLive", summary: "Whether the node's process works.", query: [verbose],
+            method: .get, path: "/livez", operation: "isLive", summary: "Checks that the node's process is responsive.",
+            query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
             method: .get, path: "/healthz", operation: "isHealthy", summary: "The same as /livez.", query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
-            method: .get, path: "/readyz", operation: "isReady", summary: "Whether the node can serve clients.",
-            query: [verbose, Parameter("local", .bool, "Leaves out whether there is a leader: stale reads need none.")],
+            method: .get, path: "/readyz", operation: "isReady", summary: "Checks that the node can serve clients.",
+            query: [verbose, Parameter("local", .bool, "Skips the check for a leader, which stale reads don't need.")],
             answers: answers, refusals: ["unavailable"]
-        ) { request, services throws(Problem) in
-            let status = try? await services.client.status(timeout: .seconds(1))
+        ) { request, services in
+            let status = try? await services.client.near.status(timeout: .seconds(1))
             let checks = HealthCheck.ready(status, isClosing: services.activity.isClosing)
             return try HealthCheck.response(checks.filter { $0.isLocal || request.flag("local") != true }, request)
         },
         Route(
-            method: .get, path: "/metrics", operation: "getMetrics", summary: "Metrics of this node for Prometheus.",
+            method: .get, path: "/metrics", operation: "getMetrics", summary: "Returns this node's Prometheus metrics.",
             answers: [Route.Answer(note: "Prometheus text, version 0.0.4.", content: ["text/plain": nil])]
-        ) { _, services throws(Problem) in
-            var status = try? await services.client.status(timeout: .seconds(2))
+        ) { _, services in
+            var status = try? await services.client.near.status(timeout: BoardClient.statusTimeout)
             status?.budgets += services.budgets
             let node = services.settings.own.map { ClusterMetrics.text([.init(address: $0, status: status)]) } ?? ""
             return .text(node + OwnMetrics.text(services), type: "text/plain; version=0.0.4; charset=utf-8")
         },
     ]
 
-    private static func live(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
+    private static func live(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         // Beside no node, that this runs is all there is to say.
         guard services.settings.own != nil else { return try HealthCheck.response([], request) }
-        let status = try? await services.client.status(timeout: .seconds(5))
+        let status = try? await services.client.near.status(timeout: .seconds(5))
         return try HealthCheck.response([HealthCheck("node answers", status != nil)], request)
     }
 }

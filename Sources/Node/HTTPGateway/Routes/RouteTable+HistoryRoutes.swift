@@ -1,37 +1,42 @@
+import Jobboard
 import BoardRules
 import HTTPTypes
 import WireFormat
 
 extension RouteTable {
     private static let parameters = [
-        Parameter("limit", .number(1...largestNumber), "Of the newest events; at most 10,000. Default: 1,000."),
-        Parameter("fresh", .bool, "False: what this node has. True, the default: what the leader has."),
+        Parameter(
+            "limit", .number(1...largestNumber), "How many of the newest events to return; capped at 10,000. Default: 1,000."),
+        Parameter("fresh", .bool, "If true (the default), reads from the leader. If false, allows a stale read from this node."),
     ]
     private static let answers: [Route.Answer] = [.json("The events, oldest first.", Schemas.history)]
 
     static let histories: [Route] = [
         Route(
             method: .get, path: "/v1/boards/{board}/jobs/{id}/history", operation: "getHistory",
-            summary: "Says what happened to a job.", query: parameters, answers: answers,
+            summary: "Returns a job's history.", query: parameters, answers: answers,
             refusals: ["not_found", "unavailable"]
-        ) { request, services throws(Problem) in try await history(request, services, on: request.board) },
+        ) { request, services in try await history(request, services, on: request.board) },
         Route(
             method: .get, path: "/v1/jobs/{id}/history", operation: "findHistory",
-            summary: "Says what happened to a job whose board is not known.", query: parameters, answers: answers,
+            summary: "Finds a job on any board and returns its history.", query: parameters, answers: answers,
             refusals: ["not_found", "unavailable"]
-        ) { request, services throws(Problem) in try await history(request, services, on: nil) },
+        ) { request, services in try await history(request, services, on: nil) },
     ]
 
     private static func history(
         _ request: RouteRequest, _ services: Services, on known: String?
-    ) async throws(Problem) -> RouteResponse {
+    ) async throws -> RouteResponse {
         let read = try await services.read(request)
         var board = known ?? ""
-        if known == nil { board = try await services.client.job(request.job, on: nil, fresh: read.isFresh).board }
+        if known == nil { board = try await services.client.job(request.job, on: nil, read).board }
         let limit = Int(min(request.number("limit") ?? 1000, 10_000))
-        guard await services.histories.take() else { throw .overloaded("too many histories are being collected") }
+        guard await services.histories.take() else {
+            throw Problem.overloaded("too many history requests are pending; retry later")
+        }
         defer { services.histories.giveBack() }
-        let history = try await services.client.history(of: request.job, on: board, limit: limit, fresh: read.isFresh)
+        let history = try await services.client.reader(read).history(
+            of: request.job, limit: limit, textBytes: 1 << 20, board: board, consistency: read.consistency, timeout: nil)
         return .json(read: read) { json in
             json.beginObject()
             json.key("events")

@@ -1,3 +1,4 @@
+import Jobboard
 import BoardRules
 import HTTPTypes
 import WireFormat
@@ -9,37 +10,37 @@ extension RouteTable {
     static let jobs: [Route] = [
         Route(
             method: .post, path: "/v1/boards/{board}/jobs", operation: "postJobs",
-            summary: "Posts a job, or a list of jobs: all or none.", body: Schemas.jobsToPost,
+            summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost,
             answers: [
-                .json("What was posted, in the same form.", .either(Schemas.jobs, Schemas.job), status: 201),
-                .json("All of it had been posted before.", .either(Schemas.jobs, Schemas.job)),
+                .json("The posted job or jobs.", .either(Schemas.jobs, Schemas.job), status: 201),
+                .json("Every job had already been posted.", .either(Schemas.jobs, Schemas.job)),
             ], refusals: posting, handler: post),
         Route(
             method: .get, path: "/v1/boards/{board}/jobs", operation: "listJobs",
             summary: "Lists jobs by priority and then posting order, a page at a time.",
             query: [
-                Parameter("filter", Schemas.filter, "Conditions that all must hold, such as \"name^=re failures>=3\"."),
+                Parameter("filter", Schemas.filter, "Conditions that must all hold, such as \"name^=re failures>=3\"."),
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.", isList: true),
                 Parameter("owner", Schemas.name), Parameter("name", Schemas.name), Parameter("tag", Schemas.tag),
                 Parameter("key", Schemas.name), Parameter("priority", Schemas.priority, isList: true),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
-                Parameter("limit", .number(1...largestNumber), "More than 1,000 counts as 1,000. Default: 100."),
-                Parameter("cursor", .text(bytes: 1...255), "From the page before, with the same filter."),
+                Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
+                Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
             ] + reading, answers: [.json("A page.", Schemas.jobsPage)], refusals: ["unavailable"], handler: list),
         Route(
             method: .get, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", summary: "Shows a job.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
-        ) { request, services throws(Problem) in try await show(request, services, on: request.board) },
+        ) { request, services in try await show(request, services, on: request.board) },
         Route(
-            method: .get, path: "/v1/jobs/{id}", operation: "findJob", summary: "Shows a job whose board is not known.",
+            method: .get, path: "/v1/jobs/{id}", operation: "findJob", summary: "Finds a job on any board.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
-        ) { request, services throws(Problem) in try await show(request, services, on: nil) },
+        ) { request, services in try await show(request, services, on: nil) },
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", summary: "Says who holds a job.",
+            method: .get, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", summary: "Shows a job's owner.",
             query: reading, answers: [.json("The owner, or null.", Schemas.owner)], refusals: ["not_found", "unavailable"]
-        ) { request, services throws(Problem) in
+        ) { request, services in
             let read = try await services.read(request)
-            let job = try await services.client.job(request.job, on: request.board, fresh: read.isFresh)
+            let job = try await services.client.job(request.job, on: request.board, read)
             return .json(read: read) { json in
                 json.beginObject()
                 json.field("owner", job.state == .claimed ? job.owner : nil)
@@ -47,57 +48,64 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", summary: "Claims a certain job.",
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", summary: "Claims a specific job.",
             body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
-        ) { request, services throws(Problem) in
-            .job(
-                try await services.client.claim(
-                    request.job, on: request.board, who: request.body.string("who") ?? "", try request.claimLength()))
+        ) { request, services in
+            let client = services.client.leading
+            switch try request.claimLength() {
+            case .lease(let lease):
+                return .job(try await client.claim(request.job, worker: request.who, lease: lease, board: request.board))
+            case .session(let session):
+                return .job(try await client.claim(request.job, worker: request.who, session: session, board: request.board))
+            }
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim",
-            summary: "Prolongs a claim from now on.", body: Schemas.extend, answers: [.json("The job.", Schemas.job)],
+            summary: "Extends a claim; the new lease starts now.", body: Schemas.extend,
+            answers: [.json("The job.", Schemas.job)],
             refusals: holding
-        ) { request, services throws(Problem) in
+        ) { request, services in
             .job(
-                try await services.client.extend(
-                    request.job, on: request.board, request.credential, lease: request.body.milliseconds("lease_ms"),
-                    progress: request.body.json("progress")))
+                try await services.client.leading.extend(
+                    request.job, worker: request.who, fence: request.fence, lease: request.body.milliseconds("lease_ms"),
+                    progressJSON: request.body.json("progress"), board: request.board))
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob",
-            summary: "Gives a claimed job back.", body: Schemas.abandon, answers: [.json("The job.", Schemas.job)],
+            summary: "Abandons a claim, so that the job can be claimed again.", body: Schemas.abandon,
+            answers: [.json("The job.", Schemas.job)],
             refusals: holding + ["too_large"]
-        ) { request, services throws(Problem) in
+        ) { request, services in
             .job(
-                try await services.client.abandon(
-                    request.job, on: request.board, request.credential, delay: request.body.milliseconds("delay_ms"),
-                    failure: request.body.string("failure")))
+                try await services.client.leading.abandon(
+                    request.job, worker: request.who, fence: request.fence, delay: request.body.milliseconds("delay_ms"),
+                    failure: request.body.string("failure"), board: request.board))
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob",
-            summary: "Takes a claimed job off the board: it is done.", body: Schemas.consume,
-            answers: [.json("The job, and the uuids of those that were posted.", Schemas.job)],
+            summary: "Completes a claimed job and removes it from the board.", body: Schemas.consume,
+            answers: [.json("The job, with the uuids of its follow-up jobs.", Schemas.job)],
             refusals: holding + ["duplicate", "too_large", "read_only"], handler: consume),
     ]
 
     private static let waiting = Parameter("wait_ms", Schemas.wait, "Waits until the job is COMPLETE or TRASHED.")
     private static let jobAnswers: [Route.Answer] = [
-        .json("The job.", Schemas.job), Route.Answer(status: 304, note: "It is as in If-None-Match.", content: [:]),
+        .json("The job.", Schemas.job), Route.Answer(status: 304, note: "The job still matches If-None-Match.", content: [:]),
     ]
 
-    private static func post(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
-        guard let value = request.body.value else { throw .invalid("the body is missing") }
+    private static func post(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
+        guard let value = request.body.value else { throw Problem.invalid("the body is missing") }
         let isList = value.items != nil
-        let posted = try await services.client.post(try (value.items ?? [value]).map(request.newJob), on: request.board)
+        let newJobs = try (value.items ?? [value]).map(request.newJob)
+        let posted = try await services.client.leading.post(newJobs, board: request.board)
         var response = RouteResponse.json(posted.allSatisfy(\.duplicate) ? 200 : 201) { json in
             if isList {
                 json.beginObject()
                 json.key("jobs")
                 json.beginArray()
             }
-            for (job, duplicate) in posted { json.write(job, duplicate: duplicate) }
+            for result in posted { json.write(result.job, duplicate: result.duplicate) }
             if isList {
                 json.endArray()
                 json.endObject()
@@ -109,32 +117,38 @@ extension RouteTable {
         return response
     }
 
-    private static func consume(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
+    private static func consume(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         var followUps = try (request.body.items("post") ?? []).map(request.newJob)
         // Only with its fence is a consume recognised when it is repeated.
-        if let fence = request.body.number("fence") {
+        if let fence = request.fence {
             for index in followUps.indices { followUps[index].deriveID(from: request.job, fence: fence, index: index) }
         }
         return .job(
-            try await services.client.consume(
-                request.job, on: request.board, request.credential, result: request.body.json("result"), followUps: followUps))
+            try await services.client.leading.consume(
+                request.job, worker: request.who, fence: request.fence, resultJSON: request.body.json("result"),
+                followUps: followUps, board: request.board))
     }
 
     private static func show(
         _ request: RouteRequest, _ services: Services, on board: String?
-    ) async throws(Problem) -> RouteResponse {
+    ) async throws -> RouteResponse {
         let read = try await services.read(request)
-        var job = try await services.client.job(request.job, on: board, fresh: read.isFresh)
+        var job = try await services.client.job(request.job, on: board, read)
         let wait = request.wait(request.number("wait_ms"))
         if wait > .zero, job.state == .unclaimed || job.state == .claimed {
-            job = try await services.client.end(of: job, upTo: wait)
+            let near = services.client.near
+            if let finished = try await near.finishedJob(job.id, board: job.board, within: wait) {
+                job = finished
+            } else {
+                job = try await near.job(job.id, board: job.board, consistency: .stale)
+            }
         }
         var response = RouteResponse.json(read: read) { $0.write(job) }
         response.hasTag = true
         return response
     }
 
-    private static func list(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
+    private static func list(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         let states = JobStates((request.query["state"] ?? []).compactMap { JobState(name: $0) })
         let filter = try request.filter(adding: [
             .state(states), request.text("owner").map { .owner($0) }, request.text("name").map { .name($0) },
@@ -143,17 +157,17 @@ extension RouteTable {
             request.number("older_than_ms").map { .age(atLeastMilliseconds: $0) },
         ])
         if let board = filter.board, board != request.board {
-            throw .invalid("the filter names board \(board), but the list is of board \(request.board)", key: "filter")
+            throw Problem.invalid("the filter's board \(board) differs from \(request.board) in the URL", key: "filter")
         }
-        var query = JobsQuery(board: request.board, filter: filter, limit: Int(min(request.number("limit") ?? 100, 1000)))
+        var query = JobsQuery(board: request.board, filter: filter, limit: Int(request.pageLimit))
         query.cursor = request.text("cursor").map { JobsQuery.Cursor(text: $0) }
         let read = try await services.read(request)
         let page: JobsPage
-        do throws(Problem) {
-            page = try await services.client.jobs(query, fresh: read.isFresh)
+        do throws(JobboardError) {
+            page = try await services.client.reader(read).page(of: query, consistency: read.consistency)
         } catch {
             // Everything else about the query has been checked.
-            throw error.code == "invalid_argument" ? .invalid(error.message, key: "cursor") : error
+            throw error.code == .invalidArgument ? Problem.invalid(error.message, key: "cursor") : Problem(error)
         }
         return .json(read: read) { json in
             json.beginObject()
@@ -166,33 +180,4 @@ extension RouteTable {
             json.endObject()
         }
     }
-}
-
-extension RouteRequest {
-    var credential: BoardClient.Credential {
-        BoardClient.Credential(who: body.string("who") ?? "", fence: body.number("fence"))
-    }
-
-    /// The trace context of the request. One that is no trace context is ignored, as the W3C demands.
-    private var traceparent: String? {
-        guard let name = HTTPField.Name("traceparent"), let text = headers[name], (1...255).contains(text.utf8.count) else {
-            return nil
-        }
-        return text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f } ? text : nil
-    }
-
-    /// A job to post, out of the body.
-    fileprivate func newJob(_ value: JSONValue) throws(Problem) -> NewJob {
-        do {
-            var job = try NewJobJSON.read(value, of: body.text)
-            job.traceparent = job.traceparent ?? traceparent
-            return job
-        } catch {
-            throw Problem(error)
-        }
-    }
-}
-
-extension RouteResponse {
-    static func job(_ job: Job) -> RouteResponse { .json { $0.write(job) } }
 }

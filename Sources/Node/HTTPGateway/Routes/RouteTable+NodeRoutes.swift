@@ -1,25 +1,26 @@
+import Jobboard
 import HTTPTypes
 import WireFormat
 
 extension RouteTable {
     static let node: [Route] = [
         Route(
-            method: .get, path: "/v1/cluster", operation: "getCluster", summary: "Shows how this node and its cluster stand.",
+            method: .get, path: "/v1/cluster", operation: "getCluster", summary: "Shows the status of this node and its cluster.",
             answers: [Route.Answer(note: "The node's status.", content: ["application/json": nil])], refusals: ["unavailable"]
-        ) { _, services throws(Problem) in
-            let status = try await services.client.status()
+        ) { _, services in
+            let status = try await services.client.near.status(timeout: BoardClient.statusTimeout)
             return .json { $0.write(status) }
         },
         Route(
-            method: .get, path: "/v1/cluster/nodes", operation: "getNodes", summary: "Shows what each node says of itself.",
-            answers: [Route.Answer(note: "All nodes, and the latest changes of the leader.", content: ["application/json": nil])],
+            method: .get, path: "/v1/cluster/nodes", operation: "getNodes", summary: "Shows the status of every node.",
+            answers: [Route.Answer(note: "All nodes, and the recent leader changes.", content: ["application/json": nil])],
             refusals: ["unavailable"], handler: nodes),
         Route(
             method: .get, path: "/v1/metrics/recent", operation: "getRecentMetrics",
-            summary: "Gives the last hour in samples, as this node remembers it.",
+            summary: "Returns this node's metric samples for the last hour.",
             query: [Parameter("since", Schemas.anyNumber, "Only samples after this time, in milliseconds since 1970.")],
             answers: [.json("The names of the values, and the samples.", Schemas.recent)]
-        ) { request, services throws(Problem) in
+        ) { request, services in
             .json { json in
                 json.beginObject()
                 json.field("every_ms", UInt64(RecentHour.pause / .milliseconds(1)))
@@ -39,9 +40,9 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/version", operation: "getVersion", summary: "Says which version runs.",
+            method: .get, path: "/v1/version", operation: "getVersion", summary: "Shows the server's version.",
             answers: [.json("The version.", .object([.required("version", Schemas.anyText)]))]
-        ) { _, services throws(Problem) in
+        ) { _, services in
             .json { json in
                 json.beginObject()
                 json.field("version", services.settings.version)
@@ -50,9 +51,9 @@ extension RouteTable {
         },
         Route(
             method: .get, path: "/v1/whoami", operation: "getCaller",
-            summary: "Says as whom the caller counts, and what it may do.",
+            summary: "Shows the caller's identity and roles.",
             answers: [.json("The caller.", Schemas.caller)]
-        ) { _, _ throws(Problem) in
+        ) { _, _ in
             // There are no credentials yet: every client that reaches the port may do everything.
             .json { json in
                 json.beginObject()
@@ -65,22 +66,22 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/openapi.json", operation: "getDocument", summary: "This document.",
+            method: .get, path: "/openapi.json", operation: "getDocument", summary: "Returns this document.",
             answers: [Route.Answer(note: "OpenAPI 3.1.", content: ["application/json": nil])]
-        ) { _, services throws(Problem) in RouteResponse(body: .bytes(services.document)) },
+        ) { _, services in RouteResponse(body: .bytes(services.document)) },
         Route(
             method: .get, path: "/errors/{code}", operation: "explainError",
-            summary: "Says what an error means and what to do about it.",
-            answers: [Route.Answer(note: "For people.", content: ["text/plain": nil])]
-        ) { request, _ throws(Problem) in
-            guard let error = ErrorCode.find(request.path("code")) else { throw .notFound("there is no such code") }
+            summary: "Explains an error code and what to do about it.",
+            answers: [Route.Answer(note: "A plain-text explanation.", content: ["text/plain": nil])]
+        ) { request, _ in
+            guard let error = ErrorCode.find(request.path("code")) else { throw Problem.notFound("no such error code") }
             return .text("\(error.title) (\(error.code), status \(error.status))\n\n\(error.meaning)\n\(error.advice)\n")
         },
     ]
 
-    private static func nodes(_ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
+    private static func nodes(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         var known = services.facts.status
-        if known == nil { known = try await services.client.status() }
+        if known == nil { known = try await services.client.near.status(timeout: BoardClient.statusTimeout) }
         let nodes = await services.cluster.nodes(known?.members ?? [], services.client)
         return .json { json in
             json.beginObject()

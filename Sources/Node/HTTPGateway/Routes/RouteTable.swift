@@ -10,7 +10,7 @@ enum RouteTable {
     }
 
     static let freshness = Parameter(
-        "fresh", .bool, "True, the default: reflects every write acknowledged before. False: what this node has.")
+        "fresh", .bool, "If true (the default), reflects every acknowledged write. If false, allows a stale read from this node.")
 
     /// What `Services.read` goes by.
     static let reading: [Parameter] = [
@@ -23,5 +23,5 @@ enum RouteTable {
 
     private static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,
-        "Your name for this request. Another one with the same key has no effect and gets the same answer, for a day.")
+        "A unique key for this request. For a day, a retry with the same key has no effect and gets the same response.")
 }

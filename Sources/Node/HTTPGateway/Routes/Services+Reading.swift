@@ -8,22 +8,10 @@ extension Services {
             // Beside no node there is none that is sure to be asked.
             guard settings.own != nil else { return .linearizable }
             guard await tail.reach(position, within: settings.limits.answerTime) else {
-                throw Problem("unavailable", "this node has not applied position \(position) in time")
+                throw Problem("unavailable", "timed out waiting for this node to apply position \(position)")
             }
             return .minPosition
         }
         return request.flag("fresh") == false ? .stale : .linearizable
-    }
-}
-
-extension RouteResponse.Read {
-    var isFresh: Bool { self == .linearizable }
-}
-
-extension RouteResponse {
-    static func json(read: Read, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
-        var response = json(200, write)
-        response.read = read
-        return response
     }
 }

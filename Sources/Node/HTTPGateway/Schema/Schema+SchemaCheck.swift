@@ -9,7 +9,7 @@ extension Schema {
             if !value.isNull { try schema.check(value, at: path) }
         case .json(let bytes):
             guard value.range.count <= bytes else {
-                throw .tooLarge("\(Self.quoted(path)) may have \(bytes) bytes, not \(value.range.count)", limit: bytes)
+                throw .tooLarge("\(Self.quoted(path)) is \(value.range.count) bytes; the limit is \(bytes)", limit: bytes)
             }
         case .bool:
             guard case .bool = value.content else { throw wrong(path) }
@@ -23,8 +23,9 @@ extension Schema {
             guard let items = value.items else { throw wrong(path) }
             guard items.count >= count.lowerBound else { throw wrong(path) }
             guard items.count <= count.upperBound else {
+                let subject = path.isEmpty ? "the body" : Self.quoted(path)
                 throw .tooLarge(
-                    "\(path.isEmpty ? "the body" : Self.quoted(path)) has at most \(count.upperBound) items, not \(items.count)",
+                    "\(subject) has \(items.count) items; the limit is \(count.upperBound)",
                     limit: count.upperBound)
             }
             for (offset, item) in items.enumerated() { try schema.check(item, at: "\(path)[\(offset)]") }
@@ -43,7 +44,7 @@ extension Schema {
             guard bytes.contains(text.utf8.count), !hasControl else { throw wrong(path) }
         case .free(let bytes):
             guard text.utf8.count <= bytes else {
-                throw .tooLarge("\(Self.quoted(path)) may have \(bytes) bytes, not \(text.utf8.count)", limit: bytes)
+                throw .tooLarge("\(Self.quoted(path)) is \(text.utf8.count) bytes; the limit is \(bytes)", limit: bytes)
             }
         case .pattern(_, _, let isRight):
             guard isRight(text) else { throw wrong(path) }
@@ -66,7 +67,7 @@ extension Schema {
             guard let field = fields.first(where: { $0.name == member.name }) else {
                 throw .invalid("unknown key \(Self.quoted(offset))", key: offset)
             }
-            guard seen.insert(member.name).inserted else { throw .invalid("\(Self.quoted(offset)) is there twice", key: offset) }
+            guard seen.insert(member.name).inserted else { throw .invalid("duplicate key \(Self.quoted(offset))", key: offset) }
             try field.schema.check(member.value, at: offset)
         }
         for field in fields where field.isRequired && !seen.contains(field.name) {
@@ -91,11 +92,11 @@ extension Schema {
     /// What it asks for, in words.
     private var words: String {
         switch self {
-        case .text(let bytes): "a text of \(bytes.lowerBound) to \(bytes.upperBound) bytes without control characters"
-        case .free: "a text"
-        case .pattern(_, let example, _): "a text such as \"\(example)\""
+        case .text(let bytes): "a string of \(bytes.lowerBound) to \(bytes.upperBound) bytes without control characters"
+        case .free: "a string"
+        case .pattern(_, let example, _): "a string such as \"\(example)\""
         case .word(let words): "one of \(words.joined(separator: ", "))"
-        case .number(let range): "a whole number from \(range.lowerBound) to \(range.upperBound)"
+        case .number(let range): "an integer from \(range.lowerBound) to \(range.upperBound)"
         case .bool: "true or false"
         case .json: "JSON"
         case .array(_, let count): "an array of \(count.lowerBound) to \(count.upperBound) items"

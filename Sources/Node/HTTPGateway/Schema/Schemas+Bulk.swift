@@ -8,13 +8,15 @@ extension Schemas {
 
     static let bulk = Schema.object([
         .required("action", action),
-        .required("filter", filterOfAll, "Conditions that all must hold. Empty: all jobs that the action can change."),
-        .optional("changes", set, "What to change; for the action set."),
-        .optional("limit", .number(1...largestNumber), "The most jobs to change, the oldest first."),
-        .optional("rate", rate, "The most jobs to change in a second."),
-        .optional("reason", .free(bytes: limits.reasonBytes)), .optional("who", name, "Who asks, for people."),
-        .optional("dry_run", .bool, "Only count what matches."),
-        .optional("cursor", .text(bytes: 1...64), "Where a dry run goes on that was not complete."),
+        .required(
+            "filter", filterOfAll, "Conditions that must all hold. If empty, selects every job that the action applies to."),
+        .optional("changes", set, "The changes to make, if the action is set."),
+        .optional("limit", .number(1...largestNumber), "The maximum number of jobs to change, oldest first."),
+        .optional("rate", rate, "The maximum number of jobs to change per second."),
+        .optional("reason", .free(bytes: limits.reasonBytes)),
+        .optional("who", name, "Who started the operation; informational."),
+        .optional("dry_run", .bool, "Count the matching jobs without changing them."),
+        .optional("cursor", .text(bytes: 1...64), "Continues an incomplete dry run."),
     ])
 
     static let bulkOperation = Schema.named(
@@ -30,10 +32,10 @@ extension Schemas {
                         .required("tags", .nullable(tags)), .required("max_failures", .nullable(anyNumber)),
                     ]))),
             .required("state", .word(BulkOperation.State.allCases.map(\.name))),
-            .required("examined", anyNumber, "How many jobs it has looked at."),
-            .required("expected", anyNumber, "About how many it has to look at."),
+            .required("examined", anyNumber, "The number of jobs examined so far."),
+            .required("expected", anyNumber, "The estimated number of jobs to examine."),
             .required("matched", anyNumber), .required("changed", anyNumber),
-            .required("skipped", anyNumber, "These match and could not be changed."),
+            .required("skipped", anyNumber, "Jobs that matched but could not be changed."),
             .required("limit", .nullable(anyNumber)), .required("rate", .nullable(anyNumber)),
             .required("who", .nullable(name)), .required("reason", .nullable(anyText)), .required("started_on", moment),
             .required("ended_on", .nullable(moment)),
@@ -46,9 +48,9 @@ extension Schemas {
 
     static let bulkPreview = Schema.object([
         .required("examined", anyNumber), .required("expected", anyNumber), .required("matched", anyNumber),
-        .required("skipped", anyNumber), .required("complete", .bool, "False: ask again with the cursor, and add up the counts."),
+        .required("skipped", anyNumber), .required("complete", .bool, "If false, repeat with the cursor and add up the counts."),
         .required("cursor", .nullable(anyText)),
-        .required("position", anyNumber, "Jobs that were posted after it were not looked at."),
+        .required("position", anyNumber, "Jobs posted after this position were not examined."),
         .required("sample", .array(job, count: 0...BulkPreview.mostSamples), "The first jobs that would be changed."),
     ])
 }

@@ -5,21 +5,22 @@ extension Schemas {
     static let token = Schema.pattern("^[0-9a-f]{32}$", example: "9f3c1b7e5a2d4c60818f0e6b7d5a3c21") { SessionToken($0) != nil }
     private static let ttl = Schema.number(
         UInt64(limits.owningTTLMilliseconds.lowerBound)...UInt64(limits.owningTTLMilliseconds.upperBound))
-    private static let number = Schema.Field.required("session", anyNumber, "The session's number, which everybody may see.")
+    private static let number = Schema.Field.required("session", anyNumber, "The session's public number.")
     private static let rest = Schema.Field.required(
-        "expires_in_ms", anyNumber, "It ends then unless the cluster hears a heartbeat before.")
+        "expires_in_ms", anyNumber, "The time until the session expires without a heartbeat.")
 
     static let newSession = Schema.object([
-        .required("who", name, "For people, such as the name of the process."),
-        .required("ttl_ms", ttl, "How long it may be silent."),
+        .required("who", name, "A display name, such as the name of the process."),
+        .required("ttl_ms", ttl, "How long the session lasts without a heartbeat."),
     ])
     static let openedSession = Schema.object([
-        .required("token", token, "Keep it to yourself: who knows it can use and end the session."), number,
+        .required("token", token, "Keep it secret: anyone who has it can use or close the session."), number,
         .required("who", name), .required("ttl_ms", ttl), rest,
     ])
     static let keptSession = Schema.object([
         number, rest,
-        .required("fences", .array(anyNumber, count: 0...(.max)), "Of its claims. One that is missing was taken away."),
+        .required(
+            "fences", .array(anyNumber, count: 0...(.max)), "The fences of its claims. A claim that is not listed was lost."),
     ])
     static let sessionsPage = Schema.object([
         .required(
@@ -30,14 +31,16 @@ extension Schemas {
                     .object([
                         number, .required("who", name), .required("ttl_ms", ttl), .required("claims", anyNumber),
                         .required("opened_on", moment),
-                        .required("silent_ms", .nullable(anyNumber), "Null if the node that answers does not know."),
+                        .required(
+                            "silent_ms", .nullable(anyNumber),
+                            "The time since the last heartbeat; null if this node does not know."),
                     ])), count: 0...(.max))), nextPage,
     ])
 
     static let newEntity = Schema.object([
         .required("session", token, "The token of its session."),
-        .optional("board", board, "The board that it works on; without one, any."),
-        .optional("details", .json(bytes: limits.entityDetails), "What else people should know."),
+        .optional("board", board, "The board that it works on. Default: any."),
+        .optional("details", .json(bytes: limits.entityDetails), "Any JSON value that describes the worker."),
     ])
     static let entity = Schema.named(
         "Entity",
@@ -49,5 +52,5 @@ extension Schemas {
     static let entitiesPage = Schema.object([.required("entities", .array(entity, count: 0...(.max))), nextPage])
 
     private static let nextPage = Schema.Field.required(
-        "cursor", .nullable(anyText), "Give it back for the next page; null at the end.")
+        "cursor", .nullable(anyText), "Pass it to get the next page; null on the last page.")
 }

@@ -38,11 +38,6 @@ enum Schemas {
         example: "2026-03-01T12:00:00.250Z"
     ) { RFC3339.parse($0) != nil }
 
-    private static let keyEnd = Schema.pattern(
-        "^(claimed|ended|[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2}))$",
-        example: "claimed"
-    ) { KeyEnd(text: $0) != nil }
-
     static let cursor = Schema.pattern("^(a0\\.)?[0-9]{1,16}$", example: "a0.812") { text in
         text.utf8.count < 20 && (RouteRequest.position(text) ?? .max) <= largestNumber
     }
@@ -78,50 +73,26 @@ enum Schemas {
     }
     static let tags = Schema.array(tag, count: 0...limits.tags)
 
-    private static let book = Schema.named("Book", .object([.required("uuid", uuid), .required("name", .text(bytes: 0...255))]))
-
-    static let newJob = Schema.named(
-        "NewJob",
-        .object([
-            .required("name", name),
-            .optional("uuid", uuid, "Chosen by you, it makes a repeated post harmless."),
-            .optional("details", json, "Any JSON; comes back byte for byte."),
-            .optional("priority", priority),
-            .optional("key", name, "One job at a time can hold it. Another post with it answers that job."),
-            .optional("key_until", keyEnd, "When another job can have the key: claimed, ended (the default) or a time."),
-            .optional("key_for_ms", delay, "The same as a time after the post."),
-            .optional("on_conflict", .word(KeyConflict.allCases.map(\.name)), "What to do if another job has the key."),
-            .optional("book", book),
-            .optional("not_before", moment),
-            .optional("delay_ms", delay),
-            .optional("expires_after_ms", .number(1...limits.delayMilliseconds)),
-            .optional("lease_ms", lease),
-            .optional("max_failures", .number(1...UInt64(UInt32.max))),
-            .optional("max_lost_claims", .number(0...UInt64(UInt32.max))),
-            .optional("tags", tags, "Words to find the job by."),
-            .optional("traceparent", name, "The W3C trace context; without it, that of the request."),
-        ]))
-
     static let jobsToPost = Schema.either(.array(newJob, count: 1...limits.postJobs), newJob)
 
     private static let length: [Schema.Field] = [
         .optional("lease_ms", lease),
-        .optional("session", token, "In place of a lease: the token of the session that is to own the claim."),
+        .optional("session", token, "The token of a session to own the claim, instead of a lease."),
     ]
     static let claim = Schema.object([.required("who", name)] + length)
 
     private static let next: [Schema.Field] =
         [
             .required("who", name), .optional("count", .number(1...UInt64(limits.claimCount))),
-            .optional("wait_ms", wait, "How long to wait for a job; more than 50,000 counts as 50,000."),
-            .optional("name", name, "Only jobs of this name."),
+            .optional("wait_ms", wait, "How long to wait for a job; capped at 50,000."),
+            .optional("name", name, "Only jobs with this name."),
             .optional("priorities", .array(priority, count: 0...JobPriority.allCases.count)),
         ] + length
     static let claimNext = Schema.object(next)
 
     private static let weighted = Schema.object([
         .required("board", board),
-        .optional("weight", .number(1...1000), "How often it comes first, against the others. Default: 1."),
+        .optional("weight", .number(1...1000), "The relative chance that this board is tried first. Default: 1."),
     ])
     static let claimFromBoards = Schema.object(next + [.required("boards", .array(weighted, count: 1...16))])
 
@@ -130,44 +101,44 @@ enum Schemas {
         credential + [
             .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
             .optional(
-                "progress", .json(bytes: limits.progressBytes), "How far the work has come, for the next owner."),
+                "progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),
         ])
     static let abandon = Schema.object(
         credential + [
             .optional("delay_ms", delay),
-            .optional("failure", .free(bytes: limits.failureBytes), "Counts as a failure, with this text."),
+            .optional("failure", .free(bytes: limits.failureBytes), "Records a failure with this message."),
         ])
     static let consume = Schema.object(
         credential + [
             .optional("result", json),
-            .optional("post", .array(newJob, count: 0...limits.postJobs), "Jobs to post to the same board in the same step."),
+            .optional("post", .array(newJob, count: 0...limits.postJobs), "Follow-up jobs to post to the same board atomically."),
         ])
 
     private static let reason = Schema.free(bytes: limits.failureBytes)
     static let trash = Schema.object(credential + [.optional("reason", reason)])
     static let release = Schema.object([
-        .required("reason", reason, "Told to everybody who watches the board."),
-        .optional("trash", .bool, "Moves the job to the trash instead of giving it back."),
+        .required("reason", reason, "Included in the event that watchers of the board receive."),
+        .optional("trash", .bool, "Moves the job to the trash instead of making it claimable."),
     ])
     static let set = Schema.object([
         .optional("priority", priority),
-        .optional("not_before", moment, "When the job can be claimed; a time that has passed: now."),
-        .optional("tags", tags, "All tags that the job has from then on."),
-        .optional("max_failures", .number(0...UInt64(UInt32.max)), "0: no limit."),
+        .optional("not_before", moment, "When the job becomes claimable; a past time means now."),
+        .optional("tags", tags, "Replaces all of the job's tags."),
+        .optional("max_failures", .number(0...UInt64(UInt32.max)), "0 means no limit."),
     ])
 
     private static let flow: [Schema.Field] = [
-        .required("in", .bool, "Posts. Follow-up jobs are let through."), .required("out", .bool, "Claims."),
+        .required("in", .bool, "Posts. Follow-up jobs are still accepted."), .required("out", .bool, "Claims."),
     ]
     private static let chosenFlow: [Schema.Field] = [
         .optional("in", .bool, "Posts."), .optional("out", .bool, "Claims."),
-        .optional("name", name, "Only jobs of this name."),
+        .optional("name", name, "Only jobs with this name."),
     ]
     static let pause = Schema.object(
         chosenFlow + [
             .optional("reason", .free(bytes: limits.reasonBytes)),
-            .optional("until", moment, "When it ends by itself."),
-            .optional("for_ms", .number(1...limits.delayMilliseconds), "The same as a time from now."),
+            .optional("until", moment, "When the pause ends automatically."),
+            .optional("for_ms", .number(1...limits.delayMilliseconds), "How long the pause lasts; an alternative to until."),
         ])
     static let resume = Schema.object(chosenFlow)
     private static let setting: [(name: String, schema: Schema)] = [
@@ -177,82 +148,54 @@ enum Schemas {
     ]
     static let settings = Schema.object(
         setting.map { .optional($0.name, $0.schema) } + [
-            .optional("reset", .bool, "What is not given goes back to the cluster's default.")
+            .optional("reset", .bool, "Resets omitted settings to the cluster's defaults.")
         ])
 
     // MARK: Answers
-
-    static let job = Schema.named(
-        "Job",
-        .object([
-            .required("uuid", uuid), .required("board", board),
-            .required("name", .nullable(name), "Null, like each field that is not known, only if the job is gone."),
-            .required("state", state), .required("priority", .nullable(priority)), .required("details", .nullable(json)),
-            .required("book", .nullable(book)), .required("created_on", .nullable(moment)),
-            .required("last_modified", .nullable(moment)), .required("position", .nullable(anyNumber)),
-            .required("owner", .nullable(name)), .required("fence", .nullable(anyNumber)),
-            .required("lease_until", .nullable(moment)),
-            .required("session", .nullable(anyNumber), "The session that owns the claim, which then has no lease."),
-            .required("not_before", .nullable(moment)),
-            .required("expires_on", .nullable(moment)), .required("key", .nullable(name)),
-            .required("claims", .nullable(anyNumber)), .required("failures", .nullable(anyNumber)),
-            .required("max_failures", .nullable(anyNumber)),
-            .required("last_failure", .nullable(anyText)), .required("result", .nullable(json)),
-            .required("lost_claims", .nullable(anyNumber)), .required("max_lost_claims", .nullable(anyNumber)),
-            .required("tags", tags),
-            .required("progress", .nullable(json), "What the owner said when it last extended its lease."),
-            .required("last_progress", .nullable(json), "The same of an earlier owner."),
-            .required("traceparent", .nullable(name)), .required("key_until", .nullable(keyEnd)),
-            .required(
-                "follow_ups", .array(uuid, count: 0...limits.postJobs), "The jobs that were posted when this one was consumed."),
-            .optional("duplicate", .bool, "True in the answer to a post that had been made before."),
-            .optional("partial", .bool, "True in a repeated answer that lacks details or other fields."),
-            .optional("gone", .bool, "True in a repeated answer if the board no longer knows the job, but what the request did."),
-        ]))
 
     private static let waitReasons = Schema.array(
         .named(
             "WaitReason",
             .object([
-                .required("reason", anyText, "Such as delayed, backoff, claimed; there may be new ones."),
+                .required("reason", anyText, "For example delayed, backoff or claimed. More may be added."),
                 .optional("until", moment), .optional("failures", anyNumber), .optional("owner", name),
                 .optional("fence", anyNumber), .optional("session", anyNumber), .optional("text", anyText),
-                .optional("jobs", anyNumber, "How many jobs of the board this concerns."),
+                .optional("jobs", anyNumber, "The number of jobs on the board that this applies to."),
             ])), count: 0...(.max))
     static let jobExplanation = Schema.object([
         .required("verdict", .word(JobExplanation.Verdict.allCases.map(\.rawValue))),
-        .required("reasons", waitReasons, "The most binding one first."),
-        .required("ahead", .nullable(anyNumber), "How many jobs are claimed before it; null if it is claimed or has ended."),
-        .required("ahead_is_exact", .bool, "False: there are at least as many."),
-        .required("waiting_claims", anyNumber, "How many claims that would get it wait at the leader."),
-        .required("last_claim", .nullable(moment), "When a job of the board was last claimed."),
+        .required("reasons", waitReasons, "The most restrictive reason comes first."),
+        .required("ahead", .nullable(anyNumber), "The number of jobs ahead of it; null if it is claimed or has ended."),
+        .required("ahead_is_exact", .bool, "If false, ahead is a lower bound."),
+        .required("waiting_claims", anyNumber, "The number of waiting claims that match the job."),
+        .required("last_claim", .nullable(moment), "When a job on the board was last claimed."),
     ])
     static let claimExplanation = Schema.object([
-        .required("job", .nullable(job), "What the worker would get."), .required("reasons", waitReasons),
-        .required("is_complete", .bool, "False: only the first jobs were looked at, and one further back may fit."),
-        .required("waiting_claims", anyNumber, "How many claims wait for a job of the board."),
-        .required("last_claim", .nullable(moment), "When a job of the board was last claimed."),
+        .required("job", .nullable(job), "The job that the worker would get."), .required("reasons", waitReasons),
+        .required("is_complete", .bool, "If false, only the first jobs were examined, and a later one may match."),
+        .required("waiting_claims", anyNumber, "The number of claims waiting on the board."),
+        .required("last_claim", .nullable(moment), "When a job on the board was last claimed."),
     ])
     static let jobs = Schema.object([.required("jobs", .array(job, count: 0...(.max)))])
     static let jobsPage = Schema.object([
-        .required("jobs", .array(job, count: 0...(.max)), "May be fewer than the limit, even none, when there are more."),
-        .required("cursor", .nullable(anyText), "Give it back for the next page; null at the end."),
+        .required("jobs", .array(job, count: 0...(.max)), "A page can be short or empty even if more jobs follow."),
+        .required("cursor", .nullable(anyText), "Pass it to get the next page; null on the last page."),
         .required("position", anyNumber, "The last event that the page reflects."),
     ])
     private static let counters: [Schema.Field] = [
         .required("board", name), .required("unclaimed", anyNumber),
         .required("ready", anyNumber, "How many of the unclaimed jobs can be claimed now."), .required("claimed", anyNumber),
-        .required("complete", anyNumber, "All that were ever consumed."), .required("trashed", anyNumber),
-        .required("ready_since", .nullable(moment), "Since when the first ready job can be claimed."),
-        .required("paused_names", anyNumber, "How many names have jobs that are paused on their own."),
-        .required("paused", .nullable(.object(flow)), "What a pause of the whole board stops; null if nothing."),
+        .required("complete", anyNumber, "The total number of jobs ever consumed."), .required("trashed", anyNumber),
+        .required("ready_since", .nullable(moment), "When the first ready job became claimable."),
+        .required("paused_names", anyNumber, "The number of job names that are paused individually."),
+        .required("paused", .nullable(.object(flow)), "What is paused for the whole board; null if nothing is."),
     ]
     private static let pausesAndSettings: [Schema.Field] = [
         .required(
             "pauses",
             .array(
                 .object(
-                    [.required("name", .nullable(name), "Of the jobs that are paused; null for the whole board.")] + flow + [
+                    [.required("name", .nullable(name), "The name of the paused jobs; null for the whole board.")] + flow + [
                         .required("reason", .nullable(anyText)), .required("since", moment),
                         .required("until", .nullable(moment)),
                     ]), count: 0...(.max))),
@@ -263,7 +206,7 @@ enum Schemas {
     static let boardStatus = Schema.object(counters + pausesAndSettings)
     static let boardsPage = Schema.object([
         .required("boards", .array(boardCounters, count: 0...(.max))),
-        .required("cursor", .nullable(anyText), "Give it back for the next page; null at the end."),
+        .required("cursor", .nullable(anyText), "Pass it to get the next page; null on the last page."),
         .required("position", anyNumber, "The last event that the page reflects."),
     ])
     static let recent = Schema.object([
@@ -272,7 +215,7 @@ enum Schemas {
     ])
     static let roles = ["read", "post", "work", "admin"]
     static let caller = Schema.object([
-        .required("principal", .nullable(anyText), "As proven by credentials; null without any."),
+        .required("principal", .nullable(anyText), "The authenticated identity; null without credentials."),
         .required("roles", .array(.word(roles), count: 0...roles.count)),
     ])
     static let owner = Schema.object([.required("owner", .nullable(name))])
@@ -282,22 +225,22 @@ enum Schemas {
         "Event",
         .object([
             .required("position", anyNumber), .required("event", eventKind), .required("at", moment),
-            .required("board", board), .required("uuid", .nullable(uuid), "Null if the event is one of the whole board."),
+            .required("board", board), .required("uuid", .nullable(uuid), "Null for an event of the whole board."),
             .required("job", .nullable(uuid), "The same as uuid."), .required("name", .nullable(name)),
             .required("owner", .nullable(name)), .required("fence", .nullable(anyNumber)),
-            .required("failure", .nullable(anyText)), .optional("in", .bool, "Of a pause: posts."),
-            .optional("out", .bool, "Of a pause: claims."),
-            .optional("bulk", anyNumber, "The bulk operation that caused the event, or that began or ended."),
-            .required("cursor", anyText, "Where to go on after this event."),
+            .required("failure", .nullable(anyText)), .optional("in", .bool, "For a pause or resume: whether it affects posts."),
+            .optional("out", .bool, "For a pause or resume: whether it affects claims."),
+            .optional("bulk", anyNumber, "The bulk operation that caused the event, or that started or ended."),
+            .required("cursor", anyText, "Pass it to continue after this event."),
         ]))
     static let history = Schema.object([
         .required("events", .array(event, count: 0...(.max))),
-        .required("complete", .bool, "False if earlier events are no longer kept by this node, or are left out for the limit."),
+        .required("complete", .bool, "False if this node has discarded earlier events, or the limit cut them off."),
     ])
     static let eventsPage = Schema.object([
         .required("events", .array(event, count: 0...(.max))),
         .required("next", anyNumber, "The first position that the next page can have."),
-        .required("cursor", anyText, "Give it back as \"from\" for the next page."),
+        .required("cursor", anyText, "Pass it as \"from\" to get the next page."),
     ])
 
     static let problem = Schema.named(

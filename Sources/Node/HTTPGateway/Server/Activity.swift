@@ -57,7 +57,7 @@ final class Activity: Sendable {
             return state.next
         }
         guard let number else {
-            throw isClosing ? .shuttingDown : .overloaded("there are \(limit) waits and streams open already")
+            throw isClosing ? .shuttingDown : .overloaded("too many long polls and streams; the limit is \(limit)")
         }
         return number
     }

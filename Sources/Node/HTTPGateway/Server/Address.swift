@@ -7,7 +7,7 @@ struct Address: Sendable {
     init(_ text: String) throws(Problem) {
         let halves = text.split(separator: "?", maxSplits: 1, omittingEmptySubsequences: false)
         path = String(halves.first ?? "")
-        guard path.hasPrefix("/") else { throw .invalid("the address must begin with a slash") }
+        guard path.hasPrefix("/") else { throw .invalid("the request path must start with a slash") }
         var parts: [String] = []
         for part in path.split(separator: "/", omittingEmptySubsequences: false).dropFirst() {
             guard let decoded = Self.decode(part, plusIsSpace: false) else { throw Self.badEscape }
@@ -25,7 +25,7 @@ struct Address: Sendable {
         self.query = query
     }
 
-    private static let badEscape = Problem.invalid("the address has a wrong escape, or is not UTF-8")
+    private static let badEscape = Problem.invalid("the URL contains invalid percent-encoding or UTF-8")
 
     /// Nil when an escape is wrong or the result is not UTF-8.
     private static func decode(_ text: Substring, plusIsSpace: Bool) -> String? {

@@ -16,18 +16,20 @@ struct CallerRules: Sendable {
 
     func check(_ request: HTTPRequest) throws(Problem) {
         guard let authority = request.authority, !authority.isEmpty else {
-            throw .invalid("the header field Host is missing", key: "Host")
+            throw .invalid("missing Host header", key: "Host")
         }
-        guard request.headerFields[.host] == nil else { throw .invalid("the header field Host is there twice", key: "Host") }
+        guard request.headerFields[.host] == nil else { throw .invalid("duplicate Host header", key: "Host") }
         let host = Self.host(of: authority)
         guard isOwn(host) else {
             throw Problem(
-                "forbidden", "this node is not called \(Schema.quoted(host)); \"http_hosts\" in the cluster file has its names",
+                "forbidden", "host \(Schema.quoted(host)) is not allowed; add it to \"http_hosts\" in the cluster file",
                 key: "Host", status: 421)
         }
         guard request.method != .get, request.method != .head, let origin = request.headerFields[.origin] else { return }
         guard isSame(origin, as: authority) || allows(origin) else {
-            throw Problem("forbidden", "pages of \(Schema.quoted(origin)) may not change anything here", key: "Origin")
+            throw Problem(
+                "forbidden", "origin \(Schema.quoted(origin)) may not write; add it to \"http_origins\" in the cluster file",
+                key: "Origin")
         }
     }
 

@@ -1,3 +1,4 @@
+import Jobboard
 import NIOConcurrencyHelpers
 import WireFormat
 
@@ -42,7 +43,7 @@ final class ClusterView: Sendable {
         let nodes = await withTaskGroup(of: Node.self) { group in
             for member in members {
                 group.addTask {
-                    let status = try? await client.status(of: member.clientAddress, timeout: Self.timeout)
+                    let status = try? await client.near.status(of: member.clientAddress, timeout: Self.timeout)
                     return Node(node: member.node, clientAddress: member.clientAddress, status: status)
                 }
             }

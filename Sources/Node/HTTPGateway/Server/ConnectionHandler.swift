@@ -1,3 +1,4 @@
+import WireFormat
 import HTTPTypes
 import NIOCore
 import NIOHTTP1
@@ -58,14 +59,14 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private func refuse(_ channel: any Channel) {
         connection.refuse()
         let isCrowd = meters.reading.surplus > max(16, limits.connections / 8)
-        let time: TimeAmount = isCrowd ? .milliseconds(10) : limits.requestTime
+        let time: TimeAmount = isCrowd ? .milliseconds(10) : TimeAmount(limits.requestTime)
         let end = channel.eventLoop.scheduleTask(in: time) { channel.close(promise: nil) }
         channel.closeFuture.whenComplete { _ in end.cancel() }
     }
 
     private func bytesArrived(_ channel: any Channel) {
         guard arrival == nil else { return }
-        arrival = channel.eventLoop.assumeIsolated().scheduleTask(in: limits.requestTime) { [weak self] in
+        arrival = channel.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.requestTime)) { [weak self] in
             guard let self else { return }
             arrival = nil
             // Its next request may have to wait until this one is answered.
@@ -114,7 +115,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
         reading = nil
         if !context.channel.isWritable {
             let channel = context.channel
-            reading = context.eventLoop.scheduleTask(in: limits.readTime) { channel.close(promise: nil) }
+            reading = context.eventLoop.scheduleTask(in: TimeAmount(limits.readTime)) { channel.close(promise: nil) }
         }
         context.fireChannelWritabilityChanged()
     }
@@ -134,9 +135,9 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
             error == .headerOverflow
             ? Problem(
                 "too_large",
-                "the address and the header fields have at most \(limits.headerBytes) bytes and \(limits.headerFields) fields",
+                "the URL and headers exceed the limit of \(limits.headerBytes) bytes or \(limits.headerFields) headers",
                 status: 431)
-            : Problem.invalid("this is no request of HTTP/1.1 (and the port takes no TLS): \(error)")
+            : Problem.invalid("malformed HTTP/1.1 request (this port does not accept TLS): \(error)")
         let body = problem.body(path: "", requestID: "")
         var head = HTTPResponse(status: .init(code: problem.status))
         head.headerFields[.contentType] = "application/problem+json"

@@ -1,3 +1,4 @@
+import Jobboard
 import NIOConcurrencyHelpers
 import WireFormat
 
@@ -28,7 +29,7 @@ final class NodeFacts: Sendable {
     /// Asks once a second, until the task is cancelled.
     func run(_ client: BoardClient) async {
         while !Task.isCancelled {
-            if let status = try? await client.status() { update(status, at: .now) }
+            if let status = try? await client.near.status(timeout: BoardClient.statusTimeout) { update(status, at: .now) }
             try? await Task.sleep(for: .seconds(1))
         }
     }

@@ -27,9 +27,6 @@ struct RequestParser: Sendable {
             query: query, body: try await body(of: request, route))
     }
 
-    /// The largest body of a request that may wait. Thousands of them are kept for as long as they do.
-    private static let waitingBodyBytes = 16 << 10
-
     /// What clients may fill with JSON of their own.
     private static let opaque: Set<String> = ["details", "result", "progress"]
 
@@ -40,7 +37,7 @@ struct RequestParser: Sendable {
                 throw .invalid("unknown parameter \(Schema.quoted(name))", key: name)
             }
             guard parameter.isList || found[name] == nil else {
-                throw .invalid("the parameter \(Schema.quoted(name)) is there twice", key: name)
+                throw .invalid("duplicate parameter \(Schema.quoted(name))", key: name)
             }
             let values =
                 parameter.isList ? value.split(separator: ",", omittingEmptySubsequences: false).map(String.init) : [value]
@@ -65,7 +62,7 @@ struct RequestParser: Sendable {
             if let type = own.first(where: { $0 == wanted || wanted == $0.prefix { $0 != "/" } + "/*" }) { return type }
         }
         throw Problem(
-            "invalid_argument", "this can be answered as \(own.joined(separator: ", ")), and not as the header field Accept asks",
+            "invalid_argument", "unsupported Accept header; available types: \(own.joined(separator: ", "))",
             key: "Accept", status: 406)
     }
 
@@ -77,17 +74,17 @@ struct RequestParser: Sendable {
         let type = (request.headers[.contentType] ?? "").prefix { $0 != ";" }.trimmed.lowercased()
         guard type == "application/json" else {
             throw Problem(
-                "invalid_argument", "the body must be application/json, and the header field Content-Type must say so",
+                "invalid_argument", "Content-Type must be application/json",
                 key: "Content-Type", status: 415)
         }
-        let most = route.waits ? min(Self.waitingBodyBytes, limits.bodyBytes) : limits.bodyBytes
+        let most = route.waits ? min(GatewayLimits.waitingBodyBytes, limits.bodyBytes) : limits.bodyBytes
         if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > most { throw Self.tooLarge(most) }
         let text = try await read(request.body, most: most)
         let value: JSONValue
         do throws(WireError) {
             value = try JSONReader.read(text, deepest: limits.jsonDepth, most: limits.jsonValues, opaque: Self.opaque)
         } catch {
-            throw .invalid("the body is not JSON: \(error.message)")
+            throw .invalid("the body is not valid JSON: \(error.message)")
         }
         try schema.check(value, at: "")
         return RequestJSON(text: text, value: value)
@@ -105,19 +102,21 @@ struct RequestParser: Sendable {
             for try await part in body {
                 guard text.count + part.readableBytes <= most else { throw Self.tooLarge(most) }
                 guard meters.takeBody(part.readableBytes, limit: limits.bodyBytesInAll) else {
-                    throw Problem.overloaded("too many large requests are being read")
+                    throw Problem.overloaded("too many large requests are being received; retry later")
                 }
                 text.append(contentsOf: part.readableBytesView)
             }
         } catch let problem as Problem {
             throw problem
         } catch {
-            throw .invalid("the request has no end")
+            throw .invalid("the request body is incomplete")
         }
         return text
     }
 
-    private static func tooLarge(_ most: Int) -> Problem { .tooLarge("a request's body has at most \(most) bytes", limit: most) }
+    private static func tooLarge(_ most: Int) -> Problem {
+        .tooLarge("the request body exceeds the limit of \(most) bytes", limit: most)
+    }
 }
 
 extension Substring {

@@ -28,7 +28,7 @@ struct Responder: Sendable {
         var operation: String?
         var response: RouteResponse
         do throws(Problem) {
-            guard !connection.isSurplus else { throw .overloaded("there are too many connections") }
+            guard !connection.isSurplus else { throw .overloaded("too many connections; retry later") }
             response = try await answer(request, connection) { operation = $0 }
         } catch {
             response = Self.response(to: error, request, requestID)
@@ -54,18 +54,19 @@ struct Responder: Sendable {
     ) async throws(Problem) -> RouteResponse {
         try callers.check(request.head)
         let text = request.head.path ?? "/"
-        guard text.utf8.count <= services.settings.limits.addressBytes else {
-            throw Problem("invalid_argument", "the address is longer than 8 KiB", status: 414)
+        let longest = services.settings.limits.addressBytes
+        guard text.utf8.count <= longest else {
+            throw Problem("invalid_argument", "the URL exceeds the limit of \(longest) bytes", status: 414)
         }
         let address = try Address(text)
         switch router.find(request.method, address.parts) {
-        case .none: throw .notFound("there is nothing at \(Schema.quoted(address.path))")
+        case .none: throw .notFound("no such route: \(Schema.quoted(address.path))")
         case .otherMethods(let methods):
             if request.method == .options, let origin = request.headers[.origin], callers.allows(origin) {
                 return Self.preflight(methods)
             }
             var problem = Problem(
-                "invalid_argument", "\(request.method.rawValue) is not possible here, but \(methods.joined(separator: ", "))",
+                "invalid_argument", "method \(request.method.rawValue) is not allowed; use \(methods.joined(separator: ", "))",
                 status: 405)
             problem.headers = [("Allow", methods.joined(separator: ", "))]
             throw problem
@@ -76,7 +77,7 @@ struct Responder: Sendable {
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
             let held = route.waits ? 0 : parsed.body.text.count
             guard services.meters.takeBody(held, limit: services.settings.limits.bodyBytesInAll) else {
-                throw .overloaded("too many large requests are pending")
+                throw .overloaded("too many large requests are pending; retry later")
             }
             defer { services.meters.giveBackBody(held) }
             return try await run(route, parsed)
@@ -87,7 +88,7 @@ struct Responder: Sendable {
     private func run(_ route: Route, _ request: RouteRequest) async throws(Problem) -> RouteResponse {
         guard let key = request.idempotencyKey else { return try await run(route, request, services) }
         guard route.takesIdempotencyKey else {
-            throw .invalid("this request takes no key: \(route.noKeyBecause ?? "")", key: "Idempotency-Key")
+            throw .invalid("this route does not accept an idempotency key: \(route.noKeyBecause ?? "")", key: "Idempotency-Key")
         }
         let isReplayed = NIOLockedValueBox(false)
         var services = services
@@ -98,14 +99,18 @@ struct Responder: Sendable {
     }
 
     private func run(_ route: Route, _ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse {
-        guard route.isWait(request) else { return try await route.handler(request, services) }
-        return try await services.activity.run(for: request.connection) { () async -> Result<RouteResponse, Problem> in
-            do throws(Problem) {
-                return .success(try await route.handler(request, services))
-            } catch {
-                return .failure(error)
-            }
-        }.get()
+        guard route.isWait(request) else { return try await Self.handle(route, request, services).get() }
+        return try await services.activity.run(for: request.connection) { await Self.handle(route, request, services) }.get()
+    }
+
+    private static func handle(_ route: Route, _ request: RouteRequest, _ services: Services) async -> Result<
+        RouteResponse, Problem
+    > {
+        do {
+            return .success(try await route.handler(request, services))
+        } catch {
+            return .failure(Problem(error))
+        }
     }
 
     // MARK: Writing

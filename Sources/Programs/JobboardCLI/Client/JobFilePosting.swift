@@ -101,11 +101,11 @@ struct JobFilePosting {
     /// Tells the user how to continue after the lines that were posted.
     private func advice(_ failure: CommandFailure, _ tally: Tally) -> String {
         let line = tally.nextLine
-        let done = line == 1 ? "nothing is posted" : "all lines before line \(line) are posted"
+        let done = line == 1 ? "nothing was posted" : "all lines before line \(line) are posted"
         let how = line == 1 || path == "-" ? "" : ": tail -n +\(line) \(path) | jobboard post --from - (with the same options)"
         let aside =
             refused == nil && [.usage, .refused].contains(failure.status)
-            ? "; --skip-bad FILE puts refused lines into a file" : ""
+            ? "; --skip-bad FILE writes refused lines to a file and continues" : ""
         // Posted again, a line without a uuid would make a second job.
         let doubt = failure.status == .outcomeUnknown ? "; this may post lines without a uuid twice" : ""
         return "\(done); continue from line \(line)\(how)\(aside)\(doubt)"
@@ -151,7 +151,7 @@ struct JobFilePosting {
         guard tally.refused <= Self.maxListedRefusals else { return }
         bar.clear()
         Console.note("jobboard: " + Console.printable("\(path), line \(refusal.number): \(refusal.reason)"))
-        if tally.refused == Self.maxListedRefusals { Console.note("jobboard: further refused lines are not reported one by one") }
+        if tally.refused == Self.maxListedRefusals { Console.note("jobboard: further refused lines are not listed") }
     }
 
     private func show(_ tally: Tally, _ size: UInt64?, _ bar: inout ProgressBar) {
@@ -229,7 +229,7 @@ struct JobFilePosting {
                 return try await send(jobs)
             } catch let error as JobboardError {
                 if error.outcome == .unknown { isInDoubt = true }
-                guard attempt < Self.tries, Self.isPassing(error), (try? await Task.sleep(for: Self.pause)) != nil else {
+                guard attempt < Self.tries, Self.isTransient(error), (try? await Task.sleep(for: Self.pause)) != nil else {
                     // That the last attempt was not applied says nothing about an earlier one.
                     var failure = error
                     if isInDoubt, !Self.isRefusal(error) { failure.outcome = .unknown }
@@ -240,7 +240,7 @@ struct JobFilePosting {
         }
     }
 
-    private static func isPassing(_ error: JobboardError) -> Bool {
+    private static func isTransient(_ error: JobboardError) -> Bool {
         [.unavailable, .overloaded, .sessionExpired].contains(error.code)
     }
 

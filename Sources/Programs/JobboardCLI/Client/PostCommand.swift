@@ -1,3 +1,4 @@
+import WireFormat
 import ArgumentParser
 import BoardRules
 import CommandSupport
@@ -17,14 +18,13 @@ struct PostCommand: AsyncParsableCommand {
               jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m
               jobboard post --from jobs.ndjson          one job per line; "-" reads standard input
 
-            Each line of such a file is a job as JSON: "name" is required; "uuid", "details", "priority", "key", "key_until", \
-            "key_for_ms", "on_conflict", "book", "not_before", "delay_ms", "expires_after_ms", "lease_ms", "max_failures", \
-            "max_lost_claims", "tags" and "traceparent" are optional. Other keys that 'jobboard list -o jsonl' prints are \
-            ignored, so that its output can be posted to another cluster. \
+            Each line of the file is a job in JSON. Required: \(keys(required: true)). Optional: \(keys(required: false)). \
+            The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to another cluster.
+
             Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
-            interruption. Lines are posted in their order, up to the first that is refused; the message names the line to \
-            continue from. With --skip-bad, refused lines are written to a new file instead; the exit code is 4 if there are \
-            any. With -o, the posted jobs are printed: -o id gives their uuids.
+            interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
+            --skip-bad, refused lines are written to a new file instead, and the exit code is 4 if there are any. With -o, the \
+            posted jobs are printed; -o id prints their uuids.
             """)
 
     @Argument(help: ArgumentHelp("The job's name.", valueName: "name"))
@@ -39,24 +39,24 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The logbook that the job points to.", valueName: "UUID:NAME"))
     var book: JobBook?
 
-    @Option(help: ArgumentHelp("While a job with this key is on the board, no second one is posted.", valueName: "key"))
+    @Option(help: ArgumentHelp("A deduplication key, which only one job on the board can hold at a time.", valueName: "key"))
     var key: String?
 
     @Option(
         help: ArgumentHelp(
-            "When another job can have the key: \"claimed\", \"ended\" (the default), a time, or a duration after the post.",
+            "When another job can take the key: \"claimed\", \"ended\" (the default), a time, or a duration after the post.",
             valueName: "when"))
     var keyUntil: KeyHolding?
 
     @Option(
         help: ArgumentHelp(
-            "What to do if another job has the key: same (post nothing), refuse, replace (its details, priority and delay), or "
-                + "extend-delay (let it wait again).", valueName: "what"))
+            "What to do if another job holds the key: same (post nothing), refuse, replace (its details, priority and delay), or "
+                + "extend-delay (restart its delay).", valueName: "what"))
     var onConflict: KeyConflict?
 
     @Option(
         name: .customLong("tag"), parsing: .singleValue,
-        help: ArgumentHelp("A word to find the job by; can be repeated up to 8 times.", valueName: "tag"))
+        help: ArgumentHelp("A label to find the job by; can be repeated up to 8 times.", valueName: "tag"))
     var tags: [String] = []
 
     @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
@@ -68,25 +68,25 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))
     var notBefore: JobTimestamp?
 
-    @Option(help: ArgumentHelp("Trashed if still unclaimed after this time.", valueName: "duration"))
+    @Option(help: ArgumentHelp("Trash the job if it is still unclaimed after this long.", valueName: "duration"))
     var expiresAfter: Duration?
 
     @Option(help: ArgumentHelp("The lease of claims that don't specify one.", valueName: "duration"))
     var lease: Duration?
 
-    @Option(help: ArgumentHelp("Trashed after this number of failures.", valueName: "number"))
+    @Option(help: ArgumentHelp("Trash the job after this many failures.", valueName: "number"))
     var maxFailures: Int?
 
     @Option(
         help: ArgumentHelp(
-            "Trashed after this many claims whose lease expired; 0: never. Default: \(NewJob.defaultMaxLostClaims).",
+            "Trash the job after this many expired leases; 0 means never. Default: \(NewJob.defaultMaxLostClaims).",
             valueName: "number"))
     var maxLostClaims: Int?
 
     @Option(help: ArgumentHelp("Post the jobs of this file, one per line (\"-\": standard input).", valueName: "file.ndjson"))
     var from: String?
 
-    @Option(help: ArgumentHelp("With --from: number of jobs posted at once, all or none of them.", valueName: "number"))
+    @Option(help: ArgumentHelp("With --from: the number of jobs in each atomic batch.", valueName: "number"))
     var batch = 500
 
     @Option(
@@ -105,14 +105,14 @@ struct PostCommand: AsyncParsableCommand {
                 keyUntil, onConflict, idempotency.key,
             ]
             if !tags.isEmpty || single.contains(where: { $0 != nil }) {
-                throw ValidationError("--from excludes the options for a single job: the file has everything about its jobs")
+                throw ValidationError("--from can't be combined with options for a single job; set them in the file")
             }
         } else if skipBad != nil {
-            throw ValidationError("--skip-bad goes with --from")
+            throw ValidationError("--skip-bad requires --from")
         } else if name == nil {
-            throw ValidationError("name the job, or give a file with --from")
+            throw ValidationError("missing job name; specify one, or a file with --from")
         }
-        if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; leave it out for no limit") }
+        if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
         if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
         if !(1...4096).contains(batch) { throw ValidationError("--batch must be from 1 to 4096") }
     }
@@ -131,8 +131,12 @@ struct PostCommand: AsyncParsableCommand {
         let job = try newJob()
         let posted = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.post(job) }
         try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
-        // For people: cron sends a mail about each line.
-        if posted.duplicate, Console.isErrorTerminal { Console.note("no new job was posted, since this one exists already") }
+        // Only on a terminal, since cron mails any output.
+        if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
+    }
+
+    private static func keys(required: Bool) -> String {
+        JobField.inputs.filter { $0.isRequired == required }.map { "\"\($0.key)\"" }.joined(separator: ", ")
     }
 
     private func newJob() throws -> NewJob {

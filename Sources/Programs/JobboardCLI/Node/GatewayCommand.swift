@@ -1,3 +1,4 @@
+import WireFormat
 import ArgumentParser
 import CommandSupport
 import HTTPGateway

@@ -1,3 +1,4 @@
+import WireFormat
 import ArgumentParser
 import CProcess
 import CommandSupport

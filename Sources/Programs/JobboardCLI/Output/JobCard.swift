@@ -2,37 +2,55 @@ import BoardRules
 import CommandSupport
 import WireFormat
 
-/// All fields of one job, one per line.
+/// The fields of one job that have a value, one per line.
 enum JobCard {
+    /// The first and the last lines. The other fields of `JobField.outputs` go between them.
+    private static let first = [
+        "uuid", "board", "name", "state", "priority", "lease_or_age", "owner", "fence", "lease_until", "session", "not_before",
+        "expires_on", "key", "key_until", "book", "created_on", "last_modified", "position", "claims", "failures", "lost_claims",
+        "last_failure", "tags", "progress", "last_progress",
+    ]
+    private static let last = ["details", "result", "follow_ups"]
+    /// Other labels are the key with spaces for its underscores.
+    private static let labels = ["traceparent": "trace", "follow_ups": "follow-ups"]
+    private static let labelWidth = 15
+
     static func text(of job: Job, now: JobTimestamp) -> String {
-        var fields: [(String, String?)] = [
-            ("uuid", "\(job.id)"), ("board", job.board), ("name", job.name), ("state", job.state.name),
-            ("priority", job.priority.name), ("lease or age", JobRow.time(of: job, now: now)), ("owner", job.owner),
-            ("fence", job.fence.map(String.init)), ("lease until", job.leaseUntil.map(RFC3339.text)),
-            ("session", job.session.map(String.init)),
-            ("not before", job.notBefore.map(RFC3339.text)), ("expires on", job.expiresOn.map(RFC3339.text)),
-            ("key", job.key), ("book", job.book.map { "\($0.uuid) \($0.name)" }),
-            ("created on", RFC3339.text(job.createdOn)), ("last modified", RFC3339.text(job.lastModified)),
-            ("position", "\(job.position)"), ("claims", "\(job.claims)"),
-        ]
-        if job.failures > 0 || job.maxFailures != nil {
-            fields.append(("failures", "\(job.failures)" + (job.maxFailures.map { " of \($0)" } ?? "")))
+        var values: [String: String] = [:]
+        for field in JobField.outputs { values[field.key] = field.value(of: job).flatMap(text(of:)) }
+        values["lease_or_age"] = JobRow.time(of: job, now: now)
+        // A counter shares its line with its limit.
+        values["max_failures"] = nil
+        values["max_lost_claims"] = nil
+        values["failures"] = job.failures > 0 || job.maxFailures != nil ? count(job.failures, of: job.maxFailures) : nil
+        let lostLimit = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
+        values["lost_claims"] = job.lostClaims > 0 || job.maxLostClaims != nil ? count(job.lostClaims, of: lostLimit) : nil
+
+        let others = JobField.outputs.map(\.key).filter { !first.contains($0) && !last.contains($0) }
+        return (first + others + last).compactMap { key in values[key].map { line(key, $0) } }.joined()
+    }
+
+    private static func line(_ key: String, _ value: String) -> String {
+        let label = labels[key] ?? key.split(separator: "_").joined(separator: " ")
+        return label + String(repeating: " ", count: max(1, labelWidth - label.count)) + Console.printable(value) + "\n"
+    }
+
+    /// A limit of 0 means none.
+    private static func count(_ count: Int, of limit: Int?) -> String {
+        guard let limit, limit > 0 else { return "\(count)" }
+        return "\(count) of \(limit)"
+    }
+
+    private static func text(of value: JobField.Value) -> String? {
+        switch value {
+        case .text(let text): text
+        case .number(let number): number.map { "\($0)" }
+        case .time(let time): time.map(RFC3339.text)
+        case .json(let json): json.flatMap { $0.isEmpty ? nil : String(decoding: $0, as: UTF8.self) }
+        case .book(let book): book.map { "\($0.uuid) \($0.name)" }
+        case .texts(let texts): texts.isEmpty ? nil : texts.joined(separator: " ")
+        case .uuids(let ids): ids.isEmpty ? nil : ids.map(\.description).joined(separator: " ")
+        case .flag(let flag): "\(flag)"
         }
-        if job.lostClaims > 0 || job.maxLostClaims != nil {
-            let most = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
-            fields.append(("lost claims", "\(job.lostClaims)" + (most == 0 ? "" : " of \(most)")))
-        }
-        fields.append(("last failure", job.lastFailure))
-        fields.append(("tags", job.tags.isEmpty ? nil : job.tags.joined(separator: " ")))
-        fields.append(("progress", job.progress.map { String(decoding: $0, as: UTF8.self) }))
-        fields.append(("last progress", job.lastProgress.map { String(decoding: $0, as: UTF8.self) }))
-        fields.append(("trace", job.traceparent))
-        fields.append(("details", job.details.isEmpty ? nil : String(decoding: job.details, as: UTF8.self)))
-        fields.append(("result", job.result.map { String(decoding: $0, as: UTF8.self) }))
-        fields.append(("follow-ups", job.followUps.isEmpty ? nil : job.followUps.map(\.description).joined(separator: " ")))
-        let width = 15
-        return fields.compactMap { name, value in
-            value.map { name + String(repeating: " ", count: width - name.count) + Console.printable($0) + "\n" }
-        }.joined()
     }
 }

@@ -1,0 +1,83 @@
+import BoardRules
+
+extension JobField {
+    /// Every field, in the order of the JSON output. Released keys and their order must not change.
+    package static let all: [JobField] = [
+        JobField(
+            "uuid", .uuid, "Choose it yourself to make a post safe to repeat.",
+            get: .always { .text($0.id.description) }, set: .uuid { $0.id = $1 }),
+        JobField("board", .board, get: .always { .text($0.board) }),
+        JobField(
+            "name", .name, "The kind of work. In a response it is null only if the job is gone, like all unknown fields.",
+            get: .unlessGone { .text($0.name) }, set: .text { $0.name = $1 }, isRequired: true),
+        JobField("state", .state, get: .always { .text($0.state.name) }),
+        JobField("priority", .priority, get: .unlessGone { .text($0.priority.name) }, set: .priority { $0.priority = $1 }),
+        JobField(
+            "details", .json, "Any JSON value; returned byte for byte.",
+            get: .nullable { .json($0.details) }, set: .json { $0.details = $1 }),
+        JobField("book", .book, get: .nullable { .book($0.book) }, set: .book { $0.book = $1 }),
+        JobField("created_on", .time, get: .unlessGone { .time($0.createdOn) }),
+        JobField("last_modified", .time, get: .unlessGone { .time($0.lastModified) }),
+        JobField("position", .number, get: .nullable { .number($0.position > 0 ? $0.position : nil) }),
+        JobField("owner", .name, get: .nullable { .text($0.owner) }),
+        JobField("fence", .number, get: .nullable { .number($0.fence) }),
+        JobField("lease_until", .time, get: .nullable { .time($0.leaseUntil) }),
+        JobField(
+            "session", .number, "The session that owns the claim. Such a claim has no lease.",
+            get: .nullable { .number($0.session) }),
+        JobField("not_before", .time, get: .nullable { .time($0.notBefore) }, set: .time { $0.notBefore = $1 }),
+        JobField("expires_on", .time, get: .nullable { .time($0.expiresOn) }),
+        JobField(
+            "key", .name, "Held by one job at a time. By default, another post with this key returns that job.",
+            get: .nullable { .text($0.key) }, set: .text { $0.key = $1 }),
+        JobField("claims", .number, get: .unlessGone { .number(UInt64($0.claims)) }),
+        JobField("failures", .number, get: .unlessGone { .number(UInt64($0.failures)) }),
+        JobField(
+            "max_failures", .bounded(1...UInt64(UInt32.max)),
+            get: .nullable { .number($0.maxFailures.map(UInt64.init)) }, set: .uint32 { $0.failureLimit = $1 }),
+        JobField("last_failure", .text, get: .nullable { .text($0.lastFailure) }),
+        JobField("result", .json, get: .nullable { .json($0.result) }),
+        JobField("lost_claims", .number, get: .unlessGone { .number(UInt64($0.lostClaims)) }),
+        JobField(
+            "max_lost_claims", .bounded(0...UInt64(UInt32.max)),
+            get: .nullable { .number($0.maxLostClaims.map(UInt64.init)) }, set: .uint32 { $0.lostClaimLimit = $1 }),
+        JobField("tags", .tags, "Labels to find the job by.", get: .always { .texts($0.tags) }, set: .texts { $0.tags = $1 }),
+        JobField(
+            "progress", .json, "The progress that the owner reported when it last extended its claim.",
+            get: .nullable { .json($0.progress) }),
+        JobField(
+            "last_progress", .json, "The last progress that a previous owner reported.",
+            get: .nullable { .json($0.lastProgress) }),
+        JobField(
+            "traceparent", .name, "The W3C trace context. Defaults to the traceparent header of the post.",
+            get: .nullable { .text($0.traceparent) }, set: .text { $0.traceparent = $1 }),
+        JobField(
+            "key_until", .keyEnd, "When another job can take the key: claimed, ended (the default) or a time.",
+            get: .nullable { .text($0.keyUntil?.text) }, set: .keyEnd { $0.keyUntil = $1 }),
+        JobField(
+            "follow_ups", .uuids, "The jobs that were posted when this one was consumed.", get: .always { .uuids($0.followUps) }),
+        JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
+        JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
+        JobField(
+            "gone", .flag, "True in a replayed response if the board has forgotten the job and knows only what the request did.",
+            get: .ifTrue { $0.isGone }),
+
+        // Only in posts.
+        JobField(
+            "key_for_ms", .bounded(0...limits.delayMilliseconds), "How long the job holds its key; an alternative to key_until.",
+            set: .uint64 { $0.keyMilliseconds = $1 }),
+        JobField(
+            "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 }),
+        JobField("delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 }),
+        JobField("expires_after_ms", .bounded(1...limits.delayMilliseconds), set: .uint64 { $0.expiresAfterMilliseconds = $1 }),
+        JobField("lease_ms", .bounded(leases), set: .uint32 { $0.leaseMilliseconds = $1 }),
+    ]
+
+    /// The fields that a post can set.
+    package static let inputs = all.filter { $0.input != nil }
+    /// The fields of a job's JSON.
+    package static let outputs = all.filter { $0.output != nil }
+
+    private static let limits = BoardLimits()
+    private static let leases = UInt64(limits.leaseMilliseconds.lowerBound)...UInt64(limits.leaseMilliseconds.upperBound)
+}

@@ -1,0 +1,41 @@
+import BoardRules
+import WireFormat
+
+/// The JSON body of a request, or an object in it. Its fields have been checked; an absent one and null are both nil.
+struct RequestJSON: Sendable {
+    let text: [UInt8]
+    let value: JSONValue?
+
+    private func member(_ name: String) -> JSONValue? {
+        value?.members?.first { $0.name == name }.flatMap { $0.value.isNull ? nil : $0.value }
+    }
+
+    func string(_ name: String) -> String? { member(name)?.string }
+    func number(_ name: String) -> UInt64? { member(name)?.unsigned }
+    func flag(_ name: String) -> Bool? { if case .bool(let flag) = member(name)?.content { flag } else { nil } }
+    func has(_ name: String) -> Bool { member(name) != nil }
+    func items(_ name: String) -> [JSONValue]? { member(name)?.items }
+    func strings(_ name: String) -> [String] { (items(name) ?? []).compactMap(\.string) }
+    /// The token of a session.
+    var session: SessionToken? { string("session").flatMap { SessionToken($0) } }
+    func object(_ name: String) -> RequestJSON? { member(name).map { RequestJSON(text: text, value: $0) } }
+
+    /// The JSON text of a field, byte for byte; null counts as a value here.
+    func json(_ name: String) -> [UInt8]? {
+        value?.members?.first { $0.name == name }.map { Array(text[$0.value.range]) }
+    }
+
+    func milliseconds(_ name: String) -> Duration? {
+        number(name).map { .milliseconds(Int64(clamping: $0)) }
+    }
+
+    /// Changes to a job, as `Schemas.set` has them.
+    var jobChanges: JobChanges {
+        var changes = JobChanges()
+        changes.priority = string("priority").flatMap { JobPriority(name: $0) }
+        changes.notBefore = string("not_before").flatMap { RFC3339.parse($0) }
+        changes.tags = has("tags") ? strings("tags") : nil
+        changes.maxFailures = number("max_failures").map { Int(clamping: $0) }
+        return changes
+    }
+}

@@ -1,0 +1,108 @@
+import BoardRules
+import HTTPTypes
+import Jobboard
+import WireFormat
+
+/// The arguments of library calls, as a request gives them.
+extension RouteRequest {
+    /// How long a claim is to last.
+    func claimLength() throws(Problem) -> BoardClient.ClaimLength {
+        guard let session = body.session else { return .lease(body.milliseconds("lease_ms")) }
+        guard body.number("lease_ms") == nil else {
+            throw .invalid("lease_ms and session are mutually exclusive", key: "lease_ms")
+        }
+        return .session(JobSession(session))
+    }
+
+    /// The worker that makes the request.
+    var who: String { body.string("who") ?? "" }
+
+    var fence: UInt64? { body.number("fence") }
+
+    /// The trace context of the request. An invalid one is ignored, as the W3C specification requires.
+    private var traceparent: String? {
+        guard let name = HTTPField.Name("traceparent"), let text = headers[name], (1...255).contains(text.utf8.count) else {
+            return nil
+        }
+        return text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f } ? text : nil
+    }
+
+    /// Reads a job to post from a value in the body.
+    func newJob(_ value: JSONValue) throws -> NewJob {
+        var job = try NewJobJSON.read(value, of: body.text)
+        job.traceparent = job.traceparent ?? traceparent
+        return job
+    }
+
+    /// What a pause is about; nil if the request does not say.
+    func flow() throws(Problem) -> BoardFlow? {
+        let (posts, claims) = (body.flag("in"), body.flag("out"))
+        guard posts != nil || claims != nil else { return nil }
+        var flow: BoardFlow = []
+        if posts == true { flow.insert(.posts) }
+        if claims == true { flow.insert(.claims) }
+        guard !flow.isEmpty else { throw .invalid("set \"in\" or \"out\" to true, or omit both", key: "in") }
+        return flow
+    }
+
+    var settings: BoardSettings {
+        var settings = BoardSettings()
+        settings.completeJobs = body.number("keep_complete").map { UInt32(clamping: $0) }
+        settings.completeBytes = body.number("keep_complete_bytes")
+        settings.completeMilliseconds = body.number("keep_complete_ms")
+        settings.trashedMilliseconds = body.number("keep_trashed_ms")
+        settings.firstBackoffMilliseconds = body.number("first_backoff_ms")
+        settings.longestBackoffMilliseconds = body.number("longest_backoff_ms")
+        return settings
+    }
+
+    /// The number of the operation in the path. Its schema admits nothing else.
+    var operation: UInt64 { UInt64(path("operation")) ?? 0 }
+
+    func bulkRequest() throws(Problem) -> BulkRequest {
+        let filter: JobFilter
+        do throws(JobboardError) {
+            filter = try JobFilter(body.string("filter") ?? "")
+        } catch {
+            throw .invalid(error.message, key: "filter")
+        }
+        var want = BulkRequest(board: board, filter: filter, action: try bulkAction())
+        if let refusal = want.refusal { throw .invalid(refusal.message, key: "filter") }
+        want.mostJobs = body.number("limit")
+        want.perSecond = body.number("rate").map { UInt32(clamping: $0) }
+        (want.worker, want.reason) = (body.string("who"), body.string("reason"))
+        return want
+    }
+
+    private func bulkAction() throws(Problem) -> BulkAction {
+        let changes = body.object("changes")
+        let word = body.string("action") ?? ""
+        guard (word == "set") == (changes != nil) else {
+            throw .invalid("\"changes\" is required for the action set, and not allowed for others", key: "changes")
+        }
+        if let changes {
+            guard changes.jobChanges != JobChanges() else {
+                throw .invalid("\"changes\" must contain at least one change", key: "changes")
+            }
+            return .set(changes.jobChanges)
+        }
+        guard let action = BulkAction(name: word) else { throw .invalid("unknown action", key: "action") }
+        return action
+    }
+
+    /// The parameter `filter`, with conditions that were given as parameters of their own.
+    func filter(adding parameters: [JobFilter.Term?] = []) throws(Problem) -> JobFilter {
+        do throws(JobboardError) {
+            var filter = try JobFilter(text("filter") ?? "")
+            for case .some(let term) in parameters { try filter.add(term) }
+            return filter
+        } catch {
+            throw .invalid(error.message, key: "filter")
+        }
+    }
+
+    /// The token in the path. Its schema admits nothing else.
+    var token: SessionToken { SessionToken(path("token")) ?? SessionToken(high: 0, low: 0) }
+
+    var pageLimit: UInt32 { UInt32(min(number("limit") ?? 100, 1000)) }
+}

@@ -1,0 +1,50 @@
+import BoardRules
+import WireFormat
+
+/// The schemas of jobs, derived from the table of fields.
+extension Schemas {
+    static let newJob = Schema.named("NewJob", .object(JobField.inputs.map(posted)))
+    static let job = Schema.named("Job", .object(JobField.outputs.map(returned)))
+
+    private static let book = Schema.named("Book", .object([.required("uuid", uuid), .required("name", .text(bytes: 0...255))]))
+
+    private static let keyEnd = Schema.pattern(
+        "^(claimed|ended|[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2}))$",
+        example: "claimed"
+    ) { KeyEnd(text: $0) != nil }
+
+    private static func posted(_ field: JobField) -> Schema.Field {
+        var value = schema(of: field.kind)
+        if case .bounded(let range) = field.kind { value = .number(range) }
+        return field.isRequired ? .required(field.key, value, field.note) : .optional(field.key, value, field.note)
+    }
+
+    private static func returned(_ field: JobField) -> Schema.Field {
+        let value = schema(of: field.kind)
+        return switch field.output {
+        case .always: .required(field.key, value, field.note)
+        case .nullable, .unlessGone: .required(field.key, .nullable(value), field.note)
+        case .ifTrue, .ifDuplicate, nil: .optional(field.key, value, field.note)
+        }
+    }
+
+    private static func schema(of kind: JobField.Kind) -> Schema {
+        switch kind {
+        case .uuid: uuid
+        case .uuids: .array(uuid, count: 0...limits.postJobs)
+        case .board: board
+        case .name: name
+        case .text: anyText
+        case .state: state
+        case .priority: priority
+        case .json: json
+        case .book: book
+        case .time: moment
+        case .keyEnd: keyEnd
+        case .keyConflict: .word(KeyConflict.allCases.map(\.name))
+        case .tags: tags
+        case .flag: .bool
+        case .number, .bounded: anyNumber
+        }
+    }
+}

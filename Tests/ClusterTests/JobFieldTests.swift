@@ -1,0 +1,286 @@
+import CommandSupport
+import Foundation
+import Jobboard
+import ProcessHarness
+import Testing
+import WireFormat
+
+/// Fails when a field is added to `NewJob` or `Job` but not to `JobField.all`, or to the table but not to every interface.
+struct JobFieldTests {
+    @Test func `the table has every stored property of a new job and of a job`() {
+        let job = Job(
+            id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: Sample.past, position: 1,
+            lastModified: Sample.past)
+        #expect(keys(of: NewJob("n"), PostOptions.Values()) == Set(JobField.inputs.map(\.key)))
+        // Only the library shows a job's default lease, and `duplicate` belongs to the response.
+        let stored = keys(of: job, RareFields.Values()).subtracting(["lease_ms"]).union(["duplicate"])
+        #expect(stored == Set(JobField.outputs.map(\.key)))
+        #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
+    }
+
+    /// The JSON keys of the stored properties: their names in snake case, unless listed here.
+    private func keys(of values: Any...) -> Set<String> {
+        let renamed: [String: [String]] = [
+            "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
+            "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
+            "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
+            "rare": [],
+        ]
+        let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
+        return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })
+    }
+
+    private func snakeCase(_ name: String) -> String {
+        name.replacing("Milliseconds", with: "Ms").map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined()
+    }
+
+    @Test(.timeLimit(.minutes(3)))
+    func `every field goes in and comes out through the library, the command line and HTTP`() async throws {
+        #expect(Set((Sample.common + Sample.absolute + Sample.relative).map(\.key)) == Set(JobField.inputs.map(\.key)))
+        let description = try ClusterDescription(name: "test", nodesOnLoopback: 1, serveHTTP: true)
+        let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))
+        let client = try cluster.makeClient(timeout: .seconds(30))
+        var interfaces = Interfaces(cluster: cluster, client: client)
+        do {
+            try cluster.start(1)
+            try await eventually("HTTP is ready") { try interfaces.http("GET", "/readyz").status == 200 }
+            for way in Interfaces.Way.allCases { try await postEveryField(way, &interfaces) }
+            try await fillTheBoardsFields(&interfaces)
+            #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)))
+        } catch {
+            Issue.record(error)
+        }
+        await client.shutdown()
+        await cluster.close()
+    }
+
+    private func postEveryField(_ way: Interfaces.Way, _ interfaces: inout Interfaces) async throws {
+        for (board, own) in [("\(way)-absolute", Sample.absolute), ("\(way)-relative", Sample.relative)] {
+            let samples = Sample.common + own
+            let response = try await interfaces.post(samples, on: board, way)
+            let (job, json) = try await interfaces.read(Sample.id, on: board)
+            #expect(response == json, "\(way)")
+            for sample in samples {
+                #expect(sample.arrived(job), "\(sample.key) by \(way): \(json)")
+                guard JobField.outputs.contains(where: { $0.key == sample.key }) else { continue }
+                #expect(json.contains("\"\(sample.key)\":\(sample.json)"), "\(sample.key) by \(way): \(json)")
+            }
+            // Only a second job with the same key shows the effect of `on_conflict`.
+            let second = try await interfaces.post(samples.filter { $0.key != "uuid" }, on: board, way)
+            #expect((second == nil) == own.contains { $0.key == "on_conflict" }, "on_conflict by \(way)")
+        }
+    }
+
+    /// Takes a job through every step that sets a field.
+    private func fillTheBoardsFields(_ interfaces: inout Interfaces) async throws {
+        let (client, id, board) = (interfaces.client, Sample.id, "library-absolute")
+        _ = try await client.claim(id, worker: "ann", board: board)
+        try await client.extend(id, worker: "ann", progressJSON: Array("[1234]".utf8), board: board)
+        let claimed = try await interfaces.read(id, on: board).job
+        #expect(claimed.owner == "ann" && claimed.progress == Array("[1234]".utf8))
+
+        try await client.abandon(id, worker: "ann", delay: .zero, failure: "out of ink", board: board)
+        _ = try await client.claimNext(worker: "bob", wait: .seconds(30), lease: .milliseconds(100), board: board)
+        let session = try await client.openSession(worker: "cy", ttl: .seconds(600))
+        _ = try await client.claimNext(worker: "cy", wait: .seconds(30), session: session, board: board)
+        let retried = try await interfaces.read(id, on: board).job
+        #expect(retried.session == session.number && retried.lastFailure == "out of ink" && retried.lostClaims == 1)
+
+        try await client.consume(id, worker: "cy", resultJSON: Array("5678".utf8), followUps: [NewJob("next")], board: board)
+        let complete = try await interfaces.read(id, on: board).job
+        #expect(complete.result == Array("5678".utf8) && complete.followUps.count == 1)
+
+        // The purged job still holds its key, so a post with that key returns what is left of the job.
+        try await client.purge(id, board: board)
+        for way in Interfaces.Way.allCases {
+            let json = try await interfaces.post(Sample.common.filter { $0.key != "uuid" }, on: board, way)
+            #expect(json?.hasSuffix(#""duplicate":true,"partial":true,"gone":true}"#) == true, "\(way): \(json ?? "refused")")
+        }
+    }
+}
+
+/// A value for one field of a post, in the form of each interface.
+private struct Sample: Sendable {
+    let key: String
+    let json: String
+    /// Arguments of `jobboard post`.
+    let arguments: [String]
+    var environment: [String] = []
+    let set: @Sendable (inout NewJob) -> Void
+    /// Whether the library shows the value in the posted job.
+    let arrived: @Sendable (Job) -> Bool
+
+    static let id = JobID(high: 0x0192_f0c1_2f7a_4c3e, low: 0x9d7b_5a1e_0b6c_4d21)
+    static let past = JobTimestamp(milliseconds: 1_577_836_800_000)
+    private static let future = JobTimestamp(milliseconds: 4_102_444_800_000)
+    private static let book = JobBook(uuid: JobID(high: 1, low: 2), name: "ledger")
+    private static let trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+    private static let details = #"{"width":640}"#
+
+    static let common: [Sample] = [
+        Sample(
+            key: "name", json: #""resize""#, arguments: ["resize"],
+            set: { $0.name = "resize" }, arrived: { $0.name == "resize" }),
+        Sample(key: "uuid", json: "\"\(id)\"", arguments: ["--uuid", "\(id)"], set: { $0.id = id }, arrived: { $0.id == id }),
+        Sample(
+            key: "details", json: details, arguments: ["--details", details],
+            set: { $0.details = Array(details.utf8) }, arrived: { $0.details == Array(details.utf8) }),
+        Sample(
+            key: "priority", json: #""HIGH""#, arguments: ["--priority", "high"],
+            set: { $0.priority = .high }, arrived: { $0.priority == .high }),
+        Sample(
+            key: "book", json: #"{"uuid":"\#(book.uuid)","name":"ledger"}"#, arguments: ["--book", "\(book.uuid):ledger"],
+            set: { $0.book = book }, arrived: { $0.book == book }),
+        Sample(
+            key: "key", json: #""photo-7""#, arguments: ["--key", "photo-7"],
+            set: { $0.key = "photo-7" }, arrived: { $0.key == "photo-7" }),
+        Sample(
+            key: "expires_after_ms", json: "10800000", arguments: ["--expires-after", "3h"],
+            set: { $0.expiresAfter = .seconds(10_800) }, arrived: { $0.expiresOn == later($0, hours: 3) }),
+        Sample(
+            key: "lease_ms", json: "900000", arguments: ["--lease", "15m"],
+            set: { $0.lease = .seconds(900) }, arrived: { $0.lease == .seconds(900) }),
+        Sample(
+            key: "max_failures", json: "7", arguments: ["--max-failures", "7"],
+            set: { $0.maxFailures = 7 }, arrived: { $0.maxFailures == 7 }),
+        Sample(
+            key: "max_lost_claims", json: "9", arguments: ["--max-lost-claims", "9"],
+            set: { $0.maxLostClaims = 9 }, arrived: { $0.maxLostClaims == 9 }),
+        Sample(
+            key: "tags", json: #"["shop:7","jpeg"]"#, arguments: ["--tag", "shop:7", "--tag", "jpeg"],
+            set: { $0.tags = ["shop:7", "jpeg"] }, arrived: { $0.tags == ["shop:7", "jpeg"] }),
+        Sample(
+            key: "traceparent", json: "\"\(trace)\"", arguments: [], environment: ["TRACEPARENT=\(trace)"],
+            set: { $0.traceparent = trace }, arrived: { $0.traceparent == trace }),
+    ]
+
+    /// A post can have either these or `relative`.
+    static let absolute: [Sample] = [
+        Sample(
+            key: "not_before", json: "\"\(past)\"", arguments: ["--not-before", "\(past)"],
+            set: { $0.notBefore = past }, arrived: { $0.notBefore == past }),
+        Sample(
+            key: "key_until", json: "\"\(future)\"", arguments: ["--key-until", "\(future)"],
+            set: { $0.keyUntil = .time(future) }, arrived: { $0.keyUntil == .time(future) }),
+        Sample(
+            key: "on_conflict", json: #""refuse""#, arguments: ["--on-conflict", "refuse"],
+            set: { $0.onConflict = .refuse }, arrived: { $0.key != nil }),
+    ]
+
+    static let relative: [Sample] = [
+        Sample(
+            key: "delay_ms", json: "3600000", arguments: ["--delay", "1h"],
+            set: { $0.delay = .seconds(3600) }, arrived: { $0.notBefore == later($0, hours: 1) }),
+        Sample(
+            key: "key_for_ms", json: "7200000", arguments: ["--key-until", "2h"],
+            set: { $0.keyLasts = .seconds(7200) }, arrived: { $0.keyUntil == .time(later($0, hours: 2)) }),
+    ]
+
+    private static func later(_ job: Job, hours: Int64) -> JobTimestamp {
+        JobTimestamp(milliseconds: job.createdOn.milliseconds + hours * 3_600_000)
+    }
+}
+
+/// Posts and reads jobs through each interface of one node.
+private struct Interfaces {
+    enum Way: CaseIterable {
+        case library, options, file, http
+    }
+
+    let cluster: TemporaryCluster
+    let client: JobboardClient
+    /// The keys that were neither null, empty nor 0 in some job.
+    var keysWithValues: Set<String> = []
+
+    /// Returns the response as JSON; nil if the post was refused as a duplicate.
+    mutating func post(_ samples: [Sample], on board: String, _ way: Way) async throws -> String? {
+        let body = "{" + samples.map { "\"\($0.key)\":\($0.json)" }.joined(separator: ",") + "}"
+        let json: String
+        switch way {
+        case .library:
+            do throws(JobboardError) {
+                let posted = try await client.post("unnamed", details: 0, board: board) { job in
+                    for sample in samples { sample.set(&job) }
+                }
+                json = Self.json(posted.job, duplicate: posted.duplicate)
+            } catch {
+                guard error.code == .duplicate else { throw error }
+                return nil
+            }
+        case .options, .file:
+            let file = "\(cluster.folder.path)/job.jsonl"
+            try body.write(toFile: file, atomically: false, encoding: .utf8)
+            let result =
+                way == .file
+                ? try run(["post", "--from", file, "-o", "jsonl"], on: board)
+                : try run(["post", "-o", "jsonl"] + samples.flatMap(\.arguments), on: board, samples.flatMap(\.environment))
+            if result.errors.hasPrefix("jobboard: duplicate:") { return nil }
+            try #require(result.end == .exited(0), "\(result.errors)")
+            json = String(result.output.dropLast())
+        case .http:
+            let response = try http("POST", "/v1/boards/\(board)/jobs", body)
+            if response.body.contains(#""code":"duplicate""#) { return nil }
+            try #require(response.status < 300, "\(response.body)")
+            json = response.body
+        }
+        try note(json)
+        return json
+    }
+
+    /// Reads a job through every interface, and checks that they agree.
+    mutating func read(_ id: JobID, on board: String) async throws -> (job: Job, json: String) {
+        let job = try await client.job(id, board: board)
+        let json = Self.json(job)
+        let printed = try run(["show", "\(id)", "-o", "json"], on: board).output
+        let served = try http("GET", "/v1/boards/\(board)/jobs/\(id)").body
+        #expect(printed == json + "\n" && served == json)
+        let card = try run(["show", "\(id)", "-o", "table"], on: board).output
+        for member in try note(json) {
+            for text in Self.leaves(of: member.value) { #expect(card.contains(text), "\(member.name) is not in:\n\(card)") }
+        }
+        return (job, json)
+    }
+
+    /// Records and returns the members that have a value.
+    @discardableResult
+    private mutating func note(_ json: String) throws -> [JSONValue.Member] {
+        let members = try JSONReader.read(Array(json.utf8)).members ?? []
+        let filled = members.filter { !Self.leaves(of: $0.value).isEmpty }
+        keysWithValues.formUnion(filled.map(\.name))
+        return filled
+    }
+
+    private static func leaves(of value: JSONValue) -> [String] {
+        switch value.content {
+        case .null, .number("0"): []
+        case .bool(let flag): ["\(flag)"]
+        case .number(let text), .string(let text): [text]
+        case .array(let items): items.flatMap { leaves(of: $0) }
+        case .object(let members): members.flatMap { leaves(of: $0.value) }
+        }
+    }
+
+    private static func json(_ job: Job, duplicate: Bool = false) -> String {
+        var writer = JSONWriter()
+        writer.write(job, duplicate: duplicate)
+        return writer.text
+    }
+
+    private func run(_ arguments: [String], on board: String, _ environment: [String] = []) throws -> FinishedCommand {
+        let options = ["--board", board, "--nodes", cluster.addresses[0], "--timeout", "30s"]
+        let command = [TestCluster.command.path] + arguments + options
+        return try FinishedCommand.run(["env"] + environment + command)
+    }
+
+    /// Sends one request over a socket that bash opens, so that the test needs no HTTP client.
+    func http(_ method: String, _ path: String, _ body: String = "") throws -> (status: Int, body: String) {
+        let request = "\(method) \(path) HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
+        let script = #"exec 3<>"/dev/tcp/${0/://}" && printf %s "$1" >&3 && cat <&3"#
+        let parts = try TestCluster.run(shell: script, [cluster.httpAddresses[0], request + body]).output
+            .components(separatedBy: "\r\n\r\n")
+        guard parts.count == 2, let status = Int(parts[0].dropFirst("HTTP/1.1 ".count).prefix(3)) else {
+            throw TestCluster.Failure(description: "no HTTP response to \(method) \(path)")
+        }
+        return (status, parts[1])
+    }
+}
