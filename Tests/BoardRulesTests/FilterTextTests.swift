@@ -29,26 +29,29 @@ import Testing
     /// Each error has one line and names the condition with its column.
     @Test(
         arguments: [
-            ("resize", "column 1, 'resize': a condition begins with one of state= board= "),
-            ("name=a colour=red", "column 8, 'colour=red': a condition begins with one of state= board= "),
-            ("  failures=3", "column 3, 'failures=3': write failures>= and a value"),
-            ("name~x", "column 1, 'name~x': write name= or name^= and a value"),
-            ("name==x", "column 1, 'name==x': write name= or name^= and a value"),
-            ("name=", "column 1, 'name=': the value after name= is missing"),
-            ("name=\"\"", "column 1, 'name=\"\"': the value after name= is missing"),
-            ("name=\"a", "column 1, 'name=\"a': the closing quote is missing"),
-            ("name=\"a\"b", "column 1, 'name=\"a\"b': a blank is missing after the closing quote"),
+            ("resize", "column 1, 'resize': a condition must start with one of state= board= "),
+            ("name=a colour=red", "column 8, 'colour=red': a condition must start with one of state= board= "),
+            ("  failures=3", "column 3, 'failures=3': expected failures>= followed by a value"),
+            ("name~x", "column 1, 'name~x': expected name= or name^= followed by a value"),
+            ("name==x", "column 1, 'name==x': expected name= or name^= followed by a value"),
+            ("name=", "column 1, 'name=': missing value after name="),
+            ("name=\"\"", "column 1, 'name=\"\"': missing value after name="),
+            ("name=\"a", "column 1, 'name=\"a': missing closing quote"),
+            ("name=\"a\"b", "column 1, 'name=\"a\"b': expected a space after the closing quote"),
             ("name=a\u{7}", "column 1, 'name=a\u{7}': a value must not contain control characters"),
-            ("state=OPEN", "column 1, 'state=OPEN': a state is one of UNCLAIMED, CLAIMED, COMPLETE, TRASHED"),
-            ("state=,CLAIMED", "column 1, 'state=,CLAIMED': a state is one of UNCLAIMED, CLAIMED, COMPLETE, TRASHED"),
-            ("priority=URGENT", "column 1, 'priority=URGENT': a priority is one of VERY_HIGH, HIGH, NORMAL, LOW, VERY_LOW"),
+            ("state=OPEN", "column 1, 'state=OPEN': state must be one of UNCLAIMED, CLAIMED, COMPLETE, TRASHED"),
+            ("state=,CLAIMED", "column 1, 'state=,CLAIMED': state must be one of UNCLAIMED, CLAIMED, COMPLETE, TRASHED"),
+            ("priority=URGENT", "column 1, 'priority=URGENT': priority must be one of VERY_HIGH, HIGH, NORMAL, LOW, VERY_LOW"),
             ("failures>=-1", "column 1, 'failures>=-1': the value must be a whole number"),
             ("claims>=99999999999999999999", "column 1, 'claims>=99999999999999999999': the value must be a whole number"),
-            ("age>=1y", "column 1, 'age>=1y': an age is a whole number and s, m, h or d, such as 90s"),
-            ("age>=7", "column 1, 'age>=7': an age is a whole number and s, m, h or d, such as 90s"),
-            ("tag=a tag=b tag=a", "column 13, 'tag=a': the filter has this condition twice"),
-            ("age>=99999999999999999d", "column 1, 'age>=99999999999999999d': an age is a whole number and s, m, h or d"),
-            ("name=a name=b", "column 8, 'name=b': the filter has name= twice, and all conditions must hold"),
+            ("age>=1y", "column 1, 'age>=1y': an age must be a whole number followed by s, m, h or d, such as 90s"),
+            ("age>=7", "column 1, 'age>=7': an age must be a whole number followed by s, m, h or d, such as 90s"),
+            ("tag=a tag=b tag=a", "column 13, 'tag=a': duplicate condition"),
+            (
+                "age>=99999999999999999d",
+                "column 1, 'age>=99999999999999999d': an age must be a whole number followed by s, m, h or d"
+            ),
+            ("name=a name=b", "column 8, 'name=b': name= appears twice in the filter, and all conditions must match"),
         ] as [(String, String)])
     func `what is wrong is said in one line`(written: String, message: String) {
         let error = refusal(of: written)
@@ -61,10 +64,10 @@ import Testing
         let limits = BoardLimits()
         let tags = (1...limits.filterTerms + 1).map { "tag=t\($0)" }
         #expect(refusal(of: tags.dropLast().joined(separator: " ")) == nil)
-        #expect(refusal(of: tags.joined(separator: " "))?.message.hasSuffix("a filter has at most 16 conditions") == true)
+        #expect(refusal(of: tags.joined(separator: " "))?.message.hasSuffix("a filter can have at most 16 conditions") == true)
         #expect(refusal(of: "name=" + String(repeating: "n", count: 255)) == nil)
         #expect(refusal(of: "name=" + String(repeating: "n", count: 256))?.message.hasSuffix("at most 255 bytes") == true)
-        #expect(refusal(of: String(repeating: " ", count: 2049))?.message == "a filter has at most 2048 bytes, not 2049")
+        #expect(refusal(of: String(repeating: " ", count: 2049))?.message == "a filter must be at most 2048 bytes, not 2049")
     }
 
     @Test func `what is given apart from the filter must not be in it`() throws {

@@ -65,7 +65,7 @@ import Testing
         var bytes = try Self.sample(55, blocks: 1)
         bytes[4] = 2
         #expect(throws: SnapshotError("the snapshot has format 2, not 1")) { try SnapshotService.read(bytes) }
-        #expect(throws: SnapshotError("this is no snapshot")) { try SnapshotService.read([7] + bytes) }
+        #expect(throws: SnapshotError("not a snapshot")) { try SnapshotService.read([7] + bytes) }
     }
 
     @Test func `a decoder that refused goes on refusing`() throws {

@@ -14,6 +14,6 @@ import Testing
         }
         try read(largest: 1 << 30)
         let error = #expect(throws: SnapshotError.self) { try read(largest: 10) }
-        #expect(error?.description.hasSuffix("more than the 10 bytes that this node can hold") == true)
+        #expect(error?.description.hasSuffix("exceed this node's limit of 10 bytes") == true)
     }
 }

@@ -84,7 +84,7 @@ import Testing
         let place = try #require(bytes.indices.first { bytes[$0...].starts(with: name) })
         var broken = bytes
         broken[place] = UInt8(ascii: "x")
-        #expect(throws: SnapshotError("the state is not the one that was saved")) {
+        #expect(throws: SnapshotError("the restored state differs from the saved state")) {
             try Self.check(broken, limits: limits, pageBytes: 1)
         }
     }

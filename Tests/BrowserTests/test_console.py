@@ -72,7 +72,7 @@ class ConsoleTests(BrowserCase):
         self.show("jobs?board=stuck")
         self.find("tbody tr")
         self.press("thead input")
-        self.press(".choice-bar button", "Give back")
+        self.press(".choice-bar button", "Release")
         self.confirm()
         eventually("the rows show it", lambda: self.texts("tbody .state") == ["○ Ready"] * 3)
         self.assertEqual(self.cluster.get("v1/boards/stuck")["ready"], 3)
@@ -109,7 +109,7 @@ class ConsoleTests(BrowserCase):
         self.browser.switch_to.active_element.send_keys(Keys.ESCAPE)
         eventually("the dialog closes", lambda: not self.browser.find_elements(By.CSS_SELECTOR, "dialog"))
         self.do("Purge", "purge")
-        self.find("main", "There is no such job")
+        self.find("main", "Job not found")
 
     def test_a_pause_is_shown_with_its_jobs_and_ended_from_there(self):
         self.cluster.post("v1/boards/halted/jobs", [{"name": "a"}, {"name": "b"}])
@@ -261,14 +261,14 @@ class FailOverTests(unittest.TestCase):
         browser.get(f"{cluster.url(1)}#/jobs?board=default")
         shown("OK")
         cluster.kill(1)
-        shown("This node has not answered since")
+        shown("This node has not responded since")
         eventually("another node's page", lambda: browser.current_url.startswith((cluster.url(2), cluster.url(3))), 20)
         self.assertIn("#/jobs?board=default", browser.current_url)
         shown("Degraded")
         last = 2 if browser.current_url.startswith(cluster.url(2)) else 3
         cluster.kill(5 - last)
         shown("No quorum.")
-        shown("this page shows what this node has")
+        shown("this page shows this node's data")
 
 
 def fill(cluster):

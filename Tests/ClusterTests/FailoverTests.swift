@@ -4,7 +4,7 @@ import Testing
 /// `bench --failover`, which starts its own nodes.
 @Suite(.serialized) struct FailoverTests {
     @Test(.timeLimit(.minutes(3))) func `the leader is killed as often as wanted`() throws {
-        let result = try TestCluster.run(["bench", "--nodes-own", "3", "--failover", "2", "--concurrency", "4", "--json"])
+        let result = try TestCluster.run(["bench", "--local-nodes", "3", "--failover", "2", "--concurrency", "4", "--json"])
         #expect(result.status == 0, "\(result.errors)")
         struct Report: Decodable {
             struct Result: Decodable {

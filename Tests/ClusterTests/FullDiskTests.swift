@@ -107,7 +107,7 @@ import WireFormat
             return status.role == .repairing && status.repair.missingBlocks > 0 && table.contains(#""headroom":"exhausted""#)
         }
         let process = cluster.process(of: 3)
-        try await eventually("it says so") { cluster.words(of: 3).contains("the repair waits for space") }
+        try await eventually("it says so") { cluster.words(of: 3).contains("repair is waiting for space") }
         try disks[2].empty()
         try await client.awaitNode(cluster.addresses[2], withJobs: 100)
         #expect(cluster.process(of: 3) == process && process != nil, "\(cluster.words(of: 3))")

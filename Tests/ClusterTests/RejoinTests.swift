@@ -56,7 +56,7 @@ import WireFormat
         try cluster.start(3)
         let log = cluster.folder.appending(path: "node-3.log")
         try await eventually("it says that it has lost its log") {
-            try String(contentsOf: log, encoding: .utf8).contains("has lost its log")
+            try String(contentsOf: log, encoding: .utf8).contains("log is lost or was never created")
         }
         // Node 1 gets no majority with its help.
         try await eventually("it waits for node 2 alone") {
@@ -108,7 +108,9 @@ import WireFormat
                 return true
             }
             await client.shutdown()
-            for node in 1...3 { #expect(!cluster.words(of: node).contains("has lost its log"), "\(cluster.words(of: node))") }
+            for node in 1...3 {
+                #expect(!cluster.words(of: node).contains(/has lost its log|log is lost/), "\(cluster.words(of: node))")
+            }
         }
     }
 
@@ -123,7 +125,7 @@ import WireFormat
             return true
         }
         for node in 1...2 { #expect(cluster.stop(node) == 0) }
-        for node in 1...2 { try cluster.start(node, options: ["--begin"]) }
+        for node in 1...2 { try cluster.start(node, options: ["--bootstrap"]) }
         _ = try await client.post(NewJob(name: "first"), timeout: .seconds(30))
         // The third node starts late.
         try cluster.start(3)

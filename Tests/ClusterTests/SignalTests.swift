@@ -17,9 +17,9 @@ import Testing
             kill(process, SIGHUP)
             try await eventually("the node says: \(line)") { cluster.words(of: 1).contains(line) }
         }
-        try await reload("debug", "the log level was read again log.level=debug")
-        try await reload("loud", "the cluster file can't be read again")
-        try await reload("warning", "the log level was read again log.level=warning")
+        try await reload("debug", "reloaded the log level log.level=debug")
+        try await reload("loud", "can't reload the cluster file")
+        try await reload("warning", "reloaded the log level log.level=warning")
         for (number, signal) in [SIGUSR1, SIGUSR2].enumerated() {
             kill(process, signal)
             _ = try await client.post(NewJob(name: "after \(number)"), timeout: .seconds(30))

@@ -27,7 +27,7 @@ import WireFormat
         #expect(!posted.duplicate)
         #expect(proxy.counts.tampered == 1)
         #expect(proxy.counts.connections > before, "the stream was not dialled again")
-        #expect(cluster.words(of: others[1]).contains("stream of a peer closed"))
+        #expect(cluster.words(of: others[1]).contains("peer stream closed"))
         await client.shutdown()
     }
 }

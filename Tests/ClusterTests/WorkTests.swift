@@ -66,7 +66,7 @@ import Testing
     @Test func `what destroys a job needs a yes where there is no terminal`() async throws {
         let id = try await post()
         let asked = try await run("setsid -w \"$0\" purge --nodes $1 $2", "\(id)")
-        #expect(asked.status == 2 && asked.errors.contains("give --yes"), "\(asked.errors)")
+        #expect(asked.status == 2 && asked.errors.contains("pass --yes"), "\(asked.errors)")
         // Refused by the cluster, since the job is on the board.
         #expect(try await run("setsid -w \"$0\" purge --nodes $1 $2 --yes", "\(id)").status == 4)
     }
@@ -164,7 +164,7 @@ import Testing
             for i in $(seq 300); do "$0" list --nodes $1 --state CLAIMED -o id | grep -q . && break; sleep 0.1; done
             kill -STOP $2; sleep 8; kill -CONT $2; wait $!
             """, "\(try #require(cluster.process(of: 1)))")
-        #expect(result.status == 0 && result.errors.contains("verdict not carried out yet, trying again"), "\(result.errors)")
+        #expect(result.status == 0 && result.errors.contains("reporting the job's outcome failed, retrying"), "\(result.errors)")
         let job = try await client.job(id, timeout: .seconds(30))
         #expect(job.state == .complete && job.claims == 1)
     }
@@ -179,7 +179,7 @@ import Testing
     @Test func `without a node to answer, idle is not said to be done`() async throws {
         let result = try await run("\"$0\" work --nodes 127.0.0.1:9 --timeout 1s --who w --until-idle 100ms -- true")
         #expect(result.status == 5)
-        #expect(result.errors.contains("jobboard: unavailable: no answer in time; 127.0.0.1:9: connection refused\n"))
+        #expect(result.errors.contains("jobboard: unavailable: request timed out; 127.0.0.1:9: connection refused\n"))
     }
 
     @Test func `details from a standard input that can't be read are refused`() async throws {

@@ -39,7 +39,7 @@ import WireFormat
             let refused = try Self.serve(cluster, file, node: 3)
             #expect(refused.status == 2)
             #expect(
-                refused.errors.contains("it belongs to a cluster of nodes 1, 2, 3, and this node's cluster file lists \(list);"),
+                refused.errors.contains("it belongs to a cluster of nodes 1, 2, 3, but this node's cluster file lists \(list);"),
                 "\(refused.errors)")
             #expect(refused.errors.contains("start node 3 with the same cluster file as the other nodes"))
         }
@@ -60,13 +60,13 @@ import WireFormat
         let checked = try Self.serve(cluster, file, node: 3, ["--check"])
         #expect(checked.status == 2)
         #expect(checked.output.contains("WRONG node 1 at 127.0.0.1:"), "\(checked.output)")
-        #expect(checked.output.contains("node 4 at 127.0.0.1:22908: does not answer"))
+        #expect(checked.output.contains("node 4 at 127.0.0.1:22908: no response"))
         try cluster.start(3, file: file)
         try await eventually("node 1 names node 3") {
-            cluster.words(of: 1).contains("node 3 has another cluster file than the majority")
+            cluster.words(of: 1).contains("the cluster file of node 3 differs from the majority's")
         }
         try await eventually("node 3 names the difference") {
-            cluster.words(of: 3).contains("the cluster files of node 1 and of this node, 3, differ")
+            cluster.words(of: 3).contains("the cluster files of node 1 and this node (3) differ")
         }
         cluster.kill(3)
         _ = try await client.post(NewJob(name: "two"), timeout: .seconds(30))
@@ -82,7 +82,7 @@ import WireFormat
         try FileManager.default.moveItem(at: folder, to: cluster.folder.appending(path: "moved"))
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         try await eventually("node 2 ends") { cluster.process(of: 2) == nil }
-        #expect(cluster.words(of: 2).contains("the data folder was removed or replaced while the node was using it"))
+        #expect(cluster.words(of: 2).contains("the data folder was removed or replaced while the node was running"))
         // Nothing was lost: the test puts the folder back.
         try FileManager.default.removeItem(at: folder)
         try FileManager.default.moveItem(at: cluster.folder.appending(path: "moved"), to: folder)

@@ -79,7 +79,7 @@ import WireFormat
         let (summary, found) = try replay(through: 38)
         #expect(found == events.filter { (25...38).contains($0.key) })
         #expect(summary.startEntry == 24 && summary.startPosition == 23 && summary.events == 14)
-        #expect(summary.lines.dropFirst().first?.hasPrefix("begins after the snapshot of entry 24") == true)
+        #expect(summary.lines.dropFirst().first?.hasPrefix("starts after the snapshot of entry 24") == true)
     }
 
     @Test func `a spoiled snapshot is passed over`() throws {
@@ -94,7 +94,7 @@ import WireFormat
         try log.release(through: 24)
         for snapshot in Self.snapshots { try spoil(snapshot) }
         #expect { try LogReplay(disk: disk) } throws: { error in
-            "\(error)".contains("the log begins after entry \(log.base.index)")
+            "\(error)".contains("the log starts after entry \(log.base.index)")
         }
     }
 }

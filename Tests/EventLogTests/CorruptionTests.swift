@@ -75,8 +75,8 @@ import Testing
         disk.flipBit(1, ofByte: 4096 + UInt64(56 + entries[0].block.count + 60), in: "segment-00000001")
         #expect(
             try open(disk).1.damage?.description
-                == "segment-00000001 is damaged behind offset \(4096 + 56 + entries[0].block.count) (entry 2); "
-                + "refusing to truncate what was acknowledged")
+                == "segment-00000001 is damaged after offset \(4096 + 56 + entries[0].block.count) (entry 2); "
+                + "refusing to truncate acknowledged data")
     }
 
     @Test func `corruption of padding harms nothing`() throws {

@@ -112,12 +112,12 @@ import Testing
         let (middle, next) = (names[1], firsts[2])
 
         let garbled = try opened(disk, changing: middle) { [UInt8](repeating: 7, count: $0.count) }
-        #expect(garbled.notes == ["\(middle): it is damaged, and was removed"])
+        #expect(garbled.notes == ["\(middle): damaged, so it was removed"])
         #expect(garbled.journal.oldest == next && garbled.journal.next == 501)
         #expect(try garbled.journal.block(at: firsts[1]) == nil)
 
         let truncated = try opened(disk, changing: middle) { Array($0.prefix($0.count / 2)) }
-        #expect(truncated.notes == ["\(middle): it ends early, and the events of its end are lost"])
+        #expect(truncated.notes == ["\(middle): truncated, so its last events are lost"])
         #expect(truncated.journal.oldest == next)
         #expect(try truncated.journal.block(at: firsts[1]) == block((firsts[1] - 1) / 10))
         #expect(try truncated.journal.block(at: next - 1) == nil)
@@ -125,7 +125,7 @@ import Testing
         let headless = try opened(disk, changing: middle) {
             [UInt8](repeating: 7, count: JournalHeader.byteCount) + $0.dropFirst(JournalHeader.byteCount)
         }
-        #expect(headless.notes == ["\(middle): its header is damaged, and its events are used"])
+        #expect(headless.notes == ["\(middle): its header is damaged, but its events are still used"])
         #expect(try headless.journal.oldest == 1 && headless.journal.block(at: firsts[1]) != nil)
 
         // The last file may be empty after a power failure.
@@ -146,7 +146,7 @@ import Testing
         for start in [0, 70, 140] as [UInt64] {
             let journal = EventJournal(on: try PosixDisk(path: path.path, access: .journal), cluster: tag, options: small)
             let notes = try journal.open()
-            #expect(notes.count == folders.count && notes[0].hasPrefix("events-00000015: it is left out: "), "\(notes)")
+            #expect(notes.count == folders.count && notes[0].hasPrefix("events-00000015: skipped: "), "\(notes)")
             #expect(journal.oldest == (start > 0 ? 1 : nil) && journal.next == (start > 0 ? start + 1 : 0))
             for number in start / 10..<start / 10 + 7 { try journal.append(block(number)) }
             for number in 0..<start / 10 + 7 { #expect(try journal.block(at: 10 * number + 5) == block(number)) }
@@ -248,7 +248,7 @@ import Testing
             let before = try files(disk).sorted()
             let journal = EventJournal(on: disk, cluster: cluster, options: small)
             let notes = try journal.open()
-            #expect(notes == before.map { "\($0): it is of \(whose), and stays until its space is needed" })
+            #expect(notes == before.map { "\($0): written by \(whose); kept until its space is needed" })
             #expect(journal.oldest == nil && journal.next == 0 && journal.bytes == disk.usedSpace)
             try journal.append(block(60))
             #expect(journal.oldest == 601)

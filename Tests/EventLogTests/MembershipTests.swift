@@ -25,7 +25,7 @@ import Testing
         let writes = disk.counters.writes
         let error = Self.refusal(disk, Membership(voters: other))
         #expect(error?.code == .wrongMembership)
-        #expect(error?.description.hasPrefix("it belongs to a cluster of nodes 1, 2, 3, and this node's cluster file") == true)
+        #expect(error?.description.hasPrefix("it belongs to a cluster of nodes 1, 2, 3, but this node's cluster file") == true)
         #expect(disk.contents("superblock") == superblock && disk.counters.writes == writes)
         #expect(Self.refusal(disk, Self.three) == nil)
     }

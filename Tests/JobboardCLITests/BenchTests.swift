@@ -114,7 +114,7 @@ import WireFormat
         machine.load = 3
         #expect(
             machine.disturbance(stolen: 0.05)
-                == "not a quiet machine: the load was 3.00 before it began, other machines took 5.0 % of the processor")
+                == "the machine was busy: the load average was 3.00 at the start, CPU steal time was 5.0 %")
     }
 
     // MARK: Output

@@ -15,7 +15,7 @@ import WireFormat
         return .init(address: "h:\(node)", status: status)
     }
 
-    private static func down(_ node: UInt64, _ message: String = "no answer in time; connection refused") -> ClusterStatus.Report
+    private static func down(_ node: UInt64, _ message: String = "request timed out; connection refused") -> ClusterStatus.Report
     {
         .init(address: "h:\(node)", error: JobboardError(.unavailable, message))
     }
@@ -40,12 +40,12 @@ import WireFormat
     }
 
     @Test(arguments: [
-        ("no answer in time; connection refused", NodeTrouble.unreachable),
-        ("no answer in time; no connection within 1000 ms", .unreachable),
-        ("no answer in time; h:1 did not complete the handshake", .hung),
-        ("no answer in time; no node was reached yet", .hung),
-        ("no answer in time; connection closed", .refused),
-        ("no answer in time; h:1 belongs to cluster 'other'", .refused),
+        ("request timed out; connection refused", NodeTrouble.unreachable),
+        ("request timed out; no connection within 1000 ms", .unreachable),
+        ("request timed out; h:1 did not complete the handshake", .hung),
+        ("request timed out; no node could be reached", .hung),
+        ("request timed out; connection closed", .refused),
+        ("request timed out; h:1 belongs to cluster 'other'", .refused),
     ])
     func `dead, hung and refusing nodes are told apart`(message: String, trouble: NodeTrouble) {
         #expect(Self.down(1, message).trouble == trouble)

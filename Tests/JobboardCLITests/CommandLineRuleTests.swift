@@ -72,7 +72,7 @@ import Testing
                     let message = CommandFailure(error).message
                     guard message.contains("is invalid for") else { continue }
                     refused += 1
-                    #expect(message.contains(": give ") || message.contains("Please provide one of"), "\(typed): \(message)")
+                    #expect(message.contains(": expected ") || message.contains("Please provide one of"), "\(typed): \(message)")
                 }
             }
         }

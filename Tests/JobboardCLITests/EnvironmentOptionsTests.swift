@@ -24,6 +24,26 @@ import Testing
         #expect(try added(["bulk", "purge"], ["JOBBOARD_BULK_PURGE_YES": "1"]) == ["bulk", "purge"])
     }
 
+    @Test(arguments: [("bootstrap", "local-nodes"), ("begin", "nodes-own")])
+    func `an option and its alias both work, typed or as a variable`(flag: String, option: String) throws {
+        func parse(_ typed: [String], _ environment: [String: String] = [:]) throws -> any ParsableCommand {
+            try RootCommand.parseAsRoot(added(typed, environment))
+        }
+        let serve = "JOBBOARD_SERVE_" + flag.uppercased()
+        let bench = "JOBBOARD_BENCH_" + option.uppercased().replacing("-", with: "_")
+        #expect(try (parse(["serve"]) as? ServeCommand)?.bootstrap == false)
+        #expect(try (parse(["serve", "--\(flag)"]) as? ServeCommand)?.bootstrap == true)
+        #expect(try (parse(["serve"], [serve: "1"]) as? ServeCommand)?.bootstrap == true)
+        #expect(try (parse(["bench"], [bench: "5"]) as? BenchCommand)?.localNodes == 5)
+        #expect(try (parse(["bench", "--\(option)", "3"], [bench: "5"]) as? BenchCommand)?.localNodes == 3)
+    }
+
+    @Test func `the variable of an option wins over the variable of its alias`() throws {
+        let environment = ["JOBBOARD_BENCH_LOCAL_NODES": "3", "JOBBOARD_BENCH_NODES_OWN": "5"]
+        #expect(try added(["bench"], environment) == ["bench", "--local-nodes=3"])
+        #expect(try added(["serve"], ["JOBBOARD_SERVE_BOOTSTRAP": "0", "JOBBOARD_SERVE_BEGIN": "1"]) == ["serve"])
+    }
+
     @Test func `what belongs to the command that a worker runs is no option`() throws {
         let typed = ["work", "--who", "w", "--", "jobboard", "list", "--board", "a"]
         #expect(try added(typed, ["JOBBOARD_BOARD": "b"]) == ["work", "--board=b"] + typed.dropFirst())
@@ -67,12 +87,12 @@ import Testing
     }
 
     @Test func `a mistyped command is told from the one that was meant`() {
-        #expect(failure("lst") == "There is no command 'lst'. Did you mean 'list'? (see 'jobboard --help')")
+        #expect(failure("lst") == "Unknown command 'lst'. Did you mean 'list'? (see 'jobboard --help')")
         #expect(
             failure("board", "lits")
-                == "There is no command 'board lits'. Did you mean 'board list'? (see 'jobboard board --help')")
+                == "Unknown command 'board lits'. Did you mean 'board list'? (see 'jobboard board --help')")
         #expect(failure("stat")?.contains("'status'") == true)
-        #expect(failure("frobnicate") == "There is no command 'frobnicate' (see 'jobboard --help')")
+        #expect(failure("frobnicate") == "Unknown command 'frobnicate' (see 'jobboard --help')")
     }
 
     @Test func `what is no command is left to the parser`() {

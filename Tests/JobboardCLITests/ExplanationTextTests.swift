@@ -16,7 +16,7 @@ import WireFormat
             ExplanationText.text(of: explanation, now: Self.now) == """
                 It can't be claimed yet.
                   backoff: pauses after 3 failures or lost claims until 1970-01-01T00:18:10.000Z, in 1m 30s
-                  no_claim_waits: no worker waits for such a job at this moment
+                  no_claim_waits: no worker is waiting for such a job
                 jobs ahead      at least 512000
                 waiting claims  0
                 last claim      1m ago
@@ -25,7 +25,7 @@ import WireFormat
         let held = JobExplanation(reasons: [WaitReason(.claimed, until: Self.soon, owner: "w\u{7}1", fence: 9)])
         #expect(
             ExplanationText.text(of: held, now: Self.now) == """
-                A worker has it.
+                It is claimed.
                   claimed: by w 1, fence 9, with a lease until 1970-01-01T00:18:10.000Z, in 1m 30s
                 last claim      never
 
@@ -40,7 +40,7 @@ import WireFormat
         #expect(
             ExplanationText.text(of: nothing, now: Self.now) == """
                 It would get nothing.
-                  other_jobs: 2 of the board's jobs can be claimed, but not under this name or priority
+                  other_jobs: 2 of the board's jobs can be claimed, but not with this name or priority
                   delayed: 1 of the board's jobs, the first until 1970-01-01T00:18:10.000Z, in 1m 30s
                   claimed: 4 of the board's jobs
                 waiting claims  0

@@ -30,8 +30,8 @@ import Testing
     }
 
     @Test(arguments: [
-        ["--failover", "3"], ["--failover", "3", "--nodes-own", "1"], ["--failover", "0", "--nodes-own", "3"],
-        ["--failover", "3", "--nodes-own", "3", "--mode", "read"], ["--failover", "3", "--nodes-own", "3", "--held", "5"],
+        ["--failover", "3"], ["--failover", "3", "--local-nodes", "1"], ["--failover", "0", "--local-nodes", "3"],
+        ["--failover", "3", "--local-nodes", "3", "--mode", "read"], ["--failover", "3", "--local-nodes", "3", "--held", "5"],
     ])
     func `what makes no sense is refused`(arguments: [String]) {
         #expect(throws: (any Error).self) { try RootCommand.parseAsRoot(["bench"] + arguments) }

@@ -32,17 +32,17 @@ import Testing
         for verb in Self.verbs {
             #expect(refusal(verb + [Self.id, "--dry-run"]) == "")
             #expect(refusal(verb + ["--where", "name=a", "--rate", "50/s", "--limit", "1", "--yes"]) == "")
-            #expect(refusal(verb).contains("give a job's id, or --where"))
-            #expect(refusal(verb + [Self.id, "--where", "name=a"]).contains("exclude each other"))
-            #expect(refusal(verb + ["--where", " "]).contains("needs a filter"))
-            #expect(refusal(verb + [Self.id, "--rate", "5"]).contains("need --where"))
+            #expect(refusal(verb).contains("specify a job id, or --where"))
+            #expect(refusal(verb + [Self.id, "--where", "name=a"]).contains("can't be used together"))
+            #expect(refusal(verb + ["--where", " "]).contains("requires a filter"))
+            #expect(refusal(verb + [Self.id, "--rate", "5"]).contains("require --where"))
         }
     }
 
     @Test func `options that would have no effect are refused`() {
-        #expect(refusal(["restore", Self.id, "--reason", "r"]).contains("needs --where"))
-        #expect(refusal(["trash", Self.id]).contains("needs --who"))
-        #expect(refusal(["trash", "--where", "name=a", "--fence", "1"]).contains("exclude each other"))
+        #expect(refusal(["restore", Self.id, "--reason", "r"]).contains("requires --where"))
+        #expect(refusal(["trash", Self.id]).contains("--who is required"))
+        #expect(refusal(["trash", "--where", "name=a", "--fence", "1"]).contains("can't be used together"))
         #expect(refusal(["trash", "--where", "name=a"]) == "")
     }
 

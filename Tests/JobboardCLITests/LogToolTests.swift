@@ -50,7 +50,7 @@ import Testing
 
     @Test func `a folder without a log is called that`() {
         #expect(
-            throws: EventLogError(.damaged, "there is neither a superblock nor a segment: no data folder, or its log is gone")
+            throws: EventLogError(.damaged, "no superblock or segment found: this is not a data folder, or its log was deleted")
         ) { try LogCheck(disk: SimulatedDisk()) }
     }
 

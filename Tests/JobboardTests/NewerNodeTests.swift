@@ -67,7 +67,7 @@ import WireFormat
         let client = try JobboardClient(configuration)
         let error = await #expect(throws: JobboardError.self) { try await client.count() }
         #expect(
-            error?.message.contains("an HTTP server answers there: use the node's client_port") == true, "\(error?.message ?? "")"
+            error?.message.contains("this is an HTTP port: use the node's client_port") == true, "\(error?.message ?? "")"
         )
         await client.shutdown()
         try await server.close()

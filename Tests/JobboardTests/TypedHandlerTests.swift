@@ -66,7 +66,7 @@ import Testing
         let worker = JobboardWorker(board: board, name: "w", clock: board.clock)
         worker.register("resize", Resize.self) { _, _ in }
         let job = try await work(worker, until: id, is: .trashed)
-        #expect(job.failures == 2 && job.lastFailure?.contains("can't be read as Resize") == true)
+        #expect(job.failures == 2 && job.lastFailure?.contains(" as Resize: ") == true)
     }
 
     @Test func `a handler longer than the lease keeps its job`() async throws {

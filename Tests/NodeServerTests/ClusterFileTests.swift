@@ -35,7 +35,7 @@ import Testing
         ),
         (#"{"cluster": "c", "nodes": [{"id": 1, "host": "127.0.0.1", "peer_port": 7101, "client_port": 7101}]}"#, "used twice"),
         (#"{"cluster": "c", "cluster": "d", "nodes": [NODE]}"#, "duplicate key"),
-        (#"{"cluster": "c", "nodes": [NODE], "secret": "s", "secret_file": "f"}"#, "exclude each other"),
+        (#"{"cluster": "c", "nodes": [NODE], "secret": "s", "secret_file": "f"}"#, "can't be used together"),
         (#"{"cluster": "c", "nodes": [NODE], "heartbeat_ms": 400}"#, "four times"),
         (#"{"cluster": "c", "nodes": [NODE], "segment_bytes": 8388609}"#, "multiple of 4096"),
         (#"{"cluster": "c", "nodes": [NODE], "insecure": "yes"}"#, "true or false"),

@@ -123,7 +123,7 @@ import WireFormat
         var dialler = dialler
         let greeting = try Self.answer(&acceptor, Self.body(dialler.greeting))
         guard case .send(let proof) = try greeting.withUnsafeBytes({ try dialler.take($0) }) else { return }
-        #expect(throws: WireError("its cluster secret differs, or its handshake was altered on the way")) {
+        #expect(throws: WireError("its cluster secret differs, or its handshake was altered in transit")) {
             try Self.body(proof).withUnsafeBytes { try acceptor.take($0) }
         }
     }
@@ -154,7 +154,7 @@ import WireFormat
         let newer = PeerCodec.encode(
             PeerHello(
                 formats: FormatRange(4, 6), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
-        let line = "no common protocol format: it speaks formats 4 to 6, and this side format 1"
+        let line = "no common protocol format: the other side supports formats 4 to 6, this side format 1"
         guard case .refuse(let answer, let reason) = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("not refused")
             return
@@ -221,9 +221,9 @@ import WireFormat
         let (right, guilty) = (Self.context(2), Self.context(1, members: wrong))
         let list = wrong.map { "\($0)" }.joined(separator: ", ")
         for reasons in [try Self.reasons(guilty, right), try Self.reasons(right, guilty).reversed()] {
-            #expect(reasons[0]?.contains("the cluster files of node 2 and of this node, 1, differ") == true)
-            #expect(reasons[1]?.contains("the cluster files of node 1 and of this node, 2, differ") == true)
-            #expect(reasons[1]?.contains("\(list), that of this node nodes 1, 2, 3;") == true, "\(reasons[1] ?? "")")
+            #expect(reasons[0]?.contains("the cluster files of node 2 and this node (1) differ") == true)
+            #expect(reasons[1]?.contains("the cluster files of node 1 and this node (2) differ") == true)
+            #expect(reasons[1]?.contains("\(list), this node lists nodes 1, 2, 3;") == true, "\(reasons[1] ?? "")")
         }
     }
 
@@ -232,10 +232,10 @@ import WireFormat
         #expect(try Self.reasons(Self.context(3), right) == [nil, nil])
         let reasons = try Self.reasons(Self.context(1, members: [1, 2, 3, 4, 5]), right)
         #expect(
-            reasons[1] == "node 1 has another cluster file than the majority: that of node 1 lists nodes 1, 2, 3, 4, 5, "
-                + "that of this node nodes 1, 2, 3; give node 1 the file of the others")
+            reasons[1] == "the cluster file of node 1 differs from the majority's: node 1 lists nodes 1, 2, 3, 4, 5, "
+                + "this node lists nodes 1, 2, 3; copy the majority's file to node 1")
         // A node that is not listed is refused too, although its own file lists the same nodes.
-        #expect(try Self.reasons(Self.context(4), right)[1]?.hasPrefix("node 4 has another cluster file") == true)
+        #expect(try Self.reasons(Self.context(4), right)[1]?.hasPrefix("the cluster file of node 4 differs") == true)
     }
 
     @Test func `a check is told what a stream would be told, and no more`() throws {

@@ -34,7 +34,8 @@ import Testing
     @Test(arguments: [
         ("127.0.0.1.evil.invalid", "might listen on 127.0.0.1.evil.invalid, which can't be resolved, without TLS"),
         ("127.", "without TLS"), ("127.0.0.1 ", "without TLS"),
-        ("10.0.0.1", "node 1 would listen on 10.0.0.1 without TLS; only loopback may"), ("0.0.0.0", "would listen on 0.0.0.0"),
+        ("10.0.0.1", "node 1 would listen on 10.0.0.1 without TLS; use a loopback address"),
+        ("0.0.0.0", "would listen on 0.0.0.0"),
         ("::", "would listen on ::"), ("::ffff:10.0.0.1", "would listen on ::ffff:10.0.0.1"), ("128.0.0.1", "would listen on"),
     ]) func `what only looks like loopback is refused`(host: String, part: String) {
         #expect(!HostAddresses(of: host, port: 1).areLoopback)
@@ -43,10 +44,10 @@ import Testing
     }
 
     @Test func `more than loopback needs a secret besides`() {
-        #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true)).contains(#""secret_file" or "secret" is needed"#))
+        #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true)).contains(#""secret_file" or "secret" is required"#))
         #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true, secret: "s")) == "none")
-        #expect(refusal(Self.cluster(["127.0.0.1", "10.0.0.1", "10.0.0.2"], insecure: true)).contains("is needed"))
-        #expect(refusal(Self.cluster(["no-such-host.invalid"], insecure: true, secret: "s")).contains("can't be resolved"))
+        #expect(refusal(Self.cluster(["127.0.0.1", "10.0.0.1", "10.0.0.2"], insecure: true)).contains("is required"))
+        #expect(refusal(Self.cluster(["no-such-host.invalid"], insecure: true, secret: "s")).contains("can't resolve"))
     }
 
     @Test func `datagrams go to peers of the own family alone`() throws {

@@ -78,7 +78,7 @@ import WireFormat
     @Test func `where no peer has a snapshot the blocks are fetched`() throws {
         try wipeSuperblock()
         let first = try repair()
-        #expect(first.state.missingCount == 0 && first.state.reason.hasSuffix("no snapshot reaches there"))
+        #expect(first.state.missingCount == 0 && first.state.reason.hasSuffix("no snapshot covers the entries before it"))
         try first.receive(.noSnapshot(nil), from: NodeID(2), now: 0) { _, _ in }
         #expect(!first.state.isDone, "the other peer may have one")
         try first.receive(.noSnapshot(nil), from: NodeID(3), now: 0) { _, _ in }

@@ -156,7 +156,7 @@ struct HostileBytesTests {
         #expect(Array(bytes[start...]) == [2, 8, 3, 9, 4])
         func refusal(_ filter: [UInt8]) -> String? { self.refusal(ofRequest: Array(bytes[..<start]) + filter) }
         #expect(refusal([2, 8, 3, 9, 4]) == nil)
-        let other = "a filter's conditions are out of order, there twice or empty"
+        let other = "a filter's conditions are out of order, duplicated or empty"
         for filter in [[2, 9, 4, 8, 3], [2, 8, 3, 8, 3], [1, 1, 0]] as [[UInt8]] { #expect(refusal(filter) == other) }
         #expect(refusal([0]) == "an empty filter")
         #expect(refusal([1, 99, 1]) == "unknown field of a filter 99")

@@ -108,10 +108,10 @@ struct RoundTripTests {
         #expect(try FormatRange(1, 3).newestInCommon(with: FormatRange(2, 5)) == 3)
         #expect(try FormatRange(2, 5).newestInCommon(with: FormatRange(1, 3)) == 3)
         #expect(try FormatRange(4, 4).newestInCommon(with: FormatRange(1, 9)) == 4)
-        #expect(throws: WireError("no common protocol format: it speaks formats 4 to 6, and this side format 1")) {
+        #expect(throws: WireError("no common protocol format: the other side supports formats 4 to 6, this side format 1")) {
             try FormatRange(1, 1).newestInCommon(with: FormatRange(4, 6))
         }
-        #expect(throws: WireError("no common protocol format: it speaks format 1, and this side formats 2 to 3")) {
+        #expect(throws: WireError("no common protocol format: the other side supports format 1, this side formats 2 to 3")) {
             try FormatRange(2, 3).newestInCommon(with: FormatRange(1, 1))
         }
     }

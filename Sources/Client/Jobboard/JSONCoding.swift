@@ -11,7 +11,7 @@ enum JSONCoding {
         do {
             return Array(try JSONEncoder().encode(value))
         } catch {
-            throw JobboardError(.invalidArgument, "\(what) can't be written as JSON: \(error)", underlying: error)
+            throw JobboardError(.invalidArgument, "can't encode \(what) as JSON: \(error)", underlying: error)
         }
     }
 
@@ -19,7 +19,7 @@ enum JSONCoding {
         do {
             return try JSONDecoder().decode(type, from: Data(json))
         } catch {
-            throw JobboardError(.invalidArgument, "\(what) can't be read as \(type): \(error)", underlying: error)
+            throw JobboardError(.invalidArgument, "can't decode \(what) as \(type): \(error)", underlying: error)
         }
     }
 }

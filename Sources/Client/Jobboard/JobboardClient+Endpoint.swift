@@ -22,7 +22,9 @@ extension JobboardClient {
         /// Parses "host:port"; an IPv6 address needs brackets, as in "[::1]:7201".
         /// - Throws: `invalid_argument` if the text is anything else.
         public init(parsing text: String) throws(JobboardError) {
-            guard let endpoint = Self.parse(text) else { throw JobboardError(.invalidArgument, "'\(text)' is no host:port") }
+            guard let endpoint = Self.parse(text) else {
+                throw JobboardError(.invalidArgument, "'\(text)' is not a valid host:port address")
+            }
             self = endpoint
         }
 

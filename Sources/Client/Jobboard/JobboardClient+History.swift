@@ -21,7 +21,7 @@ extension JobboardClient {
     package func history(
         of id: JobID, limit: Int, textBytes: Int, board: String?, consistency: ReadConsistency, timeout: Duration?
     ) async throws(JobboardError) -> JobHistory {
-        guard limit > 0 else { throw JobboardError(.invalidArgument, "a history has a limit from 1 on") }
+        guard limit > 0 else { throw JobboardError(.invalidArgument, "limit must be at least 1") }
         var query = HistoryQuery(board: board ?? self.board, job: id, limit: 0)
         var newestFirst: [JobEvent] = []
         var bytes = 0

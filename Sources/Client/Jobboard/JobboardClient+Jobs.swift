@@ -160,7 +160,7 @@ extension JobboardClient {
 
     /// The node's answer is not of the kind that the request asks for.
     static var unexpectedResponse: JobboardError {
-        JobboardError(.internal, "the node's answer does not fit the request", outcome: .unknown)
+        JobboardError(.internal, "unexpected response from the node", outcome: .unknown)
     }
 }
 
@@ -169,7 +169,7 @@ extension Reply {
     /// - Throws: the error that the node answered with, or why there is no answer.
     func response() throws(JobboardError) -> Response {
         switch self {
-        case .response(.outcome(.refused(let error))), .failed(let error): throw error
+        case .response(.outcome(.refused(let error))), .failed(let error): throw error.reworded
         case .response(.replayed(let outcome)): return .outcome(outcome)
         case .response(let response): return response
         }

@@ -94,7 +94,8 @@ extension JobboardClient {
         }
         guard job.session == number else {
             throw JobboardError(
-                .idempotencyKeyReused, "this idempotency key was used for a claim that this session does not own; take a new one")
+                .idempotencyKeyReused,
+                "this idempotency key was already used for a claim that this session does not own; use a new key")
         }
     }
 

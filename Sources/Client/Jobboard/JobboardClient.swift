@@ -44,9 +44,11 @@ public final class JobboardClient: Sendable {
         _ configuration: Configuration, logger: Logger? = nil,
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) throws(JobboardError) {
-        guard !configuration.endpoints.isEmpty else { throw JobboardError(.invalidArgument, "no node is named") }
+        guard !configuration.endpoints.isEmpty else {
+            throw JobboardError(.invalidArgument, "at least one node address is required")
+        }
         for endpoint in configuration.endpoints where !endpoint.isValid {
-            throw JobboardError(.invalidArgument, "'\(endpoint)' is no host:port")
+            throw JobboardError(.invalidArgument, "'\(endpoint)' is not a valid host:port address")
         }
         let logger = logger ?? Logger(label: "jobboard.client", factory: { _ in SwiftLogNoOpLogHandler() })
         self.init(configuration, over: .sockets(on: eventLoopGroup, logger: logger))
@@ -115,7 +117,7 @@ public final class JobboardClient: Sendable {
     /// Asks one particular node, whatever its role, over a connection of its own.
     func ask(node: String, _ work: Work, timeout: Duration?) async -> Reply {
         guard let endpoint = Endpoint.parse(node) else {
-            return .failed(JobboardError(.invalidArgument, "'\(node)' is no host:port"))
+            return .failed(JobboardError(.invalidArgument, "'\(node)' is not a valid host:port address"))
         }
         var configuration = configuration
         configuration.endpoints = [endpoint]

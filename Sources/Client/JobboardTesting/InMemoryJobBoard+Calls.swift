@@ -7,7 +7,7 @@ extension InMemoryJobBoard {
     @discardableResult
     public func post(_ job: NewJob, board: String?, timeout: Duration?) async throws(JobboardError) -> PostedJob {
         guard case .posted(let jobs, let duplicates) = try run(.post(board: board ?? name, jobs: [job])) else {
-            preconditionFailure("a post was answered with something else")
+            preconditionFailure("unexpected response to a post")
         }
         return PostedJob(job: jobs[0], duplicate: duplicates[0])
     }
@@ -18,7 +18,7 @@ extension InMemoryJobBoard {
     ) async throws(JobboardError) -> Job {
         let claim = Command.claim(board: board ?? name, job: id, who: worker, leaseMilliseconds: milliseconds(lease))
         guard case .claimed(let jobs) = try run(claim) else {
-            preconditionFailure("a claim was answered with something else")
+            preconditionFailure("unexpected response to a claim")
         }
         return jobs[0]
     }
@@ -136,7 +136,7 @@ extension InMemoryJobBoard {
     }
 
     private func change(_ command: Command) throws(JobboardError) -> Job {
-        guard case .changed(let job) = try run(command) else { preconditionFailure("a change was answered with something else") }
+        guard case .changed(let job) = try run(command) else { preconditionFailure("unexpected response to a change") }
         return job
     }
 
@@ -145,7 +145,7 @@ extension InMemoryJobBoard {
     }
 
     private func wait(for wish: InMemoryState.Waiting.Wish, upTo limit: Duration) async throws(JobboardError) -> [Job] {
-        guard !Task.isCancelled else { throw JobboardError(.cancelled, "the task that made the call was cancelled") }
+        guard !Task.isCancelled else { throw JobboardError(.cancelled, "the calling task was cancelled") }
         let deadline = clock.now.elapsed + limit
         let ticket = UInt64.random(in: 1 ... .max)
         let answer = await withTaskCancellationHandler {

@@ -97,7 +97,7 @@ struct InMemoryState: Sendable {
     mutating func heard(_ key: SessionKey) -> Result<[UInt64], JobboardError> {
         guard !isClosed else { return .failure(Self.closed) }
         guard let index = owningSessions.firstIndex(where: { $0.key == key }) else {
-            return .failure(BoardMachine.owningSessionExpired)
+            return .failure(BoardMachine.owningSessionExpired.reworded)
         }
         owningSessions[index].deadline = now + owningSessions[index].ttl
         return .success(machine.owningSessionSlot(of: key).map { machine.fences(ofSessionIn: $0) } ?? [])
@@ -112,13 +112,17 @@ struct InMemoryState: Sendable {
         guard !isClosed else { return .failure(Self.closed) }
         let outcome = apply(command)
         serve()
-        if case .refused(let error) = outcome { return .failure(error) }
+        if case .refused(let error) = outcome { return .failure(error.reworded) }
         return .success(outcome)
     }
 
     func read<Answer>(_ answer: (BoardMachine) throws(JobboardError) -> Answer) throws(JobboardError) -> Answer {
         guard !isClosed else { throw Self.closed }
-        return try answer(machine)
+        do throws(JobboardError) {
+            return try answer(machine)
+        } catch {
+            throw error.reworded
+        }
     }
 
     /// Answers a call now if there is a claimable job, or when there is one; with no job when its deadline is over.
@@ -130,7 +134,7 @@ struct InMemoryState: Sendable {
     mutating func cancel(ticket: UInt64) {
         guard let index = waiting.firstIndex(where: { $0.ticket == ticket }) else { return }
         let answer = waiting.remove(at: index).answer
-        let error = JobboardError(.cancelled, "the task that made the call was cancelled")
+        let error = JobboardError(.cancelled, "the calling task was cancelled")
         decided.append { answer(.failure(error)) }
     }
 
@@ -215,9 +219,9 @@ struct InMemoryState: Sendable {
                 switch apply(.claimNext(want)) {
                 case .claimed(let claimed): (jobs, isOver) = (claimed, !claimed.isEmpty)
                 case .refused(let error):
-                    decided.append { waiting.answer(.failure(error)) }
+                    decided.append { waiting.answer(.failure(error.reworded)) }
                     continue
-                default: preconditionFailure("a claim was answered with something else")
+                default: preconditionFailure("unexpected response to a claim")
                 }
             case .claimable(let board):
                 // The caller only learns whether there is a job, so any job will do for the answer.

@@ -38,8 +38,8 @@ extension JobBoardConformance {
         },
         Check(description: "the same post again posts nothing") { board in
             let job = try NewJob("a", details: "x", id: .random())
-            try expect(try await !board.post(job).duplicate, "a first post that is no duplicate")
-            try expect(try await board.post(job).duplicate, "a duplicate for the same post again")
+            try expect(try await !board.post(job).duplicate, "a first post that is not a duplicate")
+            try expect(try await board.post(job).duplicate, "a duplicate for the repeated post")
             try expect(try await board.jobCount == 1, "one job after two posts of it")
             try await empty(board)
         },
@@ -74,7 +74,7 @@ extension JobBoardConformance {
     ]
 
     static let waiting: [Check] = [
-        Check(description: "a claim and a wait on an empty board end empty when their time is up") { board in
+        Check(description: "a claim and a wait on an empty board return nothing when they time out") { board in
             try expect(try await board.claimNextJob(worker: "w1", wait: .milliseconds(50)) == nil, "nothing claimed")
             try expect(try await !board.wait(timeout: .milliseconds(50)), "nothing claimable")
         },
@@ -94,7 +94,7 @@ extension JobBoardConformance {
             try await board.consume(id, worker: "w2")
             try await empty(board)
         },
-        Check(description: "a session's claims live with it, and are given back when it is closed") { board in
+        Check(description: "a session's claims last as long as the session, and end when it is closed") { board in
             let id = try await board.post(NewJob("a")).job.id
             let session = try await board.openSession(worker: "host", ttl: .seconds(60), timeout: nil)
             let claimed = try await board.claimNext(
@@ -103,7 +103,7 @@ extension JobBoardConformance {
             try await board.sendHeartbeat(of: session, timeout: nil)
             try await board.closeSession(session, timeout: nil)
             let again = try await board.claimNextJob(worker: "w2")
-            try expect(again?.id == id && again?.lostClaims == 0, "the job, which was given back")
+            try expect(again?.id == id && again?.lostClaims == 0, "the job to be claimable again")
             try await expect(.sessionExpired) { () throws(JobboardError) in
                 try await board.sendHeartbeat(of: session, timeout: nil)
             }

@@ -33,9 +33,9 @@ public struct JobBoardConformance: Sendable {
         do throws(JobboardError) {
             try await call()
         } catch {
-            return try expect(error.code == code, "\(code.rawValue), and not \(error)")
+            return try expect(error.code == code, "\(code.rawValue), but got \(error)")
         }
-        throw Failure(description: "\(code.rawValue), and not success")
+        throw Failure(description: "\(code.rawValue), but the call succeeded")
     }
 
     /// Claims and consumes all remaining jobs.

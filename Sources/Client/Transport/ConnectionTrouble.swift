@@ -13,7 +13,7 @@ import NIOPosix
 package enum ConnectionTrouble {
     /// Texts that mean that no connection could be made.
     package static let unreachable = [
-        "connection refused", "no route to the machine", "no answer from the machine", "no address is known for the host",
+        "connection refused", "no route to host", "connection timed out", "can't resolve host",
         "no connection within",
     ]
     /// Texts that mean that the other side has closed an established connection.
@@ -22,7 +22,7 @@ package enum ConnectionTrouble {
     package static func text(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError: text(error)
-        case let error as SocketAddressError.UnknownHost: "no address is known for the host \(error.host)"
+        case let error as SocketAddressError.UnknownHost: "can't resolve host \(error.host)"
         case let error as IOError: text(code: error.errnoCode)
         case ChannelError.connectTimeout(let limit):
             "no connection within \(limit.nanoseconds / 1_000_000) ms"
@@ -35,19 +35,19 @@ package enum ConnectionTrouble {
     /// A host may have several addresses: report the error of the first one that failed.
     private static func text(_ error: NIOConnectionError) -> String {
         if let first = error.connectionErrors.first { return text(first.error) }
-        return "no address is known for the host \(error.host)"
+        return "can't resolve host \(error.host)"
     }
 
     private static func text(code: Int32) -> String {
         switch code {
         case ECONNREFUSED: "connection refused"
         case ECONNRESET, EPIPE: "connection reset"
-        case ETIMEDOUT: "no answer from the machine"
-        case EHOSTUNREACH, ENETUNREACH: "no route to the machine"
+        case ETIMEDOUT: "connection timed out"
+        case EHOSTUNREACH, ENETUNREACH: "no route to host"
         case EMFILE, ENFILE: "too many open files"
-        case EADDRINUSE: "the port is taken"
-        case EADDRNOTAVAIL: "this machine does not have that address"
-        case EACCES, EPERM: "not permitted"
+        case EADDRINUSE: "address already in use"
+        case EADDRNOTAVAIL: "address not available on this machine"
+        case EACCES, EPERM: "permission denied"
         default: String(cString: strerror(code)).lowercased()
         }
     }

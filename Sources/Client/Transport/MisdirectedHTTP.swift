@@ -11,7 +11,7 @@ package enum MisdirectedHTTP {
 
     /// What a client of the binary protocol says when HTTP answers it.
     package static let serverFound =
-        "an HTTP server answers there: use the node's client_port (7201 by default), not its http_port"
+        "this is an HTTP port: use the node's client_port (7201 by default), not its http_port"
 
     /// The answer to an HTTP client on a port of the binary protocol.
     /// - Parameter port: whom the port is for.

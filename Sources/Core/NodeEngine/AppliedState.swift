@@ -25,7 +25,7 @@ package struct AppliedState: Sendable {
     package static func commands(in entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [SessionCommand] {
         guard entry.kind == .commands else { return [] }
         guard let payload = blockDecoder.payload(entry) else {
-            throw ApplyError(description: "entry \(entry.index) can't be unpacked")
+            throw ApplyError(description: "can't decompress entry \(entry.index)")
         }
         do {
             return try payload.withUnsafeBytes { bytes in

@@ -129,11 +129,11 @@ package struct Engine: Sendable {
             present(local, token, ttlMilliseconds: ttl, resumed: resumed, client)
         case .write(let call, let sending):
             if call.command.opensSession {
-                let error = JobboardError(.invalidArgument, "a session is opened by presenting its token")
+                let error = JobboardError(.invalidArgument, "a session must be opened with its token")
                 return effects.append(.reply(client, .failed(error)))
             }
             if call.command.isInternal {
-                let error = JobboardError(.forbidden, "only the cluster itself can do this")
+                let error = JobboardError(.forbidden, "this command is internal to the cluster")
                 return effects.append(.reply(client, .failed(error)))
             }
             // A write addressed to another term may be a late copy of one that another leader has answered.

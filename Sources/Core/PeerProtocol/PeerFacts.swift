@@ -98,7 +98,7 @@ package struct PeerFacts: Sendable, Equatable {
                     return Digest(high: halves.high, low: halves.low)
                 }
             }
-            throw WireError("its hello has no digest of shard 0")
+            throw WireError("its greeting has no digest for shard 0")
         }
         members = try Self.read(.members, of: extensions) { reader throws(WireError) in
             var members: [UInt64] = []
@@ -112,7 +112,7 @@ package struct PeerFacts: Sendable, Equatable {
             var stamps: [UInt32] = []
             for _ in 0..<(try reader.count(minimumSize: 4, maximum: OpeningHistory.most)) { stamps.append(try reader.u32()) }
             guard let history = OpeningHistory(last: last, stamps: stamps) else {
-                throw WireError("its hello lists more openings than its folder can have had")
+                throw WireError("its greeting lists more openings than its data folder can have had")
             }
             return history
         }
@@ -124,7 +124,7 @@ package struct PeerFacts: Sendable, Equatable {
     private static func number(_ reader: inout ByteReader) throws(WireError) -> UInt32 {
         let number = try reader.varint()
         guard (1...UInt64(OpeningMark.lastNumber)).contains(number) else {
-            throw WireError("its hello names opening \(number), which is out of range")
+            throw WireError("its greeting names opening \(number), which is out of range")
         }
         return UInt32(number)
     }
@@ -140,7 +140,7 @@ package struct PeerFacts: Sendable, Equatable {
         _ kind: Kind, of extensions: [GreetingExtension], _ read: (inout ByteReader) throws(WireError) -> Value
     ) throws(WireError) -> Value {
         guard let value = extensions.first(where: { $0.type == kind.rawValue })?.value else {
-            throw WireError("its hello lacks extension \(kind.rawValue)")
+            throw WireError("its greeting lacks extension \(kind.rawValue)")
         }
         let result = value.withUnsafeBytes { bytes in
             Result { () throws(WireError) in

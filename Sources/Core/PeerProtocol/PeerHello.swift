@@ -91,7 +91,7 @@ extension PeerCodec {
     /// Reads a proof's body.
     package static func decodeProof(_ body: UnsafeRawBufferPointer) throws(WireError) -> PeerProof {
         var reader = ByteReader(body)
-        guard try reader.raw(proofMagic.count) == proofMagic else { throw WireError("this is not a proof") }
+        guard try reader.raw(proofMagic.count) == proofMagic else { throw WireError("expected a handshake proof") }
         let code = try reader.raw(PeerProof.codeLength)
         try reader.finish()
         return PeerProof(code: code)

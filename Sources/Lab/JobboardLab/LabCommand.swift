@@ -8,9 +8,9 @@ struct LabCommand: AsyncParsableCommand {
             "Test jobboard: simulated clusters, exhaustive search, and real clusters under faults and attacks.",
         discussion: """
             'simulate' and 'search' run whole clusters inside this process. 'chaos', 'strangers', 'scale' and 'http' start real \
-            nodes, using the 'jobboard' program next to this one. 'Scripts/prove' runs the long tests one after another.
+            nodes, using the 'jobboard' program next to this one. 'Scripts/prove' runs the long tests in sequence.
 
-            Exit codes are those of jobboard: 0 if the test passed, 1 if it failed.
+            Exit codes are the same as for jobboard: 0 if the test passed, 1 if it failed.
             """,
         subcommands: [
             SimulateCommand.self, SearchCommand.self, ChaosCommand.self, StrangersCommand.self, ScaleCommand.self,

@@ -98,7 +98,7 @@ extension EventLog {
             while spares.count < needed {
                 // Check first: a failed attempt would temporarily take the remaining space from other processes.
                 guard try disk.freeSpace() >= options.segmentBytes else {
-                    throw DiskError(.noSpace, "no space is left for another segment of the log")
+                    throw DiskError(.noSpace, "no space is left for another log segment")
                 }
                 try makeSpare()
             }

@@ -57,7 +57,7 @@ extension EventLog {
         accepting accept: (Recovery) throws(EventLogError) -> Void = { _ in }
     ) throws(EventLogError) -> (EventLog, Recovery) {
         guard identity.cluster.utf8.count <= Superblock.maxNameBytes else {
-            throw EventLogError(.wrongIdentity, "a cluster's name has at most \(Superblock.maxNameBytes) bytes")
+            throw EventLogError(.wrongIdentity, "a cluster's name must be at most \(Superblock.maxNameBytes) bytes")
         }
         do {
             let folder = try LogFolder(on: disk)

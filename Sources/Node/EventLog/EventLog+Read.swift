@@ -7,7 +7,7 @@ extension EventLog {
     /// if the entry was released, `missing` if the first block is missing, and `damaged` if a block is corrupt.
     package func read(from index: LogIndex, through last: LogIndex, maxBytes: Int) throws(EventLogError) -> [Entry] {
         guard index > state.base.index else {
-            throw EventLogError(.notInLog, "entry \(index) was released; the log begins at \(state.base.index + 1)")
+            throw EventLogError(.notInLog, "entry \(index) was compacted; the log starts at \(state.base.index + 1)")
         }
         guard missing?.isMissing(index) != true || reclaim(index) else {
             throw EventLogError(.missing, "entry \(index) is missing: its block can't be read")

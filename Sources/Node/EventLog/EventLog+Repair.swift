@@ -103,7 +103,7 @@ extension EventLog {
             (record.isEndLost, record.isHardStateLost) = (false, false)
             for _ in 0..<2 { try storeSuperblock() }
         }
-        poison = "its end was adopted from the other nodes, and it must be opened again"
+        poison = "its end was adopted from the other nodes, so it must be reopened"
     }
 
     /// Moves the log's base back to before entry 1 and marks all entries up to the old base as missing. Used when no node has a
@@ -118,7 +118,7 @@ extension EventLog {
             state.base = .beforeFirst
             for _ in 0..<2 { try storeSuperblock() }
         }
-        poison = "it was rebased to the first entry, and must be opened again"
+        poison = "it was rebased to the first entry, so it must be reopened"
         return true
     }
 

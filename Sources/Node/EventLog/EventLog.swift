@@ -50,7 +50,7 @@ package final class EventLog {
 
     func refuseIfPoisoned() throws(EventLogError) {
         guard let poison else { return }
-        throw EventLogError(.poisoned, "the log takes no more writes since a call failed: \(poison)")
+        throw EventLogError(.poisoned, "the log refuses writes after an earlier failure: \(poison)")
     }
 
     /// Whether the error means that there was no space and nothing was changed, so that the call can be repeated. If space runs
@@ -76,8 +76,8 @@ package final class EventLog {
         poison = poison ?? "its folder was replaced"
         throw EventLogError(
             .disk,
-            "the data folder was removed or replaced while the node was using it; "
-                + "put the right one there and start the node again")
+            "the data folder was removed or replaced while the node was running; put the correct folder back and restart the node"
+        )
     }
 
     /// Closes all files. The log can't be used afterwards.

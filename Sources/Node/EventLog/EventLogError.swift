@@ -39,7 +39,7 @@ package struct EventLogError: Error, Sendable, Equatable, CustomStringConvertibl
     static func newer(_ what: String, in name: String) -> EventLogError {
         EventLogError(
             .newer,
-            "\(name) holds \(what), written by a newer version of jobboard than this one; start that version, nothing was changed"
+            "\(name) contains \(what), written by a newer version of jobboard; run that version instead (nothing was changed)"
         )
     }
 

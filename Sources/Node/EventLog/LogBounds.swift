@@ -45,6 +45,6 @@ enum LogBounds {
     }
 
     private static func require(_ condition: Bool, _ what: String) throws(EventLogError) {
-        if !condition { throw EventLogError(.damaged, "the data folder is damaged: \(what); no valid log is like this") }
+        if !condition { throw EventLogError(.damaged, "the data folder is damaged: \(what), which no valid log allows") }
     }
 }

@@ -91,7 +91,7 @@ extension NodeServer {
     private func openDatagrams(_ node: EngineLoop, _ group: MultiThreadedEventLoopGroup) async throws {
         if !network.otherFamily.isEmpty {
             logger.warning(
-                "peers have no address of this node's family, IPv4 or IPv6: heartbeats to them go by TCP",
+                "some peers have no address in this node's IP family: sending their heartbeats over TCP",
                 metadata: [
                     LogKey.address: "\(network.peerAddress.text)",
                     LogKey.peers: "\(network.otherFamily.map { "\($0)" }.joined(separator: ","))",
@@ -127,7 +127,7 @@ extension NodeServer {
         do {
             _ = try await start().get()
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
-            throw NodeError(.usage, "port \(port) on \(own.host) is taken (\(key) of node \(own.id))")
+            throw NodeError(.usage, "port \(port) on \(own.host) is already in use (\(key) of node \(own.id))")
         } catch {
             throw NodeError(
                 .usage, "can't listen on \(own.host):\(port) (\(key) of node \(own.id)): \(ConnectionTrouble.text(error))")

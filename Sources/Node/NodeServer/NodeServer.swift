@@ -113,12 +113,12 @@ package final class NodeServer: Service {
         }
         if case .asked? = result { try await loop.flatSubmit { node.transferLeadership() }.get() }
         let isFinished = try await stop(node, storage, group)
-        if !isFinished { logger.warning("the disk is still busy: ending without it") }
+        if !isFinished { logger.warning("the disk is still busy: exiting without waiting for it") }
         switch result {
         case .broken(let error)?: throw error
         case .outdated(let opening)?:
             guard isFinished else {
-                throw NodeError(.failed, "the disk does not answer, so this node can't open its folder again")
+                throw NodeError(.failed, "the disk is not responding, so this node can't reopen its data folder")
             }
             return opening
         case .asked?, nil: return nil
@@ -131,8 +131,7 @@ package final class NodeServer: Service {
         guard limit >= Descriptors.minimum else {
             throw NodeError(
                 .usage,
-                "this process may open \(limit) files and a node needs at least \(Descriptors.minimum); "
-                    + "raise the limit (ulimit -Hn)")
+                "the open file limit is \(limit), but a node needs at least \(Descriptors.minimum); raise the limit (ulimit -Hn)")
         }
         logger.info("descriptor limit", metadata: [LogKey.descriptors: "\(limit)"])
         return limit
@@ -158,7 +157,7 @@ package final class NodeServer: Service {
             case nil:
                 attempts += 1
                 guard attempts < 30 else {
-                    throw NodeError(.failed, "descriptors or memory are short, and have been for half a minute")
+                    throw NodeError(.failed, "out of descriptors or memory for 30 seconds")
                 }
                 try await Task.sleep(for: .seconds(1))
                 // The next attempt closes the files of this one.

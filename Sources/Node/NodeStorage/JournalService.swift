@@ -59,7 +59,7 @@ package final class JournalService: EventRecorder {
 
     package func write(_ page: EventPage) {
         if waiting.isEmpty, next > 0, page[0].position != next {
-            failed(EventLogError(.missing, "event \(page[0].position) came in place of \(next)"))
+            failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
             events = []
         }
         waiting.append(page)

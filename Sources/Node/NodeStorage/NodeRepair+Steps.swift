@@ -186,7 +186,7 @@ extension NodeRepair {
     package mutating func declaredLost() -> [Action] {
         isUnexplained = false
         logEnd.isVoteLost = true
-        reason = "its log is empty, and the cluster's is not: everything that this node had acknowledged is lost"
+        reason = "its log is empty but the cluster's is not: this node has lost everything it had acknowledged"
         listMissing()
         return adoptEndIfNeeded()
     }

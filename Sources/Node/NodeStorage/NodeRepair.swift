@@ -135,12 +135,12 @@ package struct NodeRepair: Sendable {
     package var outcome: String {
         if lacking != nil {
             return (isUnexplained ? "this node has lost its log" : "its data folder is an old copy")
-                + ": another node knows a later state of it"
+                + ": a peer has seen a newer state"
         }
-        if isBeginning { return "all nodes are there: the cluster begins" }
-        if adoptedEnd != nil { return "the others have said where this log ends" }
-        if isRebased { return "no node has a snapshot for the log's beginning: fetching all of the log" }
-        return "nothing is missing any more; starting"
+        if isBeginning { return "all nodes are present: bootstrapping the cluster" }
+        if adoptedEnd != nil { return "peers have reported where this log ends" }
+        if isRebased { return "no peer has a snapshot for the start of the log: fetching the whole log" }
+        return "repair complete; starting"
     }
 
     /// The number of missing blocks.
@@ -158,8 +158,9 @@ package struct NodeRepair: Sendable {
     /// What the operator must do if too many nodes have lost their data for a repair; otherwise nil.
     package var wayOut: String? {
         guard isLost, !isUnexplained, logEnd.peers.isHopeless else { return nil }
-        return "too many nodes have lost their data folders or have old copies of them, so it is unknown what was "
-            + "acknowledged: stop all nodes, and restore copies of all data folders that were made while all nodes were stopped"
+        return
+            "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, and restore "
+            + "every data folder from a backup taken while all nodes were stopped"
     }
 
     /// The progress of the repair, as `status` shows it.

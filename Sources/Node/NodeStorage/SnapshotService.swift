@@ -87,7 +87,7 @@ package final class SnapshotService {
         }
         guard let reason else { return }
         throw EventLogError(
-            .damaged, "the fetched snapshot up to entry \(snapshot.index) can't be read, and the log is kept: \(reason)")
+            .damaged, "the fetched snapshot up to entry \(snapshot.index) can't be read, so the log is kept: \(reason)")
     }
 
     private func storedBytes(of snapshot: SnapshotReference) throws(EventLogError) -> UInt64 {
@@ -181,7 +181,7 @@ package final class SnapshotService {
     /// the rest of that snapshot is corrupt.
     package func open(_ snapshot: SnapshotReference, table: [UInt8]) throws(EventLogError) -> EngineInput {
         guard let contents = SnapshotContents(table), contents.reference == snapshot else {
-            throw EventLogError(.damaged, "a peer's table of contents is not that of the snapshot up to \(snapshot.index)")
+            throw EventLogError(.damaged, "a peer's table of contents does not match the snapshot up to \(snapshot.index)")
         }
         receiver?.close()
         receiver = nil

@@ -59,7 +59,7 @@ package struct CommandFailure: Error, Equatable {
             return
         }
         let message = AnyCommand.message(for: error)
-        let form = ValueForm.hint(for: message).map { ": give \($0)" } ?? ""
+        let form = ValueForm.hint(for: message).map { ": expected \($0)" } ?? ""
         let help = Self.quotedHelp(in: AnyCommand.fullMessage(for: error)).map { " (see \($0))" } ?? ""
         self = .usage(Self.oneLine(message) + form + help)
     }
@@ -80,8 +80,8 @@ package struct CommandFailure: Error, Equatable {
 
     private static func message(of error: JobboardError) -> String {
         var text = oneLine(error.message)
-        if let owner = error.owner.map(oneLine), !text.contains(owner) { text += " (held by \(owner))" }
-        if error.outcome == .unknown { text += " (outcome unknown: it may have been done)" }
+        if let owner = error.owner.map(oneLine), !text.contains(owner) { text += " (owned by \(owner))" }
+        if error.outcome == .unknown { text += " (outcome unknown: the request may have been applied)" }
         return text
     }
 

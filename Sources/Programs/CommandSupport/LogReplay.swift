@@ -29,13 +29,13 @@ package struct LogReplay {
             ]
             if startEntry > 0 {
                 lines.append(
-                    "begins after the snapshot of entry \(startEntry), which contains the events up to \(startPosition); "
-                        + "those are no longer stored")
+                    "starts after the snapshot of entry \(startEntry); events up to \(startPosition) were compacted into it")
             }
             if let torn = report.torn {
                 lines.append(
-                    "torn tail: \(torn.frames) frames (\(torn.bytes) bytes) in \(torn.file) from offset \(torn.offset) on were "
-                        + "being written when the node stopped; they were never acknowledged")
+                    "torn tail: \(torn.frames) frames (\(torn.bytes) bytes) in \(torn.file) from offset \(torn.offset) "
+                        + "onward were being written when the node stopped; they were never acknowledged"
+                )
             }
             if let damage { lines.append("damage: \(damage)") }
             return lines
@@ -64,9 +64,9 @@ package struct LogReplay {
             on: disk, settings: EngineSettings(cluster: report.identity.cluster, clientAddresses: [:]))
         let (snapshot, damaged) = try snapshotService.oldest(fitting: report.summary(at:))
         guard let snapshot else {
-            let why = damaged.isEmpty ? "no snapshot reaches there" : damaged.joined(separator: "; ")
+            let why = damaged.isEmpty ? "no snapshot covers the entries before it" : damaged.joined(separator: "; ")
             throw CommandFailure(
-                .failed, code: "damaged", "the log begins after entry \(report.base.index), and \(why)")
+                .failed, code: "damaged", "the log starts after entry \(report.base.index), and \(why)")
         }
         return snapshot.state
     }
@@ -85,7 +85,7 @@ package struct LogReplay {
             guard entry.index <= last else { return false }
             do {
                 guard entry.index == state.index + 1 else {
-                    throw CommandFailure.failed("the log was compacted while it was read; try again")
+                    throw CommandFailure.failed("the log was compacted while it was being read; try again")
                 }
                 let events = try state.replay(entry, blockDecoder: blockDecoder)
                 summary.blocks += 1

@@ -19,7 +19,8 @@ package enum ResourceCheck {
     package static func run() throws(CommandFailure) {
         var limit = rlimit()
         if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0, limit.rlim_cur < neededDescriptors {
-            throw .failed("the limit on open files is \(limit.rlim_cur); \(neededDescriptors) are needed (ulimit -n)")
+            throw .failed(
+                "the open file limit is \(limit.rlim_cur), but \(neededDescriptors) are needed; raise it with ulimit -n")
         }
         try checkThreads()
     }
@@ -39,8 +40,9 @@ package enum ResourceCheck {
         for thread in threads { pthread_join(thread, nil) }
         guard code != 0 else { return }
         throw .failed(
-            "only \(threads.count) of \(neededThreads) threads can be created (\(String(cString: strerror(code)))): "
-                + "look at the limits on processes and memory, such as ulimit -u")
+            "could create only \(threads.count) of \(neededThreads) threads (\(String(cString: strerror(code)))); check "
+                + "the process and memory limits, such as ulimit -u"
+        )
     }
 
     private static let pass: @convention(c) (UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? = { argument in

@@ -41,7 +41,7 @@ package struct FinishedCommand: Sendable {
         let folder = FileManager.default.temporaryDirectory.path
         var template = Array("\(folder)/jobboard-output-XXXXXX".utf8CString)
         let file = mkstemp(&template)
-        guard file >= 0 else { throw .failed("can't write into \(folder)") }
+        guard file >= 0 else { throw .failed("can't write to \(folder)") }
         _ = fcntl(file, F_SETFD, FD_CLOEXEC)
         unlink(template)
         return file

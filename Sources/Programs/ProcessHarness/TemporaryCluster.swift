@@ -64,7 +64,7 @@ package final class TemporaryCluster: Sendable {
         // Only for this user, since it may contain the secret.
         let isWritten = FileManager.default.createFile(
             atPath: clusterFile, contents: Data(description.file), attributes: [.posixPermissions: 0o600])
-        guard isWritten else { throw .failed("can't write into \(folder.path)") }
+        guard isWritten else { throw .failed("can't write to \(folder.path)") }
     }
 
     package var nodeCount: Int { description.nodes.count }
@@ -195,7 +195,7 @@ package final class TemporaryCluster: Sendable {
                 }
             }
             try checkNodes()
-            guard .now < deadline else { throw CommandFailure.failed("no leader in \(Int(limit.inSeconds)) s") }
+            guard .now < deadline else { throw CommandFailure.failed("no leader was elected within \(Int(limit.inSeconds)) s") }
             try await Task.sleep(for: .milliseconds(50))
         }
     }

@@ -37,14 +37,14 @@ package final class TemporaryFolder: Sendable {
         do {
             try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         } catch {
-            throw .usage("--data: can't make \(path)")
+            throw .usage("--data: can't create \(path)")
         }
         return URL(filePath: path).path
     }
 
     private static func make(_ prefix: String) throws(CommandFailure) -> String {
         var template = Array("\(FileManager.default.temporaryDirectory.path)/\(prefix)XXXXXX".utf8CString)
-        guard let path = mkdtemp(&template) else { throw .failed("can't make a temporary folder") }
+        guard let path = mkdtemp(&template) else { throw .failed("can't create a temporary folder") }
         return String(cString: path)
     }
 

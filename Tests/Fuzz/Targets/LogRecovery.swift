@@ -90,7 +90,7 @@ enum LogRecovery {
             try log.release(through: index)
             return recovery
         } catch {
-            hold(error.code == .damaged && error.description.hasSuffix("no valid log is like this"), "not opened again: \(error)")
+            hold(error.code == .damaged && error.description.hasSuffix("which no valid log allows"), "not opened again: \(error)")
             return nil
         }
     }

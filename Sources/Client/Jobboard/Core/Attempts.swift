@@ -6,7 +6,7 @@ struct Attempts {
     /// Moves to a node that another one named as the leader.
     var redirects = 0
     /// The latest problem, for error messages.
-    var trouble = "no node was reached yet"
+    var trouble = "no node could be reached"
 
     mutating func succeeded() {
         (failures, redirects) = (0, 0)

@@ -53,7 +53,7 @@ extension ClientStateMachine {
     private mutating func otherTerm(_ term: UInt64, addressed: UInt64, now: Moment) {
         guard case .ready(let node, let health) = state else { return }
         guard term == addressed else { return health.term = term }
-        attempts.trouble = "\(node) rejects commands addressed to its own term"
+        attempts.trouble = "\(node) rejected a command addressed to its current term"
         hold(now: now)
     }
 
@@ -67,7 +67,7 @@ extension ClientStateMachine {
             // The move happens at the end of the batch, so that the other answers in it still count.
             health.move = next
         } else {
-            attempts.trouble = elsewhere.reason == .notLeader ? "\(node) knows no leader" : "\(node) does not have the board"
+            attempts.trouble = elsewhere.reason == .notLeader ? "\(node) has no known leader" : "\(node) does not have the board"
             hold(now: now, atLeast: .milliseconds(Int64(elsewhere.retryMilliseconds)))
         }
     }
@@ -84,7 +84,7 @@ extension ClientStateMachine {
             takeBack(number)
             if error.code == .overloaded, !calls[number].uncertain { renumber(number) }
             requeue(number)
-            if case .ready(let node, _) = state { attempts.trouble = "\(node) answered \(error)" }
+            if case .ready(let node, _) = state { attempts.trouble = "\(node) answered \(error.reworded)" }
             hold(now: now)
         default:
             var error = error
@@ -104,13 +104,13 @@ extension ClientStateMachine {
     /// is one with an idempotency key, by which its effect is recognised. For any other command the outcome stays unknown.
     private mutating func sessionLost(_ number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
         guard let identity = calls[number].identity else {
-            let error = JobboardError(.internal, "a session expired for a request that has none")
+            let error = JobboardError(.internal, "session expired for a request that has no session")
             return finish(number, .failed(error), actions: &actions)
         }
         lanes[calls[number].lane.rawValue].lost(session: identity.session)
         if calls[number].uncertain, now >= calls[number].keyKeptUntil ?? now {
             let error = JobboardError(
-                .sessionExpired, "the session ended before a lost answer could be asked for again",
+                .sessionExpired, "the session expired before the request could be retried",
                 outcome: .unknown)
             finish(number, .failed(error), actions: &actions)
         } else {
@@ -180,7 +180,7 @@ extension ClientStateMachine {
         lanes[lane.rawValue].notOpened()
         let parked = lanes[lane.rawValue].parked
         lanes[lane.rawValue].parked.removeAll()
-        let fallback = JobboardError(.internal, "unexpected answer to the opening of a session")
+        let fallback = JobboardError(.internal, "unexpected response to a request to open a session")
         for number in parked where calls.contains(number) {
             if case .failed = reply {
                 finish(number, reply, actions: &actions)

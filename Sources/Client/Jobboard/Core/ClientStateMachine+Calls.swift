@@ -14,7 +14,8 @@ extension ClientStateMachine {
             return
         }
         guard calls.count < configuration.maximumCalls else {
-            let error = JobboardError(.overloaded, "\(calls.count) calls are open in this client")
+            let error = JobboardError(
+                .overloaded, "too many pending calls in this client (\(calls.count)); wait for some to finish")
             actions.completions.append(.init(waiter: waiter, reply: .failed(error)))
             return
         }
@@ -68,7 +69,7 @@ extension ClientStateMachine {
         }
         if !early.isEmpty {
             queue.prepend(contentsOf: early)
-            if case .ready(let node, _) = state { attempts.trouble = "\(node) leads an earlier term" }
+            if case .ready(let node, _) = state { attempts.trouble = "\(node) is the leader of an outdated term" }
             hold(now: now)
         }
         if !health.owesAnswer, before.0 == 0, before.1 == 0 || promptOnWire > 0 { awaitAnswer(now: now) }

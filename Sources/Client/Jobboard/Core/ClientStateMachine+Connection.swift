@@ -82,7 +82,7 @@ extension ClientStateMachine {
             connect(actions: &actions)
         } else {
             // The nodes refer to each other. Give them time to agree.
-            attempts.trouble = "the nodes do not agree on which of them to ask"
+            attempts.trouble = "the nodes keep redirecting to each other"
             state = .backingOff(until: now.adding(attempts.backoff.next()))
         }
     }

@@ -92,7 +92,7 @@ extension ClientStateMachine {
             }
             if let waiter = calls[number].waiter {
                 let error = JobboardError(
-                    calls[number].isElsewhere ? .moved : .unavailable, "no answer in time; \(attempts.trouble)",
+                    calls[number].isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble)",
                     outcome: calls[number].effect)
                 actions.completions.append(.init(waiter: waiter, reply: .failed(error)))
                 dismiss(number, now: now, actions: &actions)

@@ -155,7 +155,8 @@ final class ClientLoop: NodeConversation {
             ClientCodec.append(send.request, number: send.number, to: &frames)
             guard frames.count - start - Framing.prefixLength > Framing.maximumClientFrame else { continue }
             frames.removeSubrange(start...)
-            let error = JobboardError(.tooLarge, "the request does not fit into a frame of \(Framing.maximumClientFrame) bytes")
+            let error = JobboardError(
+                .tooLarge, "the request exceeds the maximum frame size of \(Framing.maximumClientFrame) bytes")
             machine.unsendable(send.number, error, actions: &actions)
         }
         guard !frames.isEmpty else { return }

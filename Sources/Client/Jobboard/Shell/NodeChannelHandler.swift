@@ -66,8 +66,8 @@ final class NodeChannelHandler: ChannelInboundHandler {
         } catch {
             let failure =
                 error.isNewer
-                ? JobboardError(.unsupported, "the node's answer needs a newer client: \(error)", outcome: .unknown)
-                : JobboardError(.internal, "the node's answer can't be read: \(error)", outcome: .unknown)
+                ? JobboardError(.unsupported, "the node's response requires a newer client: \(error)", outcome: .unknown)
+                : JobboardError(.internal, "can't decode the node's response: \(error)", outcome: .unknown)
             return (try ClientCodec.number(of: body), .failed(failure))
         }
     }

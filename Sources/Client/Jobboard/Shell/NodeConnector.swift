@@ -38,7 +38,7 @@ struct NodeConnector: Sendable {
         let bound = NIOLoopBound(owner, eventLoop: eventLoop)
         guard let address = JobboardClient.Endpoint.parse(node) else {
             // Report this later: the owner may still be carrying out other actions.
-            eventLoop.execute { bound.value.disconnected(connection, because: "'\(node)' is no host:port") }
+            eventLoop.execute { bound.value.disconnected(connection, because: "'\(node)' is not a valid host:port address") }
             return
         }
         var bootstrap = ClientBootstrap(group: eventLoop)

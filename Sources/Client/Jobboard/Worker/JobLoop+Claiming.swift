@@ -87,7 +87,7 @@ extension JobLoop {
         guard let length = pauses.begin() else { return }
         configuration.isBusy(true)
         logger.error(
-            "can't run a handler; the job was given back, and nothing is claimed for a while",
+            "can't run the handler; abandoned the job and backing off before the next claim",
             metadata: ["jobboard.reason": "\(trouble)", "jobboard.pause": "\(length)"])
         group.addTask {
             try? await cancelWhenGracefulShutdown { try await clock.sleep(for: length) }
@@ -120,7 +120,7 @@ extension JobLoop {
             } catch {
                 if error.code == .cancelled { return .retryClaim }
                 guard error.isRetriable else { throw error }
-                logger.warning("claim failed, trying again", metadata: ["jobboard.error": "\(error)"])
+                logger.warning("claim failed, retrying", metadata: ["jobboard.error": "\(error)"])
                 try? await clock.sleep(for: pause)
                 return .retryClaim
             }

@@ -85,15 +85,15 @@ extension JobLoop {
                 {
                     // If the board refuses the result or the follow-ups, give the job back as a failure. Otherwise it would run
                     // again forever.
-                    logger.warning("verdict not carried out", metadata: details)
+                    logger.warning("can't report the job's outcome", metadata: details)
                     verdict = .abandon(failure: "\(error)")
                     continue
                 }
                 guard error.isRetriable, !Task.isCancelled else {
-                    logger.warning("verdict not carried out", metadata: details)
+                    logger.warning("can't report the job's outcome", metadata: details)
                     return false
                 }
-                logger.warning("verdict not carried out yet, trying again", metadata: details)
+                logger.warning("reporting the job's outcome failed, retrying", metadata: details)
                 do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return false }
             }
         }

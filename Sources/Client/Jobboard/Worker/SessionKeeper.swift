@@ -67,13 +67,14 @@ final class SessionKeeper: Sendable {
                 // Beside the heartbeats, which must not wait for it.
                 async let _: Void = announce(session)
                 guard let end = await keep(held, until: asked + ttl) else { return }
-                logger.warning("the session of all claims has ended", metadata: ["jobboard.reason": "\(end.reason)"])
+                logger.warning(
+                    "the worker's session has ended and its claims are lost", metadata: ["jobboard.reason": "\(end.reason)"])
                 change(to: nil)
                 held.end(end)
             } catch {
                 if error.code == .cancelled { return }
                 guard error.isRetriable else { throw error }
-                logger.warning("no session can be opened, trying again", metadata: ["jobboard.error": "\(error)"])
+                logger.warning("can't open a session, retrying", metadata: ["jobboard.error": "\(error)"])
                 try? await clock.sleep(for: .nanoseconds(pauses.next()))
             }
         }
@@ -92,7 +93,7 @@ final class SessionKeeper: Sendable {
             try await board.register(entity, session: session, timeout: nil)
         } catch {
             if error.code == .cancelled { return }
-            logger.notice("the worker is not listed", metadata: ["jobboard.error": "\(error)"])
+            logger.notice("can't register the worker", metadata: ["jobboard.error": "\(error)"])
         }
     }
 
@@ -107,20 +108,20 @@ final class SessionKeeper: Sendable {
             do { try await clock.sleep(for: rest) } catch { return nil }
             let asked = clock.now
             guard asked < end else {
-                return HeldSession.End(reason: "no heartbeat was answered in time\(trouble)", isCertain: false)
+                return HeldSession.End(reason: "heartbeats timed out\(trouble)", isCertain: false)
             }
             let known = held.fences
             do {
                 let fences = try await board.sendHeartbeat(of: held.session, timeout: min(end - asked, pause))
                 (end, rest, trouble) = (asked + ttl, pause, "")
                 for fence in known.subtracting(fences) {
-                    held.end(HeldSession.End(reason: "the claim was taken away", isCertain: false), of: fence)
+                    held.end(HeldSession.End(reason: "the claim was released or has expired", isCertain: false), of: fence)
                 }
             } catch {
                 if error.code == .cancelled { return nil }
                 if error.code == .sessionExpired { return HeldSession.End(reason: "\(error)", isCertain: true) }
                 (rest, trouble) = (min(pause, .milliseconds(100)), ": \(error)")
-                logger.notice("a heartbeat was not answered", metadata: ["jobboard.error": "\(error)"])
+                logger.notice("heartbeat failed", metadata: ["jobboard.error": "\(error)"])
             }
         }
     }

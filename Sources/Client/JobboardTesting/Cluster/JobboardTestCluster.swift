@@ -32,7 +32,7 @@ public final class JobboardTestCluster: Sendable {
     ///   - clock: pass one to share it with other boards or workers.
     ///   - seed: determines all random choices, such as which node starts the first election.
     public init(nodes: Int = 3, clock: VirtualClock = VirtualClock(), seed: UInt64 = 1) {
-        precondition([1, 3, 5, 7].contains(nodes), "a cluster has 1, 3, 5 or 7 nodes, not \(nodes)")
+        precondition([1, 3, 5, 7].contains(nodes), "a cluster must have 1, 3, 5 or 7 nodes, not \(nodes)")
         self.clock = clock
         world = Mutex(TestWorld(nodes: nodes, seed: seed, now: clock.now.elapsed.clampedNanoseconds))
         clock.whenMoved { [weak self] now in

@@ -44,7 +44,7 @@ struct TestNode {
                 blockEncoder: Self.blockEncoder, blockDecoder: BlockDecoder { $0.block }, seed: seed, now: now
             ) { from, through in Array(disk.entries[Int(from - 1)..<Int(through)]) }
         } catch {
-            preconditionFailure("node \(id) does not start: \(error)")
+            preconditionFailure("node \(id) failed to start: \(error)")
         }
         incarnation += 1
         isTurnPlanned = false

@@ -52,7 +52,7 @@ extension TestWorld {
         case .reply(let client, let response): reply(client, response, from: node)
         case .computeDigest(let state): step(node, [.digestComputed(state.index, state.machine.fingerprint())])
         case .notice: break
-        case .halt(let reason): preconditionFailure("node \(nodes[node].id) halts: \(reason)")
+        case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
         case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet:
             preconditionFailure("\(effect) of a node that takes no snapshots, keeps no journal and has no corrupt blocks")
         }

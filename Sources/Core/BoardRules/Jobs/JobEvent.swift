@@ -76,7 +76,7 @@ extension JobEvent {
             get throws(JobboardError) {
                 let number = text.hasPrefix("a0.") ? text.dropFirst(3) : text[...]
                 guard let position = UInt64(number), position < .max, !number.hasPrefix("+") else {
-                    throw JobboardError(.invalidArgument, "the cursor is not one that an event had")
+                    throw JobboardError(.invalidArgument, "invalid event cursor")
                 }
                 return position
             }

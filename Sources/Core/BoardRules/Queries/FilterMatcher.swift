@@ -75,7 +75,7 @@ extension JobFilter {
         return unknown.map {
             JobboardError(
                 .invalidArgument,
-                "'\($0)' can't select events, which have a state, board, name, owner, position and failure; use it for lists")
+                "'\($0)' applies only to lists; events can be filtered by state, board, name, owner, position and failure")
         }
     }
 }

@@ -7,17 +7,17 @@ extension JobFilter {
         self.init()
         guard text.utf8.count <= Self.limits.filterBytes else {
             throw JobboardError(
-                .invalidArgument, "a filter has at most \(Self.limits.filterBytes) bytes, not \(text.utf8.count)")
+                .invalidArgument, "a filter must be at most \(Self.limits.filterBytes) bytes, not \(text.utf8.count)")
         }
         var parser = FilterParser(text, longestValue: Self.limits.nameBytes)
         while let term = try parser.next() {
             if !term.field.takesSeveral, terms.contains(where: { $0.field == term.field }) {
-                throw parser.error("the filter has \(term.field.symbol) twice, and all conditions must hold")
+                throw parser.error("\(term.field.symbol) appears twice in the filter, and all conditions must match")
             }
-            guard !repeats(term) else { throw parser.error("the filter has this condition twice") }
+            guard !repeats(term) else { throw parser.error("duplicate condition") }
             insert(term)
             guard terms.count <= Self.limits.filterTerms else {
-                throw parser.error("a filter has at most \(Self.limits.filterTerms) conditions")
+                throw parser.error("a filter can have at most \(Self.limits.filterTerms) conditions")
             }
         }
     }
@@ -55,15 +55,15 @@ struct FilterParser {
             throw error(Self.hint(name: name, symbol: symbol))
         }
         let value = try value()
-        guard !value.isEmpty else { throw error("the value after \(symbol) is missing") }
+        guard !value.isEmpty else { throw error("missing value after \(symbol)") }
         return try term(field, value)
     }
 
     private static func hint(name: String, symbol: String) -> String {
         let symbols = JobFilter.Field.allCases.map(\.symbol)
         let known = symbols.filter { $0.prefix { !isOperator($0) } == name }
-        if !known.isEmpty { return "write \(known.joined(separator: " or ")) and a value" }
-        return "a condition begins with one of \(symbols.joined(separator: " "))"
+        if !known.isEmpty { return "expected \(known.joined(separator: " or ")) followed by a value" }
+        return "a condition must start with one of \(symbols.joined(separator: " "))"
     }
 
     private mutating func take(while belongs: (Character) -> Bool) -> String {
@@ -82,10 +82,10 @@ struct FilterParser {
             value.append(text[offset])
             offset += 1
         }
-        guard offset < text.count else { throw error("the closing quote is missing") }
+        guard offset < text.count else { throw error("missing closing quote") }
         offset += 1
         guard offset == text.count || Self.isBlank(text[offset]) else {
-            throw error("a blank is missing after the closing quote")
+            throw error("expected a space after the closing quote")
         }
         return value
     }
@@ -116,7 +116,7 @@ struct FilterParser {
         for piece in value.split(separator: ",", omittingEmptySubsequences: false) {
             let word = String(piece.uppercased().map { $0 == "-" ? "_" : $0 })
             guard let value = all.first(where: { $0.name == word })?.value else {
-                throw error("a \(what) is one of \(all.map(\.name).joined(separator: ", "))")
+                throw error("\(what) must be one of \(all.map(\.name).joined(separator: ", "))")
             }
             found.append(value)
         }
@@ -132,13 +132,13 @@ struct FilterParser {
 
     private func age(_ value: String) throws(JobboardError) -> UInt64 {
         guard let milliseconds = FilterAge.parse(value) else {
-            throw error("an age is a whole number and s, m, h or d, such as 90s")
+            throw error("an age must be a whole number followed by s, m, h or d, such as 90s")
         }
         return milliseconds
     }
 
     private func checked(_ value: String) throws(JobboardError) -> String {
-        guard value.utf8.count <= longestValue else { throw error("a value has at most \(longestValue) bytes") }
+        guard value.utf8.count <= longestValue else { throw error("a value must be at most \(longestValue) bytes") }
         guard !value.hasControlCharacter else { throw error("a value must not contain control characters") }
         return value
     }

@@ -63,7 +63,7 @@ public struct JobFilter: Sendable, Equatable {
     package mutating func add(_ term: Term) throws(JobboardError) {
         guard !term.isMetByAll else { return }
         guard !terms.contains(where: { $0.field == term.field }) else {
-            throw JobboardError(.invalidArgument, "'\(term)' is given apart from the filter, which has \(term.field.symbol) too")
+            throw JobboardError(.invalidArgument, "'\(term)' conflicts with the filter, which already uses \(term.field.symbol)")
         }
         insert(term)
     }

@@ -4,7 +4,7 @@ extension Budget {
 
     package static let noOpAnswers = Budget(
         "no_op_answers", per: .node, 262_144, .count,
-        meaning: "Requests that the leader answered without an effect in its term; at most 4096 of one session.",
-        whenExceeded: "The sessions that keep most lose their lowest; a copy of such a request is refused with outcome `unknown`."
+        meaning: "Requests that the leader answered as no-ops in its term; at most 4096 per session.",
+        whenExceeded: "The sessions with the most lose their oldest; a retry of such a request is refused with outcome `unknown`."
     )
 }

@@ -4,25 +4,26 @@ extension Budget {
 
     package static let combinedBlocks = Budget(
         "combined_blocks", per: .node, 1, .count,
-        meaning: "Blocks whose corrupt copies are fetched and combined at the same time, on a thread of their own.",
-        whenExceeded: "The block waits for its turn.")
+        meaning: "Blocks being reconstructed from corrupt copies at the same time, on a separate thread.",
+        whenExceeded: "The block is queued.")
 
     package static let combinedCandidates = Budget(
         "combined_candidates", per: .request, 1 << 16, .count,
-        meaning: "Candidates for a block, and for its header, that are tried where corrupt copies of it have no majority.",
-        whenExceeded: "The block stays missing, and is tried again after a while.")
+        meaning: "Candidates tried for a block, and for its header, when its corrupt copies have no majority.",
+        whenExceeded: "The block stays missing and is retried later.")
 
     package static let combinedHashBytes = Budget(
         "combined_hash_bytes", per: .request, 16 << 30, .bytes,
-        meaning: "Bytes that all candidates for a block may have together: of large blocks fewer are tried.",
-        whenExceeded: "The block stays missing, and is tried again after a while.")
+        meaning: "Total size of the candidates for one block; fewer are tried for large blocks.",
+        whenExceeded: "The block stays missing and is retried later.")
 
     package static let corruptCopyBytes = Budget(
-        "corrupt_copy_bytes", per: .request, 8 << 20, .bytes, meaning: "A corrupt copy of a block that is given to another node.",
-        whenExceeded: "The copy is cut off.")
+        "corrupt_copy_bytes", per: .request, 8 << 20, .bytes,
+        meaning: "Size of a corrupt copy of a block that is sent to a peer.",
+        whenExceeded: "The copy is truncated.")
 
     package static let corruptSearchBytes = Budget(
         "corrupt_search_bytes", per: .request, 8 << 20, .bytes,
-        meaning: "Bytes of the log that are searched for a corrupt copy whose place is not known.",
-        whenExceeded: "What is behind them is not searched.")
+        meaning: "Bytes of the log searched for a corrupt copy whose offset is unknown.",
+        whenExceeded: "The search stops.")
 }

@@ -10,87 +10,90 @@ extension Budget {
 
     package static let owningSessions = Budget(
         "owning_sessions", per: .cluster, BoardLimits().owningSessions, .count,
-        meaning: "Sessions that own claims or entities. The leader remembers when it last heard of each.",
+        meaning: "Sessions that own claims or entities. The leader tracks the last heartbeat of each.",
         whenExceeded: "New ones are refused as `overloaded`.")
 
     package static let sessionClaims = Budget(
         "session_claims", per: .session, BoardLimits().sessionClaims, .count,
-        meaning: "Claims that a session owns, all of which are given back in one entry.",
-        whenExceeded: "A claim is refused as `overloaded`; one of several jobs takes no more than there is room for.")
+        meaning: "Claims owned by one session; when it ends, they all end in one log entry.",
+        whenExceeded: "The claim is refused as `overloaded`; a claim for several jobs gets only as many as fit.")
 
     package static let watchedSessions = Budget(
         "watched_sessions_per_tick", per: .turn, 512, .count,
-        meaning: "Sessions whose silence the leader looks at, every 10 ms.", whenExceeded: "The next tick goes on.")
+        meaning: "Sessions that the leader checks for expiry every 10 ms.", whenExceeded: "The check continues at the next tick.")
 
     package static let entities = Budget(
         "entities", per: .cluster, BoardLimits().entities, .count,
-        meaning: "Workers that announced themselves; at most 16 of one session.",
+        meaning: "Registered workers; at most 16 per session.",
         whenExceeded: "A new one is refused as `overloaded`.")
 
     package static let entityBytes = Budget(
-        "entity_bytes", per: .cluster, BoardLimits().entityBytes, .bytes, meaning: "What workers say of themselves.",
+        "entity_bytes", per: .cluster, BoardLimits().entityBytes, .bytes, meaning: "Total size of the workers' registrations.",
         whenExceeded: "A new one is refused as `overloaded`.")
 
     package static let presentedSessions = Budget(
-        "presented_sessions", per: .connection, 64, .count, meaning: "Sessions that are in use on a connection.",
+        "presented_sessions", per: .connection, 64, .count, meaning: "Sessions in use on one connection.",
         whenExceeded: "The session is refused as `overloaded`.")
 
     package static let clusterSessions = Budget(
         "sessions", per: .cluster, BoardLimits().sessions, .count,
-        meaning: "Live sessions. One that has done nothing ends after a minute.",
+        meaning: "Open sessions. A session that is never used expires after a minute.",
         whenExceeded: "New sessions are refused as `overloaded`.")
 
     package static let sessionAnswers = Budget(
         "session_answers", per: .session, BoardLimits().sessionWindow, .count,
-        meaning: "Answers kept for requests that the client has not acknowledged.",
-        whenExceeded: "The lowest is forgotten; its request is refused with outcome `unknown`.")
+        meaning: "Responses kept for requests that the client has not acknowledged.",
+        whenExceeded: "The oldest is dropped; a retry of its request is refused with outcome `unknown`.")
 
     package static let sessionBytes = Budget(
-        "session_bytes", per: .session, BoardLimits().sessionBytes, .bytes, meaning: "What these answers count for.",
-        whenExceeded: "The lowest is forgotten.")
+        "session_bytes", per: .session, BoardLimits().sessionBytes, .bytes,
+        meaning: "Size of the responses kept for one session.",
+        whenExceeded: "The oldest is dropped.")
 
     package static let retainedBytes = Budget(
         "retained_bytes", per: .cluster, BoardLimits().retainedBytes, .bytes,
-        meaning: "What the kept answers of all sessions count for.",
-        whenExceeded: "A session that keeps most loses its lowest.")
+        meaning: "Size of the responses kept for all sessions.",
+        whenExceeded: "A session that keeps the most loses its oldest.")
 
     package static let idempotencyKeys = Budget(
         "idempotency_keys", per: .cluster, BoardLimits().idempotencyKeys, .count,
-        meaning: "Idempotency keys that are kept, each for a day.",
-        whenExceeded: "The oldest is forgotten; if it is younger than 15 minutes, requests with new keys are refused as "
-            + "`overloaded`.")
+        meaning: "Stored idempotency keys; each is kept for a day.",
+        whenExceeded:
+            "The oldest is dropped; if it is less than 15 minutes old, requests with new keys are refused as `overloaded`.")
 
     package static let idempotencyBytes = Budget(
         "idempotency_bytes", per: .cluster, BoardLimits().idempotencyBytes, .bytes,
-        meaning: "What these keys count for, with the outcomes of their requests.", whenExceeded: "The same.")
+        meaning: "Size of the stored idempotency keys and their outcomes.",
+        whenExceeded: "The oldest is dropped, as for `idempotency_keys`.")
 
     package static let memory = Budget(
         "memory", per: .node, 40, .percent,
         meaning:
-            "What jobs, kept answers, sessions, idempotency keys and boards count for: `memory_bytes`, the least of all nodes'.",
-        whenExceeded: "From 90 % on posts are refused as `read_only`; past it follow-ups, results and failures too.")
+            "Memory used by jobs, kept responses, sessions, idempotency keys and boards. The smallest `memory_bytes` of "
+            + "all nodes applies.",
+        whenExceeded: "At 90 %, posts are refused as `read_only`; at the limit, so are follow-ups, results and failures.")
 
     package static let jobs = Budget(
         "jobs", per: .cluster, BoardLimits().jobs, .count,
-        meaning: "Jobs on boards, in the trash, or complete and remembered. Memory is mostly short before.",
+        meaning: "Jobs on boards, in the trash, or complete and still kept. Memory usually runs out first.",
         whenExceeded: "A post, or a consume with follow-ups, is refused as `overloaded`.")
 
     package static let boards = Budget(
         "boards", per: .cluster, BoardLimits().boards, .count,
-        meaning: "Boards with jobs on them, in the trash, or complete and remembered.",
-        whenExceeded: "A post to a new one is refused as `overloaded`.")
+        meaning: "Boards that have jobs, including trashed and complete ones.",
+        whenExceeded: "A post to a new board is refused as `overloaded`.")
 
     package static let boardsWithSettings = Budget(
         "boards_with_settings", per: .cluster, BoardLimits().boardsWithPolicy, .count,
-        meaning: "Boards with pauses or settings, which stay when they have no jobs.",
-        whenExceeded: "No other board can be paused or set up: `overloaded`.")
+        meaning: "Boards with pauses or settings, which are kept even without jobs.",
+        whenExceeded: "Pausing or configuring another board is refused as `overloaded`.")
 
     package static let rememberedJobs = Budget(
         "remembered_jobs", per: .cluster, BoardLimits().ownCompletedJobs, .count,
-        meaning: "Complete jobs that the settings of all boards together ask to remember; they take 1 GiB at most.",
+        meaning: "Complete jobs that all boards together are configured to keep, up to 1 GiB.",
         whenExceeded: "The settings are refused as `overloaded`.")
 
     package static let timedKeys = Budget(
-        "timed_keys", per: .cluster, BoardLimits().timedKeys, .count, meaning: "Keys that are held until a certain time.",
+        "timed_keys", per: .cluster, BoardLimits().timedKeys, .count, meaning: "Job keys held until a fixed time.",
         whenExceeded: "A post with such a key is refused as `overloaded`.")
 }

@@ -56,7 +56,7 @@ extension Budget {
 
     /// The table as `Docs/Budgets.md` has it.
     package static var markdown: String {
-        var lines = ["| budget | for each | limit | bounds | past it |", "|---|---|---|---|---|"]
+        var lines = ["| budget | per | limit | what is limited | when exceeded |", "|---|---|---|---|---|"]
         for budget in all {
             lines.append(
                 "| `\(budget.name)` | \(budget.scope.rawValue) | \(budget.limitText) | "
@@ -68,7 +68,7 @@ extension Budget {
     private var limitText: String {
         switch unit {
         case .count: "\(limit)"
-        case .percent: "\(limit) % of the machine's"
+        case .percent: "\(limit) % of the machine's total"
         case .milliseconds: "\(limit) ms"
         case .bytes where limit % (1 << 20) == 0: "\(limit >> 20) MiB"
         case .bytes where limit % (1 << 10) == 0: "\(limit >> 10) KiB"

@@ -18,10 +18,11 @@ struct Headroom: Sendable {
         guard disk.isShort else { return nil }
         let fullDisk = own == disk ? "the leader's disk is" : "too many nodes' disks are"
         if disk == .exhausted {
-            return JobboardError(.readOnly, "\(fullDisk) full, and its reserve is used up; nothing can be changed")
+            return JobboardError(
+                .readOnly, "\(fullDisk) full and the reserve is used up; all writes are refused until space is freed")
         }
         guard !command.newJobs.isEmpty else { return nil }
-        return JobboardError(.readOnly, "\(fullDisk) full; posts are refused until there is space again")
+        return JobboardError(.readOnly, "\(fullDisk) full; posts are refused until space is freed")
     }
 
     /// For operators, when the leader begins to refuse posts for want of disk space, or accepts them again.

@@ -39,12 +39,11 @@ struct MemoryHeadroom: Sendable {
     private static func refusal(of command: CommandFacts, total: UInt64, isShort: Bool, limit: UInt64) -> String? {
         if command.onlyAddsWork, isShort || total > part(limit, 900) {
             return
-                "the jobs take nearly all of the memory that the nodes have for them (\(limit) bytes); no jobs are posted until "
-                + "there is room again"
+                "jobs use nearly all of the memory limit (\(limit) bytes); posts are refused until memory is freed"
         }
         // Sessions and bulk operations are few, and needed to work jobs off or to purge them.
         guard command.answer != .session, command.answer != .bulk, total > limit else { return nil }
-        return "the jobs take all of the memory that the nodes have for them (\(limit) bytes)"
+        return "jobs have reached the memory limit (\(limit) bytes)"
     }
 
     /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.

@@ -85,9 +85,9 @@ struct ClaimQueue: Sendable {
     }
 
     private static let tooManyCopies = JobboardError(
-        .overloaded, "too many copies of this claim wait for its outcome; try again in a moment", outcome: .unknown)
+        .overloaded, "too many retries of this claim are pending; try again shortly", outcome: .unknown)
     private static let tooManyHeld = JobboardError(
-        .overloaded, "too many claims wait for an index of names; try again in a moment")
+        .overloaded, "too many claims are waiting for a name index; try again shortly")
 
     /// Takes out the held claims that can be judged now, in the order of their arrival.
     mutating func removeReleased(in machine: borrowing BoardMachine) -> [Write] {

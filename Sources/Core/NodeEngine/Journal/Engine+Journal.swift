@@ -95,14 +95,14 @@ extension Engine {
     }
 
     private static let unreadable = JobboardError(
-        .unavailable, "this node can't read its event journal now; try again in a moment")
+        .unavailable, "this node can't read its event journal right now; try again shortly")
 
     // MARK: Histories
 
     mutating func startHistory(_ query: HistoryQuery, _ client: ClientReference) {
         let known = state.machine.lastEvent(of: query.job, on: query.board)
         guard query.limit > 0, query.from.map({ $0 > 0 && $0 <= known ?? state.machine.lastPosition }) ?? true else {
-            let text = "a history has a limit from 1 on, and begins at an event of the job"
+            let text = "limit must be at least 1, and a history must start at one of the job's events"
             return effects.append(.reply(client, .failed(JobboardError(.invalidArgument, text))))
         }
         // The board forgets jobs that have ended, but not their events.
@@ -131,7 +131,7 @@ extension Engine {
     /// Adds a history that waits for the journal, or refuses it if there are too many.
     private mutating func wait(_ reader: JournalReads.Reader, _ client: ClientReference) {
         guard parked.journal.historyCount < settings.journalHistories else {
-            let error = JobboardError(.overloaded, "too many histories are being read at this node; try again in a moment")
+            let error = JobboardError(.overloaded, "too many history requests on this node; try again shortly")
             return refuse(client, error, over: .journalHistories)
         }
         parked.journal.add(reader)

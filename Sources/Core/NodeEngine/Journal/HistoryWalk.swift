@@ -40,6 +40,6 @@ struct HistoryWalk: Sendable {
     func page(isLast: Bool) -> HistoryPage { HistoryPage(events: events.reversed(), isLast: isLast || next == nil) }
 
     var otherJob: JobboardError {
-        JobboardError(.invalidArgument, "position \(next ?? 0) is not that of an event of job \(job)")
+        JobboardError(.invalidArgument, "position \(next ?? 0) is not an event of job \(job)")
     }
 }

@@ -10,7 +10,7 @@ extension Engine {
     mutating func tooManyParked(_ client: ClientReference, bytes: Int) -> Bool {
         let isFull = parkedCount >= settings.parkedRequests
         guard isFull || parkedBytes + bytes > settings.parkedBytes else { return false }
-        let error = JobboardError(.overloaded, "too many requests wait at this node")
+        let error = JobboardError(.overloaded, "too many waiting requests on this node")
         refuse(client, error, over: isFull ? .parkedRequests : .parkedBytes)
         return true
     }
@@ -18,7 +18,7 @@ extension Engine {
     /// Why no request can wait for a board of this name; nil if it can.
     func refusal(ofBoard name: String?) -> JobboardError? {
         guard let name, name.utf8.count > settings.limits.boardNameBytes else { return nil }
-        return JobboardError(.invalidArgument, "a board's name has at most \(settings.limits.boardNameBytes) bytes")
+        return JobboardError(.invalidArgument, "a board's name must be at most \(settings.limits.boardNameBytes) bytes")
     }
 
     // MARK: Waits

@@ -20,7 +20,7 @@ extension Engine {
             }
         guard known < next else {
             let error = JobboardError(
-                .invalidArgument, "position \(known + 1) is in the future; the next event has \(next) or more")
+                .invalidArgument, "position \(known + 1) is in the future; the next event will be at \(next) or later")
             return effects.append(.reply(client, .failed(error)))
         }
         guard known + 1 >= oldestKept else {

@@ -10,7 +10,7 @@ extension Engine {
         case .wait: break
         case .answer(let index, let digest): effects.append(.reply(client, .digest(index: index, digest)))
         case .refuse:
-            let error = JobboardError(.overloaded, "too many requests wait for the state's digest")
+            let error = JobboardError(.overloaded, "too many requests are waiting for the state digest")
             refuse(client, error, over: .digestRequests)
         }
     }

@@ -18,7 +18,7 @@ extension Engine {
     }
 
     private mutating func refuse(_ read: Read, over budget: Budget) {
-        let text = "too many reads are in flight; try again in a moment"
+        let text = "too many reads are in flight; try again shortly"
         refuse(read.client, JobboardError(.overloaded, text, outcome: read.kind.outcome), over: budget)
     }
 
@@ -125,7 +125,7 @@ extension Engine {
         case .job(let board, let id):
             if board == nil, state.machine.boardCount > settings.limits.pageScan {
                 return .failed(
-                    JobboardError(.invalidArgument, "the cluster has too many boards to look for job \(id); name its board"))
+                    JobboardError(.invalidArgument, "too many boards to search for job \(id); specify its board"))
             }
             let found = if let board { state.machine.job(id, on: board) } else { state.machine.job(id) }
             return found.map { .job($0) } ?? .failed(BoardMachine.noJob(id, on: board))

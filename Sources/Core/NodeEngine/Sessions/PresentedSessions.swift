@@ -38,7 +38,7 @@ struct PresentedSessions: Sendable {
         }
         if locals[connection, default: []].count >= limit { forgetEnded(on: connection, in: machine) }
         guard locals[connection, default: []].count < limit else {
-            return JobboardError(.overloaded, "\(limit) sessions are in use on this connection, its most")
+            return JobboardError(.overloaded, "this connection has reached its limit of \(limit) sessions")
         }
         sessions[name] = Presented(key: key)
         locals[connection, default: []].append(local)

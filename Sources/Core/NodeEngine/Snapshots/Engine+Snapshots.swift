@@ -76,8 +76,9 @@ extension Engine {
             case .outvoted(let own, let majority):
                 effects.append(
                     .halt(
-                        "a majority has another state at entry \(own.index) than this node: its snapshot is \(own.digest), "
-                            + "theirs \(majority.digest)"))
+                        "this node's state at entry \(own.index) differs from the majority's: its snapshot is "
+                            + "\(own.digest), theirs \(majority.digest)"
+                    ))
             }
         }
     }

@@ -99,8 +99,8 @@ package struct SnapshotDecoder: Sendable {
 
     private mutating func takeRestorer() throws(SnapshotError) -> BoardRestorer {
         guard case .done = stage, let restorer else {
-            if case .failed = stage { throw SnapshotError("the snapshot was refused before") }
-            throw SnapshotError("the snapshot ends early, after \(bytes) bytes")
+            if case .failed = stage { throw SnapshotError("the snapshot was already rejected") }
+            throw SnapshotError("the snapshot is truncated after \(bytes) bytes")
         }
         self.restorer = nil
         stage = .failed
@@ -108,7 +108,7 @@ package struct SnapshotDecoder: Sendable {
     }
 
     private func check(_ found: UInt64) throws(BrokenInvariant) {
-        guard found == fingerprint else { throw BrokenInvariant("the state is not the one that was saved") }
+        guard found == fingerprint else { throw BrokenInvariant("the restored state differs from the saved state") }
     }
 
     /// Reads all whole records and returns the number of their bytes.
@@ -117,7 +117,7 @@ package struct SnapshotDecoder: Sendable {
         if case .start = stage {
             guard all.count >= 8 else { return 0 }
             var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[..<8]))
-            guard try reader.u32() == SnapshotFormat.magic else { throw SnapshotError("this is no snapshot") }
+            guard try reader.u32() == SnapshotFormat.magic else { throw SnapshotError("not a snapshot") }
             let version = try reader.u32()
             guard version == SnapshotFormat.version else {
                 throw SnapshotError("the snapshot has format \(version), not \(SnapshotFormat.version)")
@@ -128,7 +128,7 @@ package struct SnapshotDecoder: Sendable {
         while all.count - offset >= SnapshotFormat.prefixLength {
             let length = Int(UInt32(littleEndian: all.loadUnaligned(fromByteOffset: offset, as: UInt32.self)))
             guard length <= SnapshotFormat.longestRecord else {
-                throw SnapshotError("a record of \(length) bytes, longer than any")
+                throw SnapshotError("a record of \(length) bytes exceeds the maximum size")
             }
             let start = offset + SnapshotFormat.prefixLength
             guard length <= all.count - start else { break }
@@ -138,10 +138,10 @@ package struct SnapshotDecoder: Sendable {
             records += 1
             offset = start + length
             guard bytes + UInt64(offset) <= accounted.state &+ accounted.events else {
-                throw SnapshotError("the snapshot is longer than the \(accounted.state &+ accounted.events) bytes that it says")
+                throw SnapshotError("the snapshot is longer than its declared \(accounted.state &+ accounted.events) bytes")
             }
         }
-        if case .done = stage, offset < all.count { throw SnapshotError("there are bytes after the end") }
+        if case .done = stage, offset < all.count { throw SnapshotError("unexpected bytes after the end") }
         return offset
     }
 
@@ -156,8 +156,9 @@ package struct SnapshotDecoder: Sendable {
             let (sum, isTooLarge) = accounted.state.addingReportingOverflow(accounted.events)
             guard !isTooLarge, sum <= largest else {
                 throw SnapshotError(
-                    "the state takes \(accounted.state) bytes and its events \(accounted.events), more than the \(largest) bytes "
-                        + "that this node can hold")
+                    "the state (\(accounted.state) bytes) and its events (\(accounted.events) bytes) exceed this node's "
+                        + "limit of \(largest) bytes"
+                )
             }
             restorer = try BoardRestorer(limits: limits, counters: counters, pageBytes: pageBytes)
             stage = .section(.boards)
@@ -172,9 +173,9 @@ package struct SnapshotDecoder: Sendable {
             }
             try expect(section.rawValue, kind)
             let count = try reader.varint()
-            if section.isOptional, count == 0 { throw SnapshotError("a section of kind \(kind) without any items") }
+            if section.isOptional, count == 0 { throw SnapshotError("an empty section of kind \(kind)") }
             if section == .events {
-                guard count <= lastPosition else { throw SnapshotError("more events than there were") }
+                guard count <= lastPosition else { throw SnapshotError("more events than the event counter allows") }
                 history = EventHistory(capacity: rememberedEvents, nextPosition: lastPosition - count + 1)
             }
             goOn(section, left: count)
@@ -192,18 +193,18 @@ package struct SnapshotDecoder: Sendable {
         case .end:
             try expect(SnapshotFormat.endKind, try reader.u8())
             try readEnd(&reader, at: start)
-        case .done: throw SnapshotError("there are bytes after the end")
-        case .start, .failed: throw SnapshotError("the snapshot was refused before")
+        case .done: throw SnapshotError("unexpected bytes after the end")
+        case .start, .failed: throw SnapshotError("the snapshot was already rejected")
         }
     }
 
     private mutating func readEnd(_ reader: inout ByteReader, at start: UInt64) throws {
         guard try reader.varint() == records, try reader.varint() == start else {
-            throw SnapshotError("the snapshot's totals don't fit what came")
+            throw SnapshotError("the snapshot's totals don't match its contents")
         }
         fingerprint = try reader.u64()
         guard eventBytes == accounted.events else {
-            throw SnapshotError("the events take \(eventBytes) bytes and say \(accounted.events)")
+            throw SnapshotError("the events take \(eventBytes) bytes, not the declared \(accounted.events)")
         }
         stage = .done
     }
@@ -227,11 +228,11 @@ package struct SnapshotDecoder: Sendable {
         case .events:
             let event = try reader.event()
             guard event.position == history.nextPosition else {
-                throw SnapshotError("event \(event.position) came in place of \(history.nextPosition)")
+                throw SnapshotError("found event \(event.position) instead of \(history.nextPosition)")
             }
             eventBytes += UInt64(event.byteCount)
             guard eventBytes <= accounted.events else {
-                throw SnapshotError("the events take more than the \(accounted.events) bytes that they say")
+                throw SnapshotError("the events exceed their declared \(accounted.events) bytes")
             }
             history.append([event])
         }
@@ -251,6 +252,6 @@ package struct SnapshotDecoder: Sendable {
     }
 
     private func expect(_ kind: UInt8, _ found: UInt8) throws {
-        guard found == kind else { throw SnapshotError("a record of kind \(found) in place of \(kind)") }
+        guard found == kind else { throw SnapshotError("found a record of kind \(found) instead of \(kind)") }
     }
 }

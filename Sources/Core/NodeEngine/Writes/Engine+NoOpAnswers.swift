@@ -57,7 +57,7 @@ extension Engine {
     }
 
     static let sessionEnded = Response.outcome(
-        .refused(JobboardError(.sessionExpired, "the session ended before the answer was given again", outcome: .unknown)))
+        .refused(JobboardError(.sessionExpired, "the session expired before the response could be resent", outcome: .unknown)))
 
     /// The answer to a request of which a copy was applied, or another request with the same idempotency key; otherwise nil.
     func answerGivenBefore(to request: RepeatedRequest) -> Response? {

@@ -16,5 +16,5 @@ extension Engine {
         return true
     }
 
-    static let tooManyWaiting = JobboardError(.overloaded, "too many writes are waiting; try again in a moment")
+    static let tooManyWaiting = JobboardError(.overloaded, "too many writes are waiting; try again shortly")
 }

@@ -54,12 +54,12 @@ extension Engine {
         }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }
-            return JobboardError(.sessionExpired, "that session is gone; open a new one")
+            return JobboardError(.sessionExpired, "the session has expired or was closed; open a new one")
         }
         let local = write.call.session
         let known = connections.sessions.number(of: local, on: write.client.connection)
         guard let number = known ?? connections.sessions.lookUp(local, on: write.client.connection, in: state.machine) else {
-            return JobboardError(.sessionExpired, "session \(local) of this connection is gone, or was not presented")
+            return JobboardError(.sessionExpired, "session \(local) has expired or is unknown on this connection")
         }
         write.call.session = number
         return nil
@@ -93,7 +93,7 @@ extension Engine {
 
     private mutating func deferUntilTermStart(_ write: Write) {
         guard !leader.writes.deferUntilTermStart(write) else { return }
-        let error = JobboardError(.overloaded, "the leader is new and has much to do; try again in a moment")
+        let error = JobboardError(.overloaded, "the new leader is still catching up; try again shortly")
         refuse(write.client, error, over: .writesAwaitingTermStart)
     }
 
@@ -136,7 +136,7 @@ extension Engine {
         let ended = leader.loseLeadership()
         for client in ended.unproposed { redirectToLeader(client) }
         let unknown = JobboardError(
-            .unavailable, "the leader changed before this was decided; a retry in the session tells", outcome: .unknown)
+            .unavailable, "the leader changed before the request was committed; retry to learn the outcome", outcome: .unknown)
         for client in ended.proposed { effects.append(.reply(client, .failed(unknown))) }
         headroom.memory.nothingIsInFlight()
         for read in reads.endRepeated() where reads.finish(read) { redirectToLeader(read.client) }

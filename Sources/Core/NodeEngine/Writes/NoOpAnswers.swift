@@ -166,7 +166,7 @@ package struct NoOpAnswers: Sendable {
         case .answered(.nothing): return .claimed([])
         case .answered(.done): return .done
         case .answered(.refused(let code, let reason)):
-            return .refused(JobboardError(code, "an earlier copy of this request was refused so", reason: reason))
+            return .refused(JobboardError(code, "an earlier attempt of this request was refused with this code", reason: reason))
         case .answered(.posted), .answered(.session), .answered(.replayed), .forgotten:
             return .refused(SessionCommand.acknowledgedBefore(call.sequence))
         }

@@ -75,7 +75,7 @@ package struct ByteReader {
 
     package mutating func varint32() throws(WireError) -> UInt32 {
         let value = try varint()
-        guard let small = UInt32(exactly: value) else { throw WireError("\(value) does not fit 32 bits") }
+        guard let small = UInt32(exactly: value) else { throw WireError("\(value) does not fit in 32 bits") }
         return small
     }
 

@@ -17,7 +17,7 @@ package struct FormatRange: Sendable, Equatable, CustomStringConvertible {
     package func newestInCommon(with other: FormatRange) throws(WireError) -> UInt16 {
         let newest = min(newest, other.newest)
         guard newest >= max(oldest, other.oldest) else {
-            throw WireError("no common protocol format: it speaks \(other), and this side \(self)")
+            throw WireError("no common protocol format: the other side supports \(other), this side \(self)")
         }
         return newest
     }

@@ -170,7 +170,7 @@ extension ByteReader {
     /// A number of jobs. Adding to it can't overflow.
     private mutating func number() throws(WireError) -> Int {
         let number = try varint()
-        guard number < 1 << 62 else { throw WireError("\(number) is no number of jobs") }
+        guard number < 1 << 62 else { throw WireError("\(number) is not a valid job count") }
         return Int(number)
     }
 }

@@ -86,7 +86,7 @@ extension ByteReader {
     /// A number of jobs, claims or failures.
     private mutating func number() throws(WireError) -> Int {
         let value = try varint()
-        guard let number = Int(exactly: value) else { throw WireError("\(value) is no number of jobs") }
+        guard let number = Int(exactly: value) else { throw WireError("\(value) is not a valid job count") }
         return number
     }
 }

@@ -25,7 +25,7 @@ extension ByteReader {
         var terms: [JobFilter.Term] = []
         for _ in 0..<count { terms.append(try filterTerm()) }
         let filter = JobFilter(terms)
-        guard filter.terms == terms else { throw WireError("a filter's conditions are out of order, there twice or empty") }
+        guard filter.terms == terms else { throw WireError("a filter's conditions are out of order, duplicated or empty") }
         return filter
     }
 

@@ -243,7 +243,7 @@ extension ClientCodec {
         case .digest:
             return .digest
         case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .cancel:
-            fatalError("request tag \(tag) is no query")
+            fatalError("request tag \(tag) is not a query")
         }
     }
 

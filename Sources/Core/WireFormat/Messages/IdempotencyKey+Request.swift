@@ -9,7 +9,7 @@ extension IdempotencyKey {
         guard !(1...longestText).contains(text.utf8.count) || !text.utf8.allSatisfy({ (0x20...0x7e).contains($0) }) else {
             return nil
         }
-        return JobboardError(.invalidArgument, "an idempotency key has 1 to \(longestText) printable ASCII characters")
+        return JobboardError(.invalidArgument, "an idempotency key must be 1 to \(longestText) printable ASCII characters")
     }
 
     /// The key of a request.

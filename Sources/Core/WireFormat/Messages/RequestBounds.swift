@@ -57,27 +57,27 @@ extension Request {
     /// The error for a request that no node would decode; otherwise nil. Clients check it before they send the request, since a
     /// node would close the connection.
     package var refusal: JobboardError? {
-        if cursorBytes > cursorLimit { return JobboardError(.invalidArgument, "the cursor is not one that a node gave") }
+        if cursorBytes > cursorLimit { return JobboardError(.invalidArgument, "invalid cursor; use one that a node returned") }
         if let filter, filter.terms.count > RequestBounds.filterTerms {
             return JobboardError(
-                .invalidArgument, "a filter has at most \(BoardLimits().filterTerms) conditions, not \(filter.terms.count)")
+                .invalidArgument, "a filter can have at most \(BoardLimits().filterTerms) conditions, not \(filter.terms.count)")
         }
         guard case .write(let call, _) = self else { return Self.refusal(ofNameOf: longestName) }
         let facts = call.command.facts
         if let refusal = Self.refusal(ofNameOf: facts.longestName) { return refusal }
         if facts.newJobs.count > RequestBounds.newJobs {
-            return JobboardError(.tooLarge, "one post has at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
+            return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
         if max(facts.tags.count, facts.newJobs.reduce(0) { max($0, $1.tags.count) }) > RequestBounds.tags {
-            return JobboardError(.invalidArgument, "a job has at most \(BoardLimits().tags) tags")
+            return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")
         }
         guard facts.textBytes > RequestBounds.failureBytes else { return nil }
-        return JobboardError(.tooLarge, "the text of a failure or a reason has at most \(BoardLimits().failureBytes) bytes")
+        return JobboardError(.tooLarge, "a failure message or reason must be at most \(BoardLimits().failureBytes) bytes")
     }
 
     private static func refusal(ofNameOf bytes: Int) -> JobboardError? {
         guard bytes > RequestBounds.nameBytes else { return nil }
-        return JobboardError(.invalidArgument, "a name of \(bytes) bytes; the maximum is \(BoardLimits().nameBytes)")
+        return JobboardError(.invalidArgument, "a name must be at most \(BoardLimits().nameBytes) bytes, not \(bytes)")
     }
 
     private var cursorBytes: Int {

@@ -8,18 +8,18 @@ struct ChaosCommand: AsyncParsableCommand {
         commandName: "chaos",
         abstract: "Run a real cluster on this machine under faults, and check what clients saw.",
         discussion: """
-            Nodes are processes of jobboard, each in a network namespace and on a small disk (tmpfs) of its own. They are \
-            killed, paused, restarted repeatedly, and cut off from each other and from clients (both ways, one \
-            way, only UDP or TCP, in two parts, with one node between them). Their disks fill up, and some nodes are down \
-            until they need a peer's snapshot to catch up. Meanwhile clients post, claim, extend, abandon, consume, watch \
-            and die. The seed determines all of that.
+            Each node is a jobboard process with its own network namespace and a small disk (tmpfs). Nodes are killed, \
+            suspended, restarted repeatedly, and partitioned from each other and from clients (both ways, one way, only UDP or \
+            TCP, into two groups, or with one node bridging them). Their disks fill up, and some stay down until they need a \
+            peer's snapshot to catch up. Meanwhile clients post, claim, extend, abandon, consume, watch and crash. The seed \
+            determines all of this.
 
-            At the end all faults are removed, and all nodes must reach the same state. Every answer to a client must be in \
-            the logs or, if they are compacted, in the events that watchers got; both must agree. The clients' history must \
-            be linearizable. Only then is the exit code 0. A failed run keeps its folder.
+            At the end all faults are removed, and all nodes must reach the same state. Every response to a client must appear \
+            in the logs or, if those are compacted, in the events that watchers received, and the two must agree. The clients' \
+            history must be linearizable. The exit code is 0 only if all of this holds. A failed run keeps its folder.
 
-            Namespaces need root or a system that lets users create them, and the programs ip and nft. Nothing outside \
-            them is changed. Without namespaces the nodes run on loopback, and the only faults are signals; the summary says so.
+            Namespaces require root or unprivileged user namespaces, and the programs ip and nft. Nothing outside the namespaces \
+            is changed. Without them the nodes run on loopback and the only faults are signals, which the summary notes.
 
             Examples:
               jobboard-lab chaos
@@ -29,19 +29,19 @@ struct ChaosCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How many minutes to inject faults for. Default: 90 seconds.", valueName: "number"))
     var minutes: UInt32?
 
-    @Option(help: ArgumentHelp("The same in seconds.", valueName: "number"))
+    @Option(help: ArgumentHelp("How many seconds to inject faults for.", valueName: "number"))
     var seconds: UInt32?
 
-    @Option(help: ArgumentHelp("Nodes of the cluster: 3, 5 or 7.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of nodes: 3, 5 or 7.", valueName: "number"))
     var nodes = 3
 
-    @Option(help: ArgumentHelp("The seed of all faults and random choices. Default: random.", valueName: "number"))
+    @Option(help: ArgumentHelp("The seed for all faults and random choices. Default: random.", valueName: "number"))
     var seed: UInt64?
 
-    @Option(help: ArgumentHelp("Number of clients that post and work.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of clients that post and process jobs.", valueName: "number"))
     var clients = 6
 
-    @Option(help: ArgumentHelp("Target of operations per second for all clients together.", valueName: "number"))
+    @Option(help: ArgumentHelp("Target operations per second across all clients.", valueName: "number"))
     var rate = 50
 
     @Flag(help: "Keep the folder with the history, logs and data.")
@@ -61,7 +61,7 @@ struct ChaosCommand: AsyncParsableCommand {
     var inside = false
 
     func validate() throws {
-        if minutes != nil, seconds != nil { throw ValidationError("--minutes and --seconds exclude each other") }
+        if minutes != nil, seconds != nil { throw ValidationError("--minutes and --seconds can't be used together") }
         if !(1...10_080).contains(minutes ?? 1) { throw ValidationError("--minutes must be from 1 to 10080") }
         if !(30...604_800).contains(seconds ?? 30) { throw ValidationError("--seconds must be from 30 to 604800") }
         if ![3, 5, 7].contains(nodes) { throw ValidationError("--nodes must be 3, 5 or 7") }
@@ -81,7 +81,8 @@ struct ChaosCommand: AsyncParsableCommand {
         let notes = ChaosNotes(toErrors: json)
         if loopback { return try await command.runOnLoopback(notes, "only signals, as requested") }
         if let obstacle = ChaosEnclosure.obstacle() {
-            let limits = "can't create namespaces (\(obstacle)): running on loopback with signals only, no cuts and no full disks"
+            let limits =
+                "can't create namespaces (\(obstacle)): running on loopback with signals only, without partitions or full disks"
             notes.tell(limits)
             return try await command.runOnLoopback(notes, limits)
         }

@@ -37,7 +37,7 @@ struct ChaosLogs {
             countSnapshots(in: harness.cluster.log(of: node))
         }
         for event in ledger.events { facts.add(event, entry: entries[event.position]) }
-        if ledger.events.last?.position ?? 0 != position { notes.find("no watcher got the last event, \(position)") }
+        if ledger.events.last?.position ?? 0 != position { notes.find("no watcher received the last event, \(position)") }
     }
 
     private mutating func countSnapshots(in file: String) {

@@ -12,12 +12,12 @@ final class ChaosNotes: Sendable {
         case cuts
         case diskFull = "full disks"
         case leftBehind = "nodes left behind"
-        case endedForDisk = "nodes ended by a full disk"
-        case clientDeaths = "clients that died"
+        case endedForDisk = "nodes stopped by a full disk"
+        case clientDeaths = "clients that crashed"
         case resumes = "watches resumed"
-        case compacted = "watches told compacted"
+        case compacted = "watches that hit compaction"
         case watched = "events watched"
-        case promptPosts = "posts in a long calm, all in time"
+        case promptPosts = "posts completed on time in calm periods"
     }
 
     private struct State {

@@ -33,7 +33,7 @@ struct ChaosReport {
     }
 
     private var lines: [String] {
-        let gap = ending.gap.endedAt.map { ", ending \(Figures.fixed(($0 - notes.start).inSeconds, 1)) s after the beginning" }
+        let gap = ending.gap.endedAt.map { ", ending \(Figures.fixed(($0 - notes.start).inSeconds, 1)) s into the run" }
         let checked = ending.history
         var lines: [String] = [
             "run       \(nodes) nodes, \(run.clients) clients, seed \(run.seed), \(Int(run.length.inSeconds)) s with "
@@ -42,15 +42,15 @@ struct ChaosReport {
                 + "write while a majority was connected\(gap ?? "")",
             "leaders   \(Figures.grouped(ending.elections)) seen, the last in term \(ending.lastTerm)",
             "boards    compared \(Figures.grouped(ending.comparedBoards)) times between nodes, equal at the end",
-            "events    \(Figures.grouped(ending.positions)), the same from watchers and in all logs",
+            "events    \(Figures.grouped(ending.positions)), identical for all watchers and logs",
             "snapshots \(Figures.grouped(ending.snapshotsTaken)) taken, "
                 + "\(Figures.grouped(ending.snapshotsFetched)) fetched from peers",
             "history   \(Figures.grouped(checked.operations)) operations on \(Figures.grouped(checked.jobs)) jobs, "
                 + "\(Figures.grouped(checked.unknown)) of unknown outcome: checked in "
                 + "\(Figures.grouped(ending.checkTime.inMilliseconds)) ms; "
                 + "\(Figures.grouped(ending.checkedInLog)) answers found in the log",
-            "harness   \(Figures.fixed(ending.processorTime.inSeconds, 1)) s of processor time, "
-                + "\(Figures.bytes(ending.peakMemory)) of memory at most",
+            "harness   \(Figures.fixed(ending.processorTime.inSeconds, 1)) s of CPU time, "
+                + "\(Figures.bytes(ending.peakMemory)) peak memory",
         ]
         lines += ending.logs.map { "log       \($0)" }
         if let limits { lines.append("limits    \(limits)") }

@@ -68,7 +68,7 @@ struct ChaosRun: Sendable {
     private func run(on harness: ChaosHarness, _ notes: ChaosNotes, _ parts: Parts) async throws -> Ending {
         for node in 1...harness.nodeCount { try parts.nodes.start(node) }
         try await waitForLeader(harness, parts)
-        notes.tell("node \(parts.pulse.leader ?? 0) leads; \(clients) clients begin")
+        notes.tell("node \(parts.pulse.leader ?? 0) is the leader; starting \(clients) clients")
         let background = Task {
             await withTaskGroup(of: Void.self) { group in
                 group.addTask { await parts.pulse.run() }
@@ -89,14 +89,16 @@ struct ChaosRun: Sendable {
         background.cancel()
         await background.value
         await parts.nodes.end()
-        notes.tell("all nodes have ended; reading the logs and the clients' history")
+        notes.tell("all nodes have exited; reading the logs and the clients' history")
         return try await judge(harness, parts, notes, end)
     }
 
     private func waitForLeader(_ harness: ChaosHarness, _ parts: Parts) async throws {
         let deadline = ContinuousClock.now + Self.firstLeader
         while parts.pulse.leader == nil {
-            guard .now < deadline else { throw CommandFailure.failed("no leader in \(Int(Self.firstLeader.inSeconds)) s") }
+            guard .now < deadline else {
+                throw CommandFailure.failed("no leader was elected within \(Int(Self.firstLeader.inSeconds)) s")
+            }
             for address in harness.addresses { _ = await parts.pulse.look(address) }
             try parts.nodes.lookAfter()
             try await Task.sleep(for: .milliseconds(50))
@@ -143,7 +145,7 @@ struct ChaosRun: Sendable {
         for watcher in parts.watchers {
             while watcher.reading.next <= position, .now < deadline { try await Task.sleep(for: .milliseconds(50)) }
             if watcher.reading.next <= position {
-                notes.find("\(watcher.name) got only events up to \(watcher.reading.next - 1) of \(position)")
+                notes.find("\(watcher.name) received events only up to \(watcher.reading.next - 1) of \(position)")
             }
         }
         notes.tell("all nodes have the same boards after entry \(entry)")
@@ -161,7 +163,7 @@ struct ChaosRun: Sendable {
         var checker = LinearizabilityChecker(clockSlack: Self.clockSlack)
         let linearizable = checker.check(history)
         for violation in linearizable.violations { notes.find("\(violation)") }
-        for job in linearizable.undecided { notes.find("job \(job): too many orders to try") }
+        for job in linearizable.undecided { notes.find("job \(job): too many orderings to check") }
         let usage = Self.usage
         return Ending(
             outcomes: parts.recorder.outcomes, gap: parts.meter.reading, elections: parts.pulse.elections,

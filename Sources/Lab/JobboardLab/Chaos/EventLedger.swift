@@ -24,7 +24,8 @@ final class EventLedger: Sendable {
             return event
         }
         guard first != event else { return }
-        notes.find("\(source()) has another event at position \(event.position): \(Self.text(event)), not \(Self.text(first))")
+        notes.find(
+            "\(source()) has a different event at position \(event.position): \(Self.text(event)), not \(Self.text(first))")
     }
 
     private static func text(_ event: JobEvent) -> String {

@@ -29,7 +29,7 @@ extension FaultInjector {
             await nodes.kill([victim])
             try await rest(episode.lasts)
             try nodes.restart([victim])
-            try await change(LinkCuts(), "all links work again, node \(victim) is restarted")
+            try await change(LinkCuts(), "all links restored, node \(victim) restarted")
         case .diskFull: try await fillDisk(order[0], episode)
         case .leftBehind: try await leaveBehind(order[0], episode)
         }
@@ -83,7 +83,7 @@ extension FaultInjector {
     private mutating func cut(_ cuts: LinkCuts, _ what: String, _ time: Duration) async throws {
         try await change(cuts, "cut: \(what)")
         try await rest(time)
-        try await change(LinkCuts(), "all links work again")
+        try await change(LinkCuts(), "all links restored")
     }
 
     private mutating func change(_ cuts: LinkCuts, _ what: String) async throws {
@@ -114,7 +114,7 @@ extension FaultInjector {
         try await rest(episode.lasts + .seconds(2))
         try nodes.restart([node])
         cuts = LinkCuts()
-        try await change(cuts, "all links work again")
+        try await change(cuts, "all links restored")
     }
 
     /// Fills the disk and posts a large job meanwhile, so that the log needs a new segment.
@@ -126,7 +126,7 @@ extension FaultInjector {
         notes.tell(
             "the disk of \(names([node])) is full (\(Figures.bytes(filled)) of ballast); a large job is posted repeatedly")
         let posts = try await postLarge(Self.largePosts, episode, notAt: node) { nodes.hasEnded(node) }
-        let end = nodes.hasEnded(node) ? "it ended" : "it is still running"
+        let end = nodes.hasEnded(node) ? "it exited" : "it is still running"
         notes.tell("\(posts) large posts later \(end)")
         try await rest(episode.lasts)
         disk.empty()

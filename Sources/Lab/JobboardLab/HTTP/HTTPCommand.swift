@@ -7,28 +7,28 @@ import ProcessHarness
 struct HTTPCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "http",
-        abstract: "Run a real cluster on this machine with a crowd of HTTP clients, and then flood its HTTP ports.",
+        abstract: "Run a real cluster on this machine with many HTTP clients, then flood its HTTP ports.",
         discussion: """
-            First, readers of events and waiting claims are spread over three nodes. Jobs are posted one by one, the leader is \
+            First, event readers and waiting claims are spread over three nodes. Jobs are posted one by one, the leader is \
             killed, and more jobs are posted: each post must wake one claim, and every reader must see every event once.
 
             Then the HTTP ports of a new cluster are flooded with malformed and deeply nested JSON, huge bodies and slow \
-            requests, while a client of the binary protocol works. Its latency is shown as a multiple of what it had before.
+            requests, while a client of the binary protocol works. Its latency is reported as a multiple of its baseline.
 
             Example:
               jobboard-lab http --readers 1000 --claims 1000
             """)
 
-    @Option(help: ArgumentHelp("How many clients read events.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of clients that read events.", valueName: "number"))
     var readers = 1000
 
-    @Option(help: ArgumentHelp("How many clients wait for a job.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of clients that wait for a job.", valueName: "number"))
     var claims = 1000
 
     @Option(help: ArgumentHelp("Jobs to post before the leader is killed, and again afterwards.", valueName: "number"))
     var posts = 100
 
-    @Option(help: ArgumentHelp("How long the ports are flooded.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long to flood the ports.", valueName: "duration"))
     var flood: Duration = .seconds(20)
 
     @Flag(help: "Keep the folders with the logs and data.")
@@ -106,7 +106,7 @@ struct HTTPReport {
         table.add([
             "memory of the three nodes",
             crowd.memoryAfter.map { Figures.bytes($0) }.joined(separator: ", ") + "; "
-                + Figures.bytes(after > before ? (after - before) / clients : 0) + " for each client",
+                + Figures.bytes(after > before ? (after - before) / clients : 0) + " per client",
         ])
         let wakes = crowd.wakes.percentiles
         table.add([
@@ -115,8 +115,8 @@ struct HTTPReport {
         ])
         table.add(["leader killed: next claim after", "\(Figures.fixed(crowd.gap.inSeconds, 1)) s"])
         table.add([
-            "all events at all readers after",
-            "\(Figures.fixed(crowd.caughtUp.inSeconds, 1)) s; \(crowd.reading.moves) clients connected again",
+            "all readers caught up after",
+            "\(Figures.fixed(crowd.caughtUp.inSeconds, 1)) s; \(crowd.reading.moves) clients reconnected",
         ])
         let times = HTTPReport.phases(flood)
         table.add(["binary client, quiet: p99", Self.milliseconds(times.quiet)])

@@ -54,11 +54,11 @@ struct HTTPCrowdRun: Sendable {
         let result: Result<Void, any Error>
         do {
             try await settle(crowd, client, cluster)
-            notes.tell("\(readers) readers and \(claims) waiting claims are there")
+            notes.tell("\(readers) readers and \(claims) waiting claims are connected")
             try await Task.sleep(for: .seconds(2))
             ending.memoryAfter = Self.memory(of: cluster)
             for _ in 0..<posts { try await wakeOne(crowd, client, &ending) }
-            notes.tell("\(posts) posts, one after the other; node \(status.node), the leader, is killed")
+            notes.tell("\(posts) sequential posts done; killing the leader, node \(status.node)")
             try await killLeader(status.node, crowd, client, cluster, &ending)
             result = .success(())
         } catch {
@@ -100,7 +100,7 @@ struct HTTPCrowdRun: Sendable {
         for offset in 0..<posts {
             let job = try await client.post(NewJob("wake")).job.id
             guard offset == 0 else { continue }
-            try await wait("the first claim after the leader's death", cluster) { crowd.reading.claimed[job] != nil }
+            try await wait("the first claim after the leader was killed", cluster) { crowd.reading.claimed[job] != nil }
             ending.gap = .now - start
         }
         try await wait("all jobs to be claimed", cluster) { crowd.reading.claimed.count == 2 * posts }
@@ -113,14 +113,16 @@ struct HTTPCrowdRun: Sendable {
         let end = ContinuousClock.now + Self.timeout
         while try await !isSo() {
             try cluster.checkNodes()
-            guard .now < end else { throw CommandFailure.failed("waited \(Int(Self.timeout.inSeconds)) s for \(what)") }
+            guard .now < end else {
+                throw CommandFailure.failed("timed out after \(Int(Self.timeout.inSeconds)) s waiting for \(what)")
+            }
             try await Task.sleep(for: .milliseconds(20))
         }
     }
 
     private func judge(_ reading: HTTPCrowd.Reading, _ notes: ChaosNotes) {
         if reading.events.upperBound != 4 * posts {
-            notes.find("a reader saw \(reading.events.upperBound) events, and there were \(4 * posts)")
+            notes.find("a reader saw \(reading.events.upperBound) events, expected \(4 * posts)")
         }
         if reading.repeated > 0 { notes.find("\(reading.repeated) events were repeated") }
         if reading.digests.count > 1 { notes.find("readers saw different events") }

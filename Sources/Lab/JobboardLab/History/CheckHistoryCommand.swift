@@ -9,21 +9,24 @@ struct CheckHistoryCommand: AsyncParsableCommand {
         commandName: "check-history",
         abstract: "Check whether a history of client operations is linearizable.",
         discussion: """
-            Reads one operation per line, as JSON: what a client asked, when it asked, and when and what it was answered.
-            Looks for an order in which each operation took effect at one moment between the two times. An operation without
-            an answer may have happened at any later time or never. Prints one line per violation; the exit code is then 1.
+            Reads one JSON operation per line: what a client requested and when, and what response it received and when. \
+            Searches for an order in which each operation took effect at a single instant between those two times. An operation \
+            without a response may have taken effect at any later time, or never. Prints one line per violation, and exits with \
+            code 1 if there are any.
 
-            Leases may expire at any time, unless --clock-slack says how far the clocks can have been apart.
+            Leases may expire at any time, unless --clock-slack bounds the clock skew.
 
             Example:
               jobboard-lab check-history history.jsonl --clock-slack 2000
               jobboard-lab check-history client-*.jsonl
             """)
 
-    @Argument(help: ArgumentHelp("The history, or - for standard input; several files are one history.", valueName: "file"))
+    @Argument(
+        help: ArgumentHelp(
+            "The history file, or - for standard input; several files are merged into one history.", valueName: "file"))
     var files: [String]
 
-    @Option(help: ArgumentHelp("The most by which a lease can expire too early, in milliseconds.", valueName: "number"))
+    @Option(help: ArgumentHelp("How early a lease may expire, in milliseconds.", valueName: "number"))
     var clockSlack: UInt64?
 
     func run() async throws {
@@ -33,7 +36,7 @@ struct CheckHistoryCommand: AsyncParsableCommand {
         let verdict = checker.check(history)
         var text = ""
         for violation in verdict.violations { text += "\(violation)\n" }
-        for job in verdict.undecided { text += "job \(job): too many orders to try\n" }
+        for job in verdict.undecided { text += "job \(job): too many orderings to check\n" }
         text += "\(Figures.grouped(verdict.operations)) operations on \(Figures.grouped(verdict.jobs)) jobs, "
         text += "\(Figures.grouped(verdict.unknown)) of unknown outcome: "
         try Console.write(text + (verdict.isGood ? "linearizable\n" : "NOT shown to be linearizable\n"))

@@ -9,13 +9,15 @@ import WireFormat
 struct BulkScaleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bulk",
-        abstract: "Restore very many trashed jobs on three nodes, beside a worker, and again while the leader is killed.",
+        abstract:
+            "Restore a large number of trashed jobs on three nodes while a worker runs, then again while the leader is killed.",
         discussion: """
-            The worker posts, claims and consumes jobs on another board. A probe asks the leader small questions: none of its \
-            turns is longer than the longest answer. The events must show that each job was restored once.
+            The worker posts, claims and consumes jobs on another board. A probe sends small requests to the leader; its slowest \
+            response is an upper bound on the length of the leader's turns. The events must show that each job was restored \
+            once.
             """)
 
-    @Option(help: ArgumentHelp("Jobs in the trash.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of trashed jobs.", valueName: "number"))
     var jobs = 1_000_000
 
     func validate() throws {
@@ -45,10 +47,10 @@ struct BulkScaleCommand: AsyncParsableCommand {
         let start = ContinuousClock.now
         let busy = try await probe.longest { try await claimP99(client) { try await changeAll(.restore, client) } }
         report.add("restoring \(Figures.grouped(jobs)) jobs", .now - start)
-        report.add("longest answer to the probe before", quiet.longest)
-        report.add("longest answer to the probe meanwhile", busy.longest)
-        report.add("p99 of a claim before", quiet.result)
-        report.add("p99 of a claim meanwhile", busy.result)
+        report.add("slowest probe response before", quiet.longest)
+        report.add("slowest probe response during", busy.longest)
+        report.add("claim p99 before", quiet.result)
+        report.add("claim p99 during", busy.result)
         await probe.close()
     }
 

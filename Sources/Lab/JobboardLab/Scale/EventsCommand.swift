@@ -8,10 +8,10 @@ import WireFormat
 struct EventsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "events",
-        abstract: "Watch very many events from the beginning, most of them from a node's event journal.",
+        abstract: "Watch a large number of events from the start, mostly from a node's event journal.",
         discussion: """
-            Jobs are posted, claimed and consumed, which makes three events of each. Then one watch reads all events, and checks \
-            that each comes once and in order.
+            Jobs are posted, claimed and consumed, which produces three events each. Then one watch reads all events and checks \
+            that each arrives once and in order.
             """)
 
     /// Jobs that one task takes through their life together.
@@ -30,7 +30,7 @@ struct EventsCommand: AsyncParsableCommand {
     }
 
     private func measure(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> ScaleReport {
-        Console.note("making \(Figures.grouped(events)) events")
+        Console.note("generating \(Figures.grouped(events)) events")
         let start = ContinuousClock.now
         try await withThrowingTaskGroup(of: Void.self) { group in
             for task in 0..<4 {
@@ -40,7 +40,7 @@ struct EventsCommand: AsyncParsableCommand {
             try await group.waitForAll()
         }
         let made = ContinuousClock.now - start
-        guard let node = cluster.process(of: 1)?.pid else { throw CommandFailure.failed("the node has ended") }
+        guard let node = cluster.process(of: 1)?.pid else { throw CommandFailure.failed("the node has exited") }
         let before = ProcessUsage.read(pid: node)
         let last = try await client.status().position
 
@@ -51,7 +51,7 @@ struct EventsCommand: AsyncParsableCommand {
         for try await event in client.watchAllBoards(from: 0) {
             if next == 0 { report.add("position of the first event", Figures.grouped(event.position)) }
             if next > 0, event.position != next {
-                report.find("event \(event.position) came in place of \(next)")
+                report.find("received event \(event.position) instead of \(next)")
                 break
             }
             next = event.position + 1
@@ -62,13 +62,13 @@ struct EventsCommand: AsyncParsableCommand {
 
         let after = ProcessUsage.read(pid: node)
         let journal = try await client.status().budgets.first { $0.name == "journal_bytes" }
-        report.add("events, while they were made", rate(last, made))
-        report.add("events, while they were watched", rate(last, watched))
-        report.add("peak of the node's memory before the watch", Figures.bytes(before?.peakBytes ?? 0))
-        report.add("peak of the node's memory after it", Figures.bytes(after?.peakBytes ?? 0))
-        report.add("the event journal", Figures.bytes(journal?.used ?? 0))
-        report.add("the event journal, for each event", Figures.fixed(Double(journal?.used ?? 0) / Double(last), 1) + " B")
-        report.add("losses of the event journal", none: journal?.refused ?? 0)
+        report.add("events generated", rate(last, made))
+        report.add("events watched", rate(last, watched))
+        report.add("node's peak memory before the watch", Figures.bytes(before?.peakBytes ?? 0))
+        report.add("node's peak memory after the watch", Figures.bytes(after?.peakBytes ?? 0))
+        report.add("event journal size", Figures.bytes(journal?.used ?? 0))
+        report.add("event journal size per event", Figures.fixed(Double(journal?.used ?? 0) / Double(last), 1) + " B")
+        report.add("event journal losses", none: journal?.refused ?? 0)
         return report
     }
 

@@ -9,30 +9,30 @@ import WireFormat
 struct ListsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "lists",
-        abstract: "List a large board with a filter that matches nothing, once and many times at once.",
+        abstract: "List a large board with a filter that matches nothing, first alone and then many times in parallel.",
         discussion: """
-            Each page looks at a limited number of jobs, so a list of this kind has many empty pages. Meanwhile a probe asks the \
-            node small questions: none of its turns is longer than the longest answer.
+            Each page scans a limited number of jobs, so such a list has many empty pages. Meanwhile a probe sends small \
+            requests to the node; its slowest response is an upper bound on the length of the node's turns.
             """)
 
-    @Option(help: ArgumentHelp("Jobs on the board.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of jobs on the board.", valueName: "number"))
     var jobs = 1_000_000
 
-    @Option(help: ArgumentHelp("Lists at the same time.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of parallel lists.", valueName: "number"))
     var atOnce = 100
 
-    @Option(help: ArgumentHelp("Nodes of the cluster: 1, 3 or 5.", valueName: "number"))
-    var nodesOwn = 1
+    @Option(name: [.long, .customLong("nodes-own")], help: ArgumentHelp("Number of nodes: 1, 3 or 5.", valueName: "number"))
+    var localNodes = 1
 
     func validate() throws {
         if !(1...100_000_000).contains(jobs) { throw ValidationError("--jobs must be from 1 to 100000000") }
         if !(1...1000).contains(atOnce) { throw ValidationError("--at-once must be from 1 to 1000") }
-        if ![1, 3, 5].contains(nodesOwn) { throw ValidationError("--nodes-own must be 1, 3 or 5") }
+        if ![1, 3, 5].contains(localNodes) { throw ValidationError("--local-nodes must be 1, 3 or 5") }
     }
 
     func run() async throws {
         let command = self
-        try await ScaleRun(nodes: nodesOwn).run { try await command.measure($0, $1) }
+        try await ScaleRun(nodes: localNodes).run { try await command.measure($0, $1) }
     }
 
     private func measure(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> ScaleReport {
@@ -43,13 +43,13 @@ struct ListsCommand: AsyncParsableCommand {
         var report = ScaleReport()
         report.add("jobs on the board", Figures.grouped(jobs))
         let quiet = try await probe.longest { try await Task.sleep(for: .seconds(1)) }
-        report.add("longest answer to the probe before", quiet.longest)
+        report.add("slowest probe response before", quiet.longest)
 
         Console.note("one list")
         let one = try await probe.longest { try await list(client) }
         report.add("one list: its first page", one.result.first)
         report.add("one list: all \(Figures.grouped(one.result.pages)) pages", one.result.all)
-        report.add("longest answer to the probe meanwhile", one.longest)
+        report.add("slowest probe response during", one.longest)
 
         Console.note("\(atOnce) lists at once")
         let many = try await probe.longest {
@@ -60,7 +60,7 @@ struct ListsCommand: AsyncParsableCommand {
         }
         report.add("\(atOnce) lists at once: slowest first page", many.result.map(\.first).max() ?? .zero)
         report.add("\(atOnce) lists at once: slowest list", many.result.map(\.all).max() ?? .zero)
-        report.add("longest answer to the probe meanwhile", many.longest)
+        report.add("slowest probe response during", many.longest)
         report.add("jobs that were listed", none: many.result.reduce(one.result.jobs) { $0 + $1.jobs })
         await probe.close()
         return report

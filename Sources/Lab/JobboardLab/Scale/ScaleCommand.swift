@@ -4,10 +4,10 @@ import ArgumentParser
 struct ScaleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scale",
-        abstract: "Measure a real cluster on this machine with very many sessions, jobs or events.",
+        abstract: "Measure a real cluster on this machine with large numbers of sessions, jobs or events.",
         discussion: """
             Each command starts its own nodes, prints a short table, and removes everything afterwards. The exit code is 1 if a \
-            promise was broken.
+            guarantee was violated.
 
             Examples:
               jobboard-lab scale sessions --sessions 1000 --claims 10

@@ -47,7 +47,7 @@ struct ScaleRun: Sendable {
         let start = ContinuousClock.now
         while try await !isSo() {
             try cluster.checkNodes()
-            guard .now - start < longestWait else { throw CommandFailure.failed("gave up waiting until \(what)") }
+            guard .now - start < longestWait else { throw CommandFailure.failed("timed out waiting until \(what)") }
             try await Task.sleep(for: pause)
         }
         return .now - start

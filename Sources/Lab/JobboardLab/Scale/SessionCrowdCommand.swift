@@ -15,10 +15,10 @@ struct SessionCrowdCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The number of workers.", valueName: "number"))
     var sessions: Int
 
-    @Option(help: ArgumentHelp("Claims of each.", valueName: "number"))
+    @Option(help: ArgumentHelp("Claims per worker.", valueName: "number"))
     var claims: Int
 
-    @Option(help: ArgumentHelp("How long a session may be silent.", valueName: "duration"))
+    @Option(help: ArgumentHelp("The session TTL.", valueName: "duration"))
     var ttl: Duration
 
     @OptionGroup var cluster: ClusterOptions

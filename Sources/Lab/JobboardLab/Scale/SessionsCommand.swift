@@ -9,30 +9,30 @@ import WireFormat
 struct SessionsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "sessions",
-        abstract: "Let many workers hold claims by their sessions, while leaders and then all workers fail.",
+        abstract: "Run many workers whose sessions own claims, while leaders and then all workers fail.",
         discussion: """
-            Three nodes and some processes with workers, each with a connection, a session and claims of its own. First nothing \
-            happens: the log must not grow. Then the leader is killed, and the next one is paused: no live worker may lose a \
-            claim. At last all workers are killed: all claims must be back when their sessions have been silent for their time \
-            to live, plus --slack.
+            Starts three nodes and several worker processes; each worker has its own connection, session and claims. First the \
+            cluster is idle, and the log must not grow. Then the leader is killed and its successor is suspended, and no live \
+            worker may lose a claim. Finally all workers are killed, and all claims must expire within the session TTL plus \
+            --slack.
             """)
 
     @Option(help: ArgumentHelp("The number of sessions.", valueName: "number"))
     var sessions = 1000
 
-    @Option(help: ArgumentHelp("Claims of each session.", valueName: "number"))
+    @Option(help: ArgumentHelp("Claims per session.", valueName: "number"))
     var claims = 10
 
-    @Option(help: ArgumentHelp("Processes that share the sessions.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of processes that share the sessions.", valueName: "number"))
     var processes = 10
 
-    @Option(help: ArgumentHelp("How long a session may be silent.", valueName: "duration"))
+    @Option(help: ArgumentHelp("The session TTL.", valueName: "duration"))
     var ttl: Duration = .seconds(10)
 
-    @Option(help: ArgumentHelp("How long nothing happens.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long to stay idle.", valueName: "duration"))
     var idle: Duration = .seconds(60)
 
-    @Option(help: ArgumentHelp("How much later than promised claims may be back.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long after the TTL the claims may take to expire.", valueName: "duration"))
     var slack: Duration = .seconds(1)
 
     func validate() throws {
@@ -55,19 +55,19 @@ struct SessionsCommand: AsyncParsableCommand {
         defer { for worker in workers { worker.kill() } }
         let claiming = try await ScaleRun.wait(until: "all jobs are claimed", on: cluster, pause: .milliseconds(100)) {
             if let ended = workers.first(where: { $0.ended != nil }) {
-                throw CommandFailure.failed("\(ended.name) has ended: \(ended.lastLine)")
+                throw CommandFailure.failed("\(ended.name) exited: \(ended.lastLine)")
             }
             return try await client.count(state: .claimed) == sessions * claims
         }
         report.add("\(Figures.grouped(sessions)) sessions make \(Figures.grouped(sessions * claims)) claims", claiming)
         let fences = try await fences(client)
 
-        Console.note("nothing happens for \(Int(idle.inSeconds)) s")
+        Console.note("idling for \(Int(idle.inSeconds)) s")
         let before = try await leader(cluster, client)
         try await Task.sleep(for: idle)
         let after = try await leader(cluster, client)
         report.add(
-            "log entries in \(Int(idle.inSeconds)) s without work", none: after.lastIndex - min(before.lastIndex, after.lastIndex)
+            "log entries in \(Int(idle.inSeconds)) s while idle", none: after.lastIndex - min(before.lastIndex, after.lastIndex)
         )
 
         Console.note("killing the leader")
@@ -76,20 +76,20 @@ struct SessionsCommand: AsyncParsableCommand {
         report.add("claims lost, leader killed", none: lost(fences, try await self.fences(client)))
         try cluster.start(Int(after.node))
 
-        Console.note("pausing the leader")
+        Console.note("suspending the leader")
         let second = try await leader(cluster, client)
         cluster.pause(Int(second.node))
         try await Task.sleep(for: ttl * 2)
         cluster.resume(Int(second.node))
         try await Task.sleep(for: ttl)
-        report.add("claims lost, leader paused", none: lost(fences, try await self.fences(client)))
+        report.add("claims lost, leader suspended", none: lost(fences, try await self.fences(client)))
 
         Console.note("killing all workers")
         for worker in workers { worker.kill() }
-        let back = try await ScaleRun.wait(until: "all claims are back", on: cluster) {
+        let back = try await ScaleRun.wait(until: "all claims have expired", on: cluster) {
             try await client.count(state: .claimed) == 0
         }
-        report.add("all claims back after the workers were killed", back, within: ttl + slack)
+        report.add("all claims expired after the workers were killed", back, within: ttl + slack)
         return report
     }
 

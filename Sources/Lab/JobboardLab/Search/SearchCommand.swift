@@ -10,12 +10,12 @@ struct SearchCommand: AsyncParsableCommand {
         commandName: "search",
         abstract: "Visit every state that three nodes can reach within small bounds.",
         discussion: """
-            While 'simulate' takes random paths, this command takes all of them: it copies the consensus part of the nodes at \
-            every branch, and tries each order in which messages arrive, are lost or repeated, writes complete, timeouts \
-            expire and processes crash. States that differ only in the names of the nodes count as one.
+            While 'simulate' takes random paths, this command takes all of them: it copies the nodes' consensus state at every \
+            branch, and tries each order in which messages arrive, are lost or repeated, writes complete, timeouts expire and \
+            processes crash. States that differ only in the names of the nodes count as one.
 
-            --named selects predefined bounds, which other options can change. Without it the search begins with three empty \
-            nodes, and only the events that you ask for can happen.
+            --named selects predefined bounds, which other options can change. Without it the search starts with three empty \
+            nodes, and only the events that you enable can happen.
 
             Examples:
               jobboard-lab search --named figure-8
@@ -27,7 +27,7 @@ struct SearchCommand: AsyncParsableCommand {
             "Predefined bounds: \(SearchBounds.named.keys.sorted().joined(separator: ", ")).", valueName: "name"))
     var named: String?
 
-    @Flag(help: "Search within all predefined bounds, one after another.")
+    @Flag(help: "Search each of the predefined bounds in turn.")
     var allNamed = false
 
     @Option(help: ArgumentHelp("The highest term to explore, at most 6.", valueName: "number"))
@@ -41,7 +41,7 @@ struct SearchCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Disks that lose their vote and the end of their log, one after another; their nodes repair them.",
+            "Disks that lose their vote and the end of their log, one at a time; their nodes then repair them.",
             valueName: "number"))
     var losses: Int?
 
@@ -57,7 +57,7 @@ struct SearchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Connections that break.", valueName: "number"))
     var cuts: Int?
 
-    @Option(help: ArgumentHelp("Reads that nodes get.", valueName: "number"))
+    @Option(help: ArgumentHelp("Reads that nodes receive.", valueName: "number"))
     var reads: Int?
 
     @Option(
@@ -65,21 +65,21 @@ struct SearchCommand: AsyncParsableCommand {
             "Copies that a client sends of one payload, each addressed to a leader's term.", valueName: "number"))
     var copies: Int?
 
-    @Option(help: ArgumentHelp("The most messages in flight; if there are more, some are lost.", valueName: "number"))
+    @Option(help: ArgumentHelp("Maximum number of messages in flight; any beyond that are lost.", valueName: "number"))
     var messages: Int?
 
-    @Option(help: ArgumentHelp("The longest path. Default: no limit.", valueName: "number"))
+    @Option(help: ArgumentHelp("Maximum path length. Default: no limit.", valueName: "number"))
     var depth: Int?
 
-    @Option(help: ArgumentHelp("The most states to visit.", valueName: "number"))
+    @Option(help: ArgumentHelp("Maximum number of states to visit.", valueName: "number"))
     var states = 5_000_000
 
     @Flag(help: "Print the report as JSON.")
     var json = false
 
     func validate() throws {
-        if let named, SearchBounds.named[named] == nil { throw ValidationError("there are no bounds named '\(named)'") }
-        if allNamed, named != nil { throw ValidationError("--all-named excludes --named") }
+        if let named, SearchBounds.named[named] == nil { throw ValidationError("unknown bounds '\(named)'") }
+        if allNamed, named != nil { throw ValidationError("--all-named and --named can't be used together") }
         let counts = [proposals, crashes, losses, repeats, timeouts, beats, cuts, reads, copies, messages, depth, states]
         if counts.contains(where: { $0.map { $0 < 0 } ?? false }) { throw ValidationError("a bound can't be negative") }
         if !(0...200).contains(messages ?? 0) { throw ValidationError("--messages must be from 0 to 200") }
@@ -144,7 +144,7 @@ private enum SearchText {
 
     private static func coverage(_ report: SearchReport) -> [(String, Int)] {
         [
-            ("states left out by term", report.cutOff), ("states with a leader", report.led),
+            ("states pruned by term", report.cutOff), ("states with a leader", report.led),
             ("states with two leaders", report.twiceLed), ("longest committed", report.longestCommitted),
             ("truncations", report.truncations), ("confirmed reads", report.confirmedReads),
             ("lossy crashes", report.lossyCrashes), ("returns after a loss", report.returns),

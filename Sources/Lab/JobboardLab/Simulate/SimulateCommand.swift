@@ -10,12 +10,12 @@ struct SimulateCommand: AsyncParsableCommand {
         commandName: "simulate",
         abstract: "Run whole clusters over a simulated disk, network and clock, with faults.",
         discussion: """
-            Each seed determines a different run: the kinds of faults and how often they strike, what clients do, and what is
-            lost, late or torn. After a while all faults end. Then the nodes must agree, and everything acknowledged must be
-            there. Invariants are checked at every step, and the clients' history is checked for linearizability.
+            Each seed determines a different run: which faults occur and how often, what clients do, and what is lost, delayed \
+            or torn. Eventually all faults stop. The nodes must then agree, and no acknowledged write may be missing. Invariants \
+            are checked at every step, and the clients' history is checked for linearizability.
 
-            The same seed gives the same run on every machine; the hash in the report shows that. A seed that fails is run again
-            with as few faults as still cause a failure, and its last events are printed.
+            The same seed gives the same run on every machine, as the hash in the report shows. A failing seed is rerun with the \
+            fewest faults that still cause a failure, and its last events are printed.
 
             Examples:
               jobboard-lab simulate --seeds 1000
@@ -28,19 +28,19 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Number of seeds to run.", valueName: "number"))
     var seeds: UInt64 = 100
 
-    @Option(help: ArgumentHelp("The simulated time with faults. Default: 15000.", valueName: "number"))
+    @Option(help: ArgumentHelp("Simulated time with faults. Default: 15000.", valueName: "number"))
     var milliseconds: UInt64?
 
-    @Option(help: ArgumentHelp("The length of the phase with faults in steps, instead of milliseconds.", valueName: "number"))
+    @Option(help: ArgumentHelp("Length of the fault phase in steps, instead of milliseconds.", valueName: "number"))
     var steps: UInt64?
 
-    @Option(help: ArgumentHelp("Sizes of clusters to run, one after another.", valueName: "list"))
+    @Option(help: ArgumentHelp("Cluster sizes to run in turn.", valueName: "list"))
     var nodes = ClusterSizes([1, 3, 5])
 
     @Option(help: ArgumentHelp("Where to write the clients' history of the first seed that fails.", valueName: "file"))
     var history: String?
 
-    @Flag(help: "Fail if no run met some kind of fault or some state.")
+    @Flag(help: "Fail if any kind of fault or state was never reached.")
     var requireAll = false
 
     @Flag(help: "Print the reports as JSON, one line per cluster size.")
@@ -49,7 +49,7 @@ struct SimulateCommand: AsyncParsableCommand {
     func validate() throws {
         if !(1...1_000_000_000).contains(seeds) { throw ValidationError("--seeds must be from 1 to 1000000000") }
         if seed.addingReportingOverflow(seeds).overflow { throw ValidationError("--seed is too large") }
-        if milliseconds != nil, steps != nil { throw ValidationError("--milliseconds and --steps exclude each other") }
+        if milliseconds != nil, steps != nil { throw ValidationError("--milliseconds and --steps can't be used together") }
         if !(1...86_400_000).contains(milliseconds ?? 1) { throw ValidationError("--milliseconds must be from 1 to 86400000") }
         if !(1...1_000_000_000).contains(steps ?? 1) { throw ValidationError("--steps must be from 1 to 1000000000") }
     }
@@ -88,10 +88,10 @@ struct SimulateCommand: AsyncParsableCommand {
         let broken = sweeps.reduce(0) { $0 + $1.failures.count }
         guard broken == 0 else {
             let runs = sweeps.reduce(0) { $0 + $1.runs }
-            throw CommandFailure(.failed, code: "violation", "\(broken) of \(runs) seeds broke an invariant")
+            throw CommandFailure(.failed, code: "violation", "\(broken) of \(runs) seeds violated an invariant")
         }
         guard requireAll, sweeps.contains(where: { !$0.neverMet.isEmpty }) else { return }
-        throw CommandFailure(.failed, code: "never_met", "some kinds of faults or states were never met")
+        throw CommandFailure(.failed, code: "never_met", "some kinds of faults or states were never reached")
     }
 
     private func write(_ operations: [Simulation.Operation], to path: String) throws {
@@ -128,7 +128,8 @@ private enum CrashNote {
     nonisolated(unsafe) private static var count = 0
 
     static func set(seed: UInt64, nodes: Int) {
-        let line = Array("jobboard-lab: an invariant of a node broke in seed \(seed) of \(nodes) nodes\n".utf8.prefix(capacity))
+        let line = Array(
+            "jobboard-lab: a node's invariant was violated in seed \(seed) with \(nodes) nodes\n".utf8.prefix(capacity))
         text.update(from: line, count: line.count)
         count = line.count
     }

@@ -6,7 +6,7 @@ import WireFormat
 /// Formats the results of `simulate` as text or JSON.
 enum SimulateReport {
     static func lines(_ failure: SimulationFailure) -> [String] {
-        var lines = ["seed \(failure.seed) of \(failure.nodes) nodes: \(failure.violation)"]
+        var lines = ["seed \(failure.seed) with \(failure.nodes) nodes: \(failure.violation)"]
         lines.append("  after \(failure.milliseconds) simulated ms and \(failure.steps) steps")
         let faults = failure.neededFaults.isEmpty ? "no faults at all" : failure.neededFaults.joined(separator: ", ")
         lines.append("  with \(faults)")
@@ -34,11 +34,11 @@ enum SimulateReport {
         figures.add(["violations", Figures.grouped(sweep.failures.count)])
         figures.add(["steps", Figures.grouped(sweep.steps)])
         figures.add(["simulated hours", Figures.fixed(Double(sweep.simulatedMilliseconds) / 3_600_000, 1)])
-        figures.add(["simulated hours a minute", Figures.fixed(hoursPerMinute(sweep, seconds), 1)])
+        figures.add(["simulated hours per minute", Figures.fixed(hoursPerMinute(sweep, seconds), 1)])
         figures.add(["requests acknowledged", Figures.grouped(sweep.acknowledged)])
         figures.add(["operations checked", Figures.grouped(sweep.checkedOperations)])
         figures.add(["slowest leader, ms", Figures.grouped(sweep.slowestLeader)])
-        figures.add(["slowest healing, ms", Figures.grouped(sweep.slowestHealing)])
+        figures.add(["slowest recovery, ms", Figures.grouped(sweep.slowestHealing)])
         figures.add(["hash", hash(sweep)])
         let injected = coverage(sweep, "INJECTED") { $0.isInjected }
         let seen = coverage(sweep, "SEEN") { !$0.isInjected }
@@ -47,7 +47,7 @@ enum SimulateReport {
 
     private static func neverMet(_ sweep: SimulationSweep) -> String {
         guard !sweep.neverMet.isEmpty else { return "" }
-        return "\nNEVER MET: " + sweep.neverMet.map(name).joined(separator: ", ") + "\n"
+        return "\nNEVER REACHED: " + sweep.neverMet.map(name).joined(separator: ", ") + "\n"
     }
 
     private static func name(_ point: CoveragePoint) -> String { point.rawValue.replacingOccurrences(of: "_", with: " ") }

@@ -43,15 +43,15 @@ enum AttackKind: String, CaseIterable, Sendable {
     var what: String {
         switch self {
         case .connections: "silent, slow, short and half-open connections to all ports"
-        case .garbage: "conversations with random and mutated bytes"
+        case .garbage: "connections that send random and mutated bytes"
         case .datagrams: "datagrams without a valid seal"
         case .parked: "tens of thousands of parked claims and waits on boards that don't exist"
-        case .sessions: "sessions opened as fast as possible, and others' closed"
+        case .sessions: "sessions opened as fast as possible, and attempts to close other clients' sessions"
         case .lists: "pages and watches that are requested but never read, and filters that are slow to compare"
         case .big: "requests of the largest allowed size"
-        case .retained: "answers with 256 KiB of details that are never acknowledged"
+        case .retained: "responses with 256 KiB of details that are never acknowledged"
         case .producers: "posts of 4 MiB each, whose jobs are never consumed"
-        case .http: "malformed, huge and slow requests over HTTP, silent connections, and answers that are never read"
+        case .http: "malformed, huge and slow requests over HTTP, silent connections, and responses that are never read"
         case .log: "the standard error of node 1 is never read"
         }
     }

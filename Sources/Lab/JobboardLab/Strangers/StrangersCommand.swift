@@ -10,15 +10,14 @@ struct StrangersCommand: AsyncParsableCommand {
         abstract:
             "Run a real cluster on this machine under attack, and check that an honest client notices nothing but delays.",
         discussion: """
-            Three nodes, each with 1,024 descriptors and 1 GB of memory, are attacked from other addresses of loopback in \
-            every way that needs no secret, while an honest client posts, claims, extends and consumes its own jobs. \
-            Afterwards each node is killed and restarted.
+            Three nodes, each with 1,024 descriptors and 1 GB of memory, are attacked from other loopback addresses in every way \
+            that needs no secret, while an honest client posts, claims, extends and consumes its own jobs. Afterwards each node \
+            is killed and restarted.
 
-            The exit code is 0 if no node exited or exceeded its memory limit, every call of the honest client \
-            succeeded, each of its jobs was consumed exactly once, and the cluster recovered afterwards.
+            The exit code is 0 if no node exited or exceeded its memory limit, every call of the honest client succeeded, each \
+            of its jobs was consumed exactly once, and the cluster recovered afterwards.
 
-            Attacks, for --only: \
-            \(AttackKind.allCases.map { "\($0.rawValue) (\($0.what))" }.joined(separator: ", ")).
+            Attacks, for --only: \(AttackKind.allCases.map { "\($0.rawValue) (\($0.what))" }.joined(separator: ", ")).
 
             Examples:
               jobboard-lab strangers
@@ -37,7 +36,7 @@ struct StrangersCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Attacks to run, separated by commas. Default: all.", valueName: "attacks"))
     var only: String?
 
-    @Option(help: ArgumentHelp("How hard to attack, in percent of the usual rates.", valueName: "percent"))
+    @Option(help: ArgumentHelp("Attack intensity, as a percentage of the default rates.", valueName: "percent"))
     var rate = 100
 
     @Option(help: ArgumentHelp("The seed of the attacks' random choices. Default: random.", valueName: "number"))
@@ -51,7 +50,7 @@ struct StrangersCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "How long each call of the honest client may take. Allow more for slow builds and busy machines.",
+            "Timeout for each call of the honest client. Raise it for slow builds and busy machines.",
             valueName: "duration"))
     var timeout: Duration = .seconds(10)
 
@@ -60,7 +59,7 @@ struct StrangersCommand: AsyncParsableCommand {
             "Let 'producers' post until the board is full. Posts of the honest client may then be refused with read_only."))
     var untilFull = false
 
-    @Flag(help: "Also fail when the honest client's p99 under attack is more than 5 times its quiet value.")
+    @Flag(help: "Also fail if the honest client's p99 under attack is more than 5 times its baseline.")
     var assertP99 = false
 
     @Option(
@@ -71,7 +70,7 @@ struct StrangersCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Besides the workers, park this many waits and claims on 16 connections, for boards without jobs.",
+            "In addition to the workers, park this many waits and claims on 16 connections, for empty boards.",
             valueName: "number"))
     var waits = 0
 
@@ -87,7 +86,7 @@ struct StrangersCommand: AsyncParsableCommand {
         if !(64...1_000_000).contains(descriptors) { throw ValidationError("--descriptors must be from 64 to 1000000") }
         if !(16...1_000_000).contains(memory) { throw ValidationError("--memory must be from 16 to 1000000") }
         if !(0...100_000).contains(waits) { throw ValidationError("--waits must be from 0 to 100000") }
-        if waits > 0, workers == nil { throw ValidationError("--waits needs --workers") }
+        if waits > 0, workers == nil { throw ValidationError("--waits requires --workers") }
         if !(1...50_000).contains(workers ?? 1) { throw ValidationError("--workers must be from 1 to 50000") }
     }
 
@@ -96,7 +95,7 @@ struct StrangersCommand: AsyncParsableCommand {
         return try ClusterOptions.split(only).map { name in
             guard let kind = AttackKind(rawValue: name) else {
                 let known = AttackKind.allCases.map(\.rawValue).joined(separator: ", ")
-                throw ValidationError("--only: there is no attack '\(name)'; use \(known)")
+                throw ValidationError("--only: unknown attack '\(name)'; use \(known)")
             }
             return kind
         }
@@ -132,7 +131,7 @@ struct StrangersCommand: AsyncParsableCommand {
             if assertP99 {
                 let report = StrangersReport(run: run, ending: ending, findings: [], keptFolder: nil)
                 if report.ratio.map({ $0 > 5 }) ?? true {
-                    notes.find("the honest client's p99 is more than 5 times its quiet value")
+                    notes.find("the honest client's p99 is more than 5 times its baseline")
                 }
             }
             let folder = await harness.cluster.close(keep: keep)

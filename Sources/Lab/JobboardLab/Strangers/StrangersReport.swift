@@ -24,7 +24,7 @@ struct StrangersReport {
                 + "\(honest.failed) failed; "
                 + "\(Figures.grouped(honest.consumed.count)) jobs consumed"
                 + (run.mayBeFull ? "; \(honest.readOnly) posts refused because the board was full" : "") + "\n")
-        let ratio = ratio.map { "\(Figures.fixed($0, 1)) times the quiet value" } ?? "too few calls to say"
+        let ratio = ratio.map { "\(Figures.fixed($0, 1)) times the baseline" } ?? "too few calls to measure"
         lines.append("p99       \(ratio) (goal: 5)\n")
         lines.append("leaders   \(ending.elections) elections under attack\n")
         if findings.isEmpty {
@@ -53,7 +53,7 @@ struct StrangersReport {
 
     private var nodeTable: String {
         var table = TextTable([
-            .init("NODE", .right), .init("MOST MEMORY", .right), .init("LIMIT", .right), .init("MOST DESCRIPTORS", .right),
+            .init("NODE", .right), .init("PEAK MEMORY", .right), .init("LIMIT", .right), .init("PEAK DESCRIPTORS", .right),
         ])
         for (offset, peak) in ending.peaks.enumerated() {
             table.add([

@@ -60,11 +60,11 @@ struct StrangersRun: Sendable {
     ) async throws -> Ending {
         for target in harness.targets { try nodes.start(target.node) }
         guard await pulse.settled(within: Self.firstLeader, while: { nodes.lost.isEmpty }) else {
-            throw CommandFailure.failed("the nodes have not found a leader")
+            throw CommandFailure.failed("the nodes did not elect a leader")
         }
         let load = Task { await honest.run() }
         defer { load.cancel() }
-        notes.tell("node \(scene.leader.node) leads; the honest client is alone for \(Int(quiet.inSeconds)) s")
+        notes.tell("node \(scene.leader.node) is the leader; the honest client runs alone for \(Int(quiet.inSeconds)) s")
         try await Task.sleep(for: quiet)
         let elections = pulse.elections
         let attackTime = try await attack(scene, notes, nodes, honest)
@@ -89,7 +89,7 @@ struct StrangersRun: Sendable {
     ) async throws -> Duration {
         let start = ContinuousClock.now
         honest.begin(.attack)
-        notes.tell("strangers for \(Int(duration.inSeconds)) s: \(attacks.map(\.rawValue).joined(separator: ", "))")
+        notes.tell("attacking for \(Int(duration.inSeconds)) s: \(attacks.map(\.rawValue).joined(separator: ", "))")
         let strangers = Task {
             await withTaskGroup(of: Void.self) { group in
                 for (offset, kind) in attacks.enumerated() {
@@ -103,7 +103,7 @@ struct StrangersRun: Sendable {
         let time = ContinuousClock.now - start
         scene.end()
         await strangers.value
-        notes.tell("the strangers are gone after \(Figures.fixed(time.inSeconds, 1)) s")
+        notes.tell("the attacks stopped after \(Figures.fixed(time.inSeconds, 1)) s")
         try Task.checkCancellation()
         return time
     }
@@ -119,13 +119,13 @@ struct StrangersRun: Sendable {
             return notes.find("the cluster has not recovered \(Int(Self.recovery.inSeconds)) s after the attacks")
         }
         let elections = pulse.elections
-        notes.tell("all nodes answer and agree on a leader after \(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s")
+        notes.tell("all nodes respond and agree on a leader after \(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s")
         // Give parked waits time to expire.
         try await Task.sleep(for: .seconds(5))
         let before = nodes.memory
         try await Task.sleep(for: .seconds(5))
         for (offset, (before, after)) in zip(before, nodes.memory).enumerated() where after > before + before / 20 + 16 << 20 {
-            notes.find("node \(offset + 1)'s memory still grows: from \(Figures.bytes(before)) to \(Figures.bytes(after))")
+            notes.find("node \(offset + 1)'s memory is still growing: from \(Figures.bytes(before)) to \(Figures.bytes(after))")
         }
         if pulse.elections > elections { notes.find("the leader changed after the attacks had ended") }
     }

@@ -48,7 +48,7 @@ struct WorkersRun: Sendable {
                 "", table.text,
                 "workers   \(Figures.grouped(workers)), and \(Figures.grouped(waits)) other waits and claims, "
                     + "parked in \(Figures.fixed(parkTime.inSeconds, 1)) s",
-                "honest    alone: \(pair(alone)); beside the workers: \(pair(beside)); \(honest.failed) calls failed",
+                "honest    alone: \(pair(alone)); with the workers: \(pair(beside)); \(honest.failed) calls failed",
                 "wakes     \(wakes.posts) posts woke \(wakes.claimed) workers; \(wakes.others) frames reached others; "
                     + "post to claim: "
                     + pair(latency),
@@ -93,9 +93,9 @@ struct WorkersRun: Sendable {
     ) async throws -> Ending {
         for target in harness.targets { try nodes.start(target.node) }
         guard await pulse.settled(within: .seconds(60), while: { nodes.lost.isEmpty }) else {
-            throw CommandFailure.failed("the nodes have not found a leader")
+            throw CommandFailure.failed("the nodes did not elect a leader")
         }
-        notes.tell("node \(scene.leader.node) leads; the honest client is alone for \(Int(quiet.inSeconds)) s")
+        notes.tell("node \(scene.leader.node) is the leader; the honest client runs alone for \(Int(quiet.inSeconds)) s")
         try await load(honest, for: quiet)
         let before = nodes.memory
         let elections = pulse.elections
@@ -112,15 +112,15 @@ struct WorkersRun: Sendable {
         }
         let parkTime = ContinuousClock.now - start
         notes.tell(
-            "\(workers) workers and \(waits) waits are parked after \(Figures.fixed(parkTime.inSeconds, 1)) s; "
-                + "nothing happens for \(Int(Self.idle.inSeconds)) s"
+            "\(workers) workers and \(waits) waits are parked after \(Figures.fixed(parkTime.inSeconds, 1)) s; idling for "
+                + "\(Int(Self.idle.inSeconds)) s"
         )
         try await Task.sleep(for: .seconds(2))
         let shares = try await idleShares(nodes)
         let after = nodes.memory
         honest.begin(.attack)
         try await load(honest, for: quiet)
-        notes.tell("\(Self.posts) posts, one after the other")
+        notes.tell("\(Self.posts) sequential posts")
         crowd.proceed(to: .wake)
         let wakes = await finished.value
         if wakes.claimed != Self.posts { notes.find("\(Self.posts) posts woke \(wakes.claimed) workers") }

@@ -91,24 +91,24 @@ const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 export const actions = [
   {
     verb: 'claim', label: 'Claim', done: 'claimed', fits: (job) => job.shown === 'READY',
-    effect: () => 'It is yours until the lease ends, and no worker gets it meanwhile.',
+    effect: () => 'You own the job until the lease expires; no worker can claim it in the meantime.',
     fields: [{ ...who, label: 'Claim as' }, { name: 'lease', label: 'Lease', initial: '15m', fits: isTime }],
     body: (job, form) => ({ who: form.who, lease_ms: milliseconds(form.lease) }), options: (job, form) => form,
   },
   {
-    verb: 'force-release', command: 'release', label: 'Give back', done: 'given back', fits: (job) => job.state === 'CLAIMED',
-    effect: (jobs) => `${it(jobs, `${jobs[0].owner} loses the claim`, 'Their owners lose the claims')}, and another worker can take `
-      + `${it(jobs, 'the job', 'the jobs')}. An owner that still works is told so with its next request.`,
-    fields: [{ ...reason, isOptional: false, initial: 'by hand' }], body: (job, form) => form, options: (job, form) => ({ ...form, yes: true }),
+    verb: 'force-release', command: 'release', label: 'Release', done: 'released', fits: (job) => job.state === 'CLAIMED',
+    effect: (jobs) => `${it(jobs, `${jobs[0].owner} loses the claim`, 'Their owners lose the claims')}, and another worker can claim `
+      + `${it(jobs, 'the job', 'the jobs')}. A worker that is still running finds out on its next request.`,
+    fields: [{ ...reason, isOptional: false, initial: 'released manually' }], body: (job, form) => form, options: (job, form) => ({ ...form, yes: true }),
   },
   {
     verb: 'consume', label: 'Mark as done', done: 'done', fits: (job) => job.state === 'CLAIMED',
-    effect: (jobs) => `${it(jobs, 'The job leaves', 'The jobs leave')} the board for good, as if the work had been done.`,
+    effect: (jobs) => `${it(jobs, 'The job leaves', 'The jobs leave')} the board permanently, as if the work had been done.`,
     body: ({ owner, fence }) => ({ who: owner, fence }), options: ({ owner, fence }) => ({ who: owner, fence }),
   },
   {
     verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'retry', states: ['UNCLAIMED'] },
-    effect: (jobs) => it(jobs, 'It waits no longer: a worker can claim it at once.', 'Those that wait after a failure can be claimed at once.'),
+    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs in backoff become claimable immediately.'),
     body: () => ({ not_before: new Date(0).toISOString() }), options: () => ({ now: true }),
   },
   {
@@ -118,18 +118,18 @@ export const actions = [
   },
   {
     verb: 'trash', label: 'Trash', done: 'in the trash', fits: (job) => job.state === 'UNCLAIMED', bulk: { action: 'trash', states: ['UNCLAIMED'] },
-    effect: (jobs) => `No worker gets ${it(jobs, 'it', 'them')} any more. From the trash ${it(jobs, 'it', 'they')} can be restored.`,
+    effect: (jobs) => `Workers can no longer claim ${it(jobs, 'it', 'them')}. ${it(jobs, 'It', 'They')} can be restored from the trash.`,
     fields: [who, reason], body: (job, form) => form, options: (job, form) => form,
   },
   {
     verb: 'restore', label: 'Restore', done: 'restored', fits: (job) => job.state === 'TRASHED', bulk: { action: 'restore', states: ['TRASHED'] },
-    effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board, and can be claimed at once.`,
+    effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board and can be claimed immediately.`,
     body: () => undefined, options: () => ({}),
   },
   {
     verb: 'purge', label: 'Purge', done: 'purged', isDangerous: true, fits: (job) => ['TRASHED', 'COMPLETE'].includes(job.state),
     bulk: { action: 'purge', states: ['TRASHED', 'COMPLETE'] },
-    effect: (jobs) => `${it(jobs, 'The job is', 'The jobs are')} deleted for good, with details and result. This can't be undone.`,
+    effect: (jobs) => `${it(jobs, 'The job is', 'The jobs are')} deleted permanently, including details and result. This can't be undone.`,
     fields: [typing('purge')], body: () => undefined, options: () => ({ yes: true }),
   },
 ];
@@ -163,7 +163,7 @@ function ActionForm({ action, jobs, changed, close }) {
   };
   return html`
     <${Form} ...${action} command=${command} send=${send} close=${close}>
-      <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first of them:'}</p><//>`;
+      <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first job:'}</p><//>`;
 }
 
 /** @param {() => void} changed called afterwards */
@@ -204,7 +204,7 @@ function BulkForm({ action, board, filter, changed, close }) {
   const counted = filter.includes('position<=') ? filter : `${filter} position<=${preview.position ?? 0}`;
   const fields = [
     ...(action.fields ?? []).filter((field) => field.name === 'priority'), reason,
-    { name: 'rate', label: 'At most', hint: 'jobs a second, optional', isOptional: true, fits: isNumber },
+    { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, fits: isNumber },
     ...(action.isDangerous || number > mostUnconfirmed ? [typing(String(number))] : []),
   ];
   const command = ({ reason: why, rate, ...form }) =>
@@ -221,7 +221,7 @@ function BulkForm({ action, board, filter, changed, close }) {
       command=${command} send=${send} close=${close}>
       <p role="status">
         ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${board} ${number === 1 ? 'matches' : 'match'}. ` : html`
-          Counting: <b>${count(number)}</b> so far, ${Math.min(99, Math.floor((100 * preview.examined) / (preview.expected || 1)))} % seen. `}
+          Counting: <b>${count(number)}</b> so far, ${Math.min(99, Math.floor((100 * preview.examined) / (preview.expected || 1)))} % scanned. `}
         ${action.effect({ length: number })}
       </p><//>`;
 }
@@ -243,7 +243,7 @@ export function Operations({ board }) {
   return operations.map((one) => html`
     <section class="panel operation" key=${one.id}>
       <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code>
-      ${!one.ended_on && html`<progress aria-label="Jobs looked at" value=${one.examined} max=${Math.max(one.expected, one.examined, 1)} />`}
+      ${!one.ended_on && html`<progress aria-label="Jobs scanned" value=${one.examined} max=${Math.max(one.expected, one.examined, 1)} />`}
       <span class="muted">${one.ended_on && `${words(one.state)}: `}${plural(one.changed, 'job')} changed${one.skipped > 0 && `, ${count(one.skipped)} skipped`}</span>
       ${!one.ended_on && html`<button onClick=${() => cancel(one)}>Cancel</button>`}
     </section>`);
@@ -254,9 +254,9 @@ export function Operations({ board }) {
 const flows = { out: 'Claims: no worker gets a job', in: 'Posts: new jobs are refused', both: 'Claims and posts' };
 
 export const openPause = (board, changed) => openDialog(`Pause ${board}`, Form, {
-  label: 'Pause', children: html`<p>Jobs that are claimed go on. Nothing is lost.</p>`,
+  label: 'Pause', children: html`<p>Claimed jobs keep running. Nothing is lost.</p>`,
   fields: [
-    { name: 'flow', label: 'What stops', tag: 'select', initial: 'out', children: options(Object.entries(flows)) },
+    { name: 'flow', label: 'What to pause', tag: 'select', initial: 'out', children: options(Object.entries(flows)) },
     { name: 'name', label: 'Only jobs named', isOptional: true }, { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, fits: isTime },
     reason,
   ],
@@ -268,7 +268,7 @@ export const openPause = (board, changed) => openDialog(`Pause ${board}`, Form, 
 });
 
 export const openResume = (board, name, changed) => openDialog(`Resume ${name ? `jobs named ${name}` : board}`, Form, {
-  label: 'Resume', children: html`<p>Workers that wait get their jobs at once.</p>`,
+  label: 'Resume', children: html`<p>Waiting workers get their jobs immediately.</p>`,
   command: () => commandLine(['board', 'resume', board], { name }),
   send: async () => {
     await post(`${boardPath(board)}/resume`, { name: name ?? undefined });

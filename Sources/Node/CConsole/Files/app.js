@@ -21,7 +21,7 @@ const pages = [
 
 // MARK: Settings
 
-const themes = { system: 'As the system', light: 'Light', dark: 'Dark' };
+const themes = { system: 'System', light: 'Light', dark: 'Dark' };
 const applyTheme = () => { document.documentElement.dataset.theme = settings.get('theme') ?? 'system'; };
 
 /** A choice that this browser keeps; the first is the default. */
@@ -39,15 +39,15 @@ function Setting({ name, label, of }) {
 
 const keys = [
   ['/', 'Go to the filter'], ['g then o, j, b, w, e, c', 'Overview, jobs, boards, workers, events, cluster'],
-  ['j, k', 'Next and previous row'], ['Enter', 'Open the row'], ['x', 'Select the row'], ['p', 'Pause and go on'],
-  ['y', 'Copy the command that shows this'], ['?', 'This list'],
+  ['j, k', 'Next and previous row'], ['Enter', 'Open the row'], ['x', 'Select the row'], ['p', 'Stop or resume live updates'],
+  ['y', 'Copy the command for this page'], ['?', 'This list'],
 ];
 
 const Help = ({ close }) => html`
   <dl class="keys">${keys.map(([key, text]) => html`<div><dt><kbd>${key}</kbd></dt><dd>${text}</dd></div>`)}</dl>
-  <${Setting} name="keys" label="These keys" of=${{ on: 'On', off: 'Off' }} />
+  <${Setting} name="keys" label="Shortcuts" of=${{ on: 'On', off: 'Off' }} />
   <${Setting} name="theme" label="Colours" of=${themes} />
-  <p class="muted">Times are those of this browser. <a href="openapi.json">The interface behind this page</a></p>
+  <p class="muted">Times are in this browser's time zone. <a href="openapi.json">HTTP API (OpenAPI)</a></p>
   <div class="buttons"><button class="main" onClick=${close}>Close</button></div>`;
 
 const openHelp = () => openDialog('Keys and settings', Help);
@@ -121,11 +121,11 @@ function Strip({ nodes, commit, state, page }) {
       <${Navigation} page=${page} />
       <span class="facts muted">
         ${leader && html`<span>leader <b>${leader.node}</b></span><span>term ${count(leader.status.term)}</span>`}
-        ${commit && html`<span title="What all but the slowest writes take: the 99th percentile of the last seconds">commit ${precise(commit)}</span>`}
+        ${commit && html`<span title="Write latency: the 99th percentile over the last few seconds">commit ${precise(commit)}</span>`}
       </span>
       <button class="quiet live ${paused ? 'paused' : state.word === 'Disconnected' ? 'old' : ''}" aria-pressed=${paused} onClick=${() => isPaused.set(!paused)}
-        title=${paused ? 'The page does not update itself (p)' : 'The page updates itself (p)'}>
-        <span aria-hidden="true">${paused ? '‖' : '●'}</span> ${paused ? 'Paused' : 'Live'}</button>
+        title=${paused ? 'Live updates are off (p)' : 'Live updates are on (p)'}>
+        <span aria-hidden="true">${paused ? '‖' : '●'}</span> ${paused ? 'Stopped' : 'Live'}</button>
       <button class="quiet" aria-label="Keys and settings" title="Keys and settings (?)" onClick=${openHelp}>?</button>
     </header>`;
 }
@@ -149,15 +149,15 @@ function App() {
     if (main.current !== document.activeElement && place !== 'overview') main.current.focus({ preventScroll: true });
   }, [place]);
   return html`
-    <a class="skip" href="#main" onClick=${(event) => { event.preventDefault(); main.current.focus(); }}>Skip to the page</a>
+    <a class="skip" href="#main" onClick=${(event) => { event.preventDefault(); main.current.focus(); }}>Skip to content</a>
     <${Strip} nodes=${nodes} commit=${cluster?.commit_p99_ms} state=${state} page=${route.page} />
     <${LostBanner} />
     <${HealthBanner} state=${state} />
     <main id="main" tabindex="-1" ref=${main} class=${since === null ? '' : 'old'}>
       ${isJob ? html`<${Job} key=${place} board=${route.rest[0]} id=${route.rest[1]} />`
         : page ? html`<${page.view} key=${page.id} query=${route.query} cluster=${cluster} state=${state} />`
-        : html`<${Empty} title="There is no such page"><p><a href="#/overview">Overview</a></p><//>`}
-      <footer><span class="muted">The same in a shell <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>
+        : html`<${Empty} title="Page not found"><p><a href="#/overview">Overview</a></p><//>`}
+      <footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>
     </main>
     <${Notes} />
     <${Dialogs} />`;

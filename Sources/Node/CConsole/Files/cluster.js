@@ -22,24 +22,24 @@ export function health(nodes, since) {
   if (working.length * 2 <= nodes.length) {
     return {
       level: 'bad', word: 'No quorum',
-      text: `Only ${working.length} of ${nodes.length} nodes ${working.length === 1 ? 'works' : 'work'}. Until there is a majority, jobs can't be posted, `
-        + 'claimed or consumed; this page shows what this node has.',
+      text: `Only ${working.length} of ${nodes.length} nodes ${working.length === 1 ? 'is up' : 'are up'}. Until there is a majority, jobs can't be posted, `
+        + 'claimed or consumed; this page shows this node\'s data, which may be stale.',
     };
   }
-  if (!leader) return { level: 'warning', word: 'No leader', text: 'The nodes are electing a leader. Requests wait meanwhile.' };
+  if (!leader) return { level: 'warning', word: 'No leader', text: 'The nodes are electing a leader. Requests wait until there is one.' };
   if (leader.status.read_only) {
     return {
       level: 'bad', word: 'Read-only',
-      text: `No jobs are accepted, since ${leader.status.short_of_memory ? 'memory' : 'disk space'} is nearly used up. `
-        + 'Claims and consumes still work, and make room.',
+      text: `Posts are refused because ${leader.status.short_of_memory ? 'memory' : 'disk space'} is nearly used up. `
+        + 'Claims and consumes still work, and free up space.',
     };
   }
   if (working.length < nodes.length) {
     const others = nodes.filter((node) => !working.includes(node)).map((node) => node.node);
     return {
       level: 'warning', word: 'Degraded',
-      text: `Node ${others.join(' and ')} ${others.length > 1 ? 'do' : 'does'} not take part. `
-        + `The cluster works as long as ${plural(Math.floor(nodes.length / 2) + 1, 'node')} do.`,
+      text: `Node ${others.join(' and ')} ${others.length > 1 ? 'are' : 'is'} not participating. `
+        + `The cluster works as long as ${plural(Math.floor(nodes.length / 2) + 1, 'node')} are up.`,
     };
   }
   return { level: 'good', word: 'OK' };
@@ -95,13 +95,13 @@ export function LostBanner() {
   return html`
     <div class="banner bad" role="alert">
       <p>
-        <b>This node has not answered since ${clock(since)}.</b> What you see is from then.
+        <b>This node has not responded since ${clock(since)}.</b> The data below is from that time.
         ${' '}${!other ? 'Looking for another node…'
           : seconds === null ? html`<a href=${address}>Continue on node ${other.node}</a>`
-          : html`Node ${other.node} answers; continuing there in ${seconds} s.`}
+          : html`Node ${other.node} is responding; switching to it in ${seconds} s.`}
       </p>
       ${other && seconds !== null && html`
-        <button onClick=${() => setSeconds(0)}>Go now</button>
+        <button onClick=${() => setSeconds(0)}>Switch now</button>
         <button onClick=${() => setSeconds(null)}>Stay here</button>`}
     </div>`;
 }
@@ -128,7 +128,7 @@ function facts(node, leader) {
     ['Slowest syncs (p99)', precise(status.sync_p99_microseconds / 1000), status.sync_p99_microseconds > 100000],
     ['Damage', repair.missing_blocks ? `${plural(repair.missing_blocks, 'block')} missing` : 'none', repair.missing_blocks > 0],
     repair.repaired_blocks > 0 && ['Repaired', plural(repair.repaired_blocks, 'block')],
-    silent.length > 0 && ['Hears nothing of', list(silent), true],
+    silent.length > 0 && ['No contact with', list(silent), true],
     noDatagrams.length > 0 && ['No datagrams from', list(noDatagrams), true],
     ...Object.entries(status.budgets).filter(([, { used, limit }]) => limit && used / limit >= highUse)
       .map(([name, { used, limit }]) => [name, `${Math.round((100 * used) / limit)} % used`, true]),
@@ -143,9 +143,9 @@ function Node({ node, leader }) {
     <section class="panel node ${role.replace(' ', '-')}">
       <h2>Node ${node.node} <span class="role">${role === 'leader' && html`<span aria-hidden="true">★ </span>`}${role}</span></h2>
       <p class="muted">${node.client_address}${origin && html` · <a href="${origin}#/cluster">its console</a>`}</p>
-      ${!status ? html`<p class="late">It does not answer this node.</p>`
+      ${!status ? html`<p class="late">Not reachable from this node.</p>`
         : role === 'repairing' ? html`
-          <p class="late">${status.repair.reason ?? 'It repairs its data before it takes part.'}</p>
+          <p class="late">${status.repair.reason ?? 'Repairing its data before it rejoins.'}</p>
           <p>${plural(status.repair.missing_blocks, 'block')} missing${status.repair.awaiting_peers.length > 0 && `, waits for node ${status.repair.awaiting_peers.join(', ')}`}</p>`
         : html`<${Facts} of=${facts(node, leader)} />`}
     </section>`;
@@ -153,9 +153,9 @@ function Node({ node, leader }) {
 
 /** Why there is another leader than before. */
 const reasons = {
-  transfer: 'the leader before gave its leadership away', slow_disk: 'the disk of the leader before did not answer in time',
-  lost_quorum: 'the leader before lost its quorum', disconnected: 'the leader before broke its connections, as when it is killed',
-  silence: 'the leader before was not heard in time', newer_term: 'the other nodes elected it', start: 'the first leader that was known',
+  transfer: 'the previous leader transferred leadership', slow_disk: 'the disk of the previous leader was too slow',
+  lost_quorum: 'the previous leader lost its quorum', disconnected: 'the previous leader disconnected, for example because it was killed',
+  silence: 'the previous leader timed out', newer_term: 'the other nodes elected it', start: 'the first known leader',
 };
 
 const Changes = ({ changes }) => html`

@@ -54,7 +54,7 @@ class Refusal extends Error {
       const { error, request_id: requestID } = JSON.parse(text);
       return new Refusal(error.code, error.message, { requestID });
     } catch {
-      return new Refusal('internal', `The server answered with status ${status}.`);
+      return new Refusal('internal', `The server responded with status ${status}.`);
     }
   }
 }
@@ -79,7 +79,7 @@ async function ask(path, { method, body, signal } = {}) {
   } catch (error) {
     if (signal?.aborted) throw error;
     if (lostSince.value === null) lostSince.set(Date.now());
-    throw new Refusal('disconnected', 'The node does not answer.');
+    throw new Refusal('disconnected', 'The node is not responding.');
   }
   const offset = Date.parse(response.headers.get('Date')) + 500 - Date.now();
   if (!Number.isNaN(offset)) clockOffset = Math.abs(offset) < 1500 ? 0 : offset;

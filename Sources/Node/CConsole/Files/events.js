@@ -39,7 +39,7 @@ async function readOn(path, signal, { events, next }) {
 /** Events in groups, since people don't look for one of sixteen kinds. */
 const groups = {
   Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED', Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED',
-  'By hand': 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
+  'Manual': 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
 };
 
 export const Kind = ({ of }) => html`<span class="what ${of.toLowerCase()}">${of.replace('_', ' ')}</span>`;
@@ -81,6 +81,6 @@ export function Events({ query }) {
     </div>
     <${Loaded} from=${answer}>${({ events }) => (events.length
       ? html`<section class="panel"><${Table} columns=${columns} rows=${from ? events : events.toReversed()} id="position" /></section>`
-      : html`<${Empty} title="No events yet"><p>What happens to jobs appears here at once.</p><//>`)}
+      : html`<${Empty} title="No events yet"><p>Job events appear here as they happen.</p><//>`)}
     <//>`;
 }

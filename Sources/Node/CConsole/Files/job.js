@@ -11,24 +11,24 @@ import { actions, openAction, openPost } from './actions.js';
 function inWords({ reason, until, failures, text }) {
   const wait = until && html`${clock(until)}, in <${Age} at=${until} ahead />`;
   switch (reason) {
-    case 'delayed': return html`It was posted or given back with a delay: no worker gets it before ${wait}.`;
-    case 'backoff': return html`It pauses after ${plural(failures, 'failure or lost claim', 'failures or lost claims')}, until ${wait}.`;
+    case 'delayed': return html`It was posted or abandoned with a delay, and can't be claimed before ${wait}.`;
+    case 'backoff': return html`It is in backoff after ${plural(failures, 'failure or lost claim', 'failures or lost claims')}, until ${wait}.`;
     case 'paused': return html`Claims are paused${until && html` until ${wait}`}${text && `: ${text}`}.`;
-    case 'no_claim_waits': return 'No worker waits for a job like this at the moment.';
+    case 'no_claim_waits': return 'No worker is waiting for a job like this.';
     default: return html`It is ${words(reason)}${wait && html` until ${wait}`}${text && `: ${text}`}.`;
   }
 }
 
 /** Why a job that no worker has isn't running, as the leader explains it. */
 function Waiting({ from, consumed }) {
-  if (!from.data) return html`<p class="muted">${from.error ? `The leader can't be asked: ${from.error.message}` : 'Asking the leader…'}</p>`;
+  if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
   return html`
     ${reasons.map((reason) => html`<p key=${reason.reason}>${inWords(reason)}</p>`)}
     <p>
-      ${ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} of this board ${ahead === 1 ? 'goes' : 'go'} first. ` : 'It is the first in line. '}
-      ${ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs a second. `}
-      ${last ? html`A job of this board was last claimed <${Age} at=${last} /> ago.` : 'No job of this board was ever claimed.'}
+      ${ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} on this board ${ahead === 1 ? 'is' : 'are'} ahead of it. ` : 'It is first in line. '}
+      ${ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs per second. `}
+      ${last ? html`A job on this board was last claimed <${Age} at=${last} /> ago.` : 'No job on this board has been claimed yet.'}
     </p>`;
 }
 
@@ -37,12 +37,12 @@ function summary(job) {
   const at = (time) => Date.parse(time);
   switch (job.state) {
     case 'CLAIMED':
-      return job.session ? `${job.owner} works on it, as long as the cluster hears session ${job.session}.`
-        : at(job.lease_until) < now() ? `${job.owner} works on it. The lease is over; the job is about to go back to the board.`
-        : html`${job.owner} works on it. Unless ${job.owner} extends the lease, it ends in <${Age} at=${job.lease_until} ahead />.`;
+      return job.session ? `${job.owner} owns it for as long as session ${job.session} stays open.`
+        : at(job.lease_until) < now() ? `${job.owner} owns it. The lease has expired; the job is about to return to the board.`
+        : html`${job.owner} owns it. Unless it is extended, the lease expires in <${Age} at=${job.lease_until} ahead />.`;
     case 'TRASHED':
       return job.max_failures && job.failures >= job.max_failures
-        ? `It failed ${plural(job.failures, 'time')}, as often as it may.` : 'It was taken off the board: it expired, or was given up.';
+        ? `It failed ${plural(job.failures, 'time')}, which is its limit.` : 'It expired or was trashed manually.';
     default:
       return `Finished at ${clock(job.last_modified)}, ${span(at(job.last_modified) - at(job.created_on))} after it was posted`
         + `${job.claims > 1 ? `, with claim number ${job.claims}` : ''}.`;
@@ -58,7 +58,7 @@ const Timeline = ({ events, isWhole }) => html`
   <section class="panel">
     <h2>Timeline</h2>
     <ol class="timeline">
-      ${!isWhole && html`<li class="muted">What came first is no longer kept.</li>`}
+      ${!isWhole && html`<li class="muted">Earlier events are no longer kept.</li>`}
       ${events.map((event, index) => {
         const before = events[index - 1];
         const phase = before && (phases[before.event] ?? 'waited');
@@ -110,7 +110,7 @@ export function Job({ board, id }) {
   useNews({ board, job: id }, reload);
   if (answer.error?.code === 'not_found') {
     return html`<h1 class="unseen">Job</h1>
-      <${Empty} title="There is no such job"><p>It was deleted, or is no longer remembered. <a href=${boardLink(board)}>Jobs of ${board}</a></p><//>
+      <${Empty} title="Job not found"><p>It was deleted or is no longer kept. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
       ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}`;
   }
   return html`<${Loaded} from=${answer}>${(plain) => {
@@ -124,7 +124,7 @@ export function Job({ board, id }) {
         <span class="buttons">
           ${actions.filter((action) => action.fits(job)).map((action) => html`
             <button onClick=${() => openAction(action, [job], reload)}>${action.label}…</button>`)}
-          ${job.state !== 'COMPLETE' && html`<button onClick=${() => openPost(job)}>Post one like it…</button>`}
+          ${job.state !== 'COMPLETE' && html`<button onClick=${() => openPost(job)}>Post a copy…</button>`}
         </span>
       </div>
       <section class="panel why ${job.shown.toLowerCase()}">

@@ -104,8 +104,8 @@ function List({ query, pauses }) {
         ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs on this board</a></p>`}<//>`}
     <p class="more">
       ${query.cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor: null })}>First page</a>`}
-      ${cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor })}>${jobs.length ? 'Next page' : 'Look further'}</a>`}
-      <span class="muted">${jobs.length > 0 && 'By priority, then as posted'}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
+      ${cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor })}>${jobs.length ? 'Next page' : 'Keep searching'}</a>`}
+      <span class="muted">${jobs.length > 0 && 'By priority, then posting order'}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
     </p>
     ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} canAll=${cursor || query.cursor} query=${query} changed=${changed} clear=${clear} />`}`;
 }

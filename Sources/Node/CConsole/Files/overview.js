@@ -45,7 +45,7 @@ export function Boards({ query }) {
     <${Loaded} from=${answer}>${({ boards, cursor }) => (boards.length
       ? html`<section class="panel"><${Table} columns=${[...columns, flow]} rows=${boards} id="board" /></section>
         ${cursor && html`<p class="more"><a href=${linkTo(['boards'], { cursor })}>More boards</a></p>`}`
-      : html`<${Empty} title="There are no boards yet"><p>A board begins with the first job that is posted to it.</p><//>`)}
+      : html`<${Empty} title="There are no boards yet"><p>A board is created when its first job is posted.</p><//>`)}
     <//>`;
 }
 
@@ -58,12 +58,12 @@ export function Boards({ query }) {
 function findings(boards, nodes, state, recent) {
   const found = [];
   const add = (text, detail, href = '#/cluster') => found.push({ text, detail, href });
-  if (state.level !== 'good') add(state.word, 'see how each node stands');
+  if (state.level !== 'good') add(state.word, 'see the status of each node');
   for (const { node, status } of nodes) {
     if (!status) continue;
     const missing = status.repair.missing_blocks;
-    if (missing) add(`Node ${node} repairs its log`, `${plural(missing, 'block')} missing`);
-    if (status.headroom !== 'ample') add(`The disk of node ${node} fills up`, `disk space: ${status.headroom}`);
+    if (missing) add(`Node ${node} is repairing its log`, `${plural(missing, 'block')} missing`);
+    if (status.headroom !== 'ample') add(`The disk of node ${node} is filling up`, `disk space: ${status.headroom}`);
     const silent = status.members.filter((member) => member.reachable && !member.datagrams);
     if (silent.length) add(`No datagrams reach node ${node}`, `from node ${silent.map((member) => member.node).join(', ')}; elections are slower`);
   }
@@ -72,13 +72,13 @@ function findings(boards, nodes, state, recent) {
   }
   for (const board of boards.filter((one) => waitOf(one) > longWait).sort((one, other) => waitOf(other) - waitOf(one)).slice(0, 5)) {
     add(`${board.board}: a job has been ready for ${span(waitOf(board))}`,
-      board.paused_names > 0 ? `${plural(board.paused_names, 'name')} of jobs paused`
-        : board.claimed ? `${plural(board.claimed, 'job')} claimed` : 'no worker holds a job of this board', boardLink(board.board, 'state=unclaimed'));
+      board.paused_names > 0 ? `${plural(board.paused_names, 'job name')} paused`
+        : board.claimed ? `${plural(board.claimed, 'job')} claimed` : 'no job on this board is claimed', boardLink(board.board, 'state=unclaimed'));
   }
   const trashed = Math.round((recent.trashed ?? []).reduce((total, value) => total + value, 0) * recent.pause / 1000);
   if (trashed) {
     const [worst] = boards.toSorted((one, other) => other.trashed - one.trashed);
-    add(`${plural(trashed, 'job')} trashed in the last hour`, 'they failed too often, expired, or were given up', boardLink(worst?.board, 'state=trashed'));
+    add(`${plural(trashed, 'job')} trashed in the last hour`, 'they failed too often, expired, or were trashed manually', boardLink(worst?.board, 'state=trashed'));
   }
   return found;
 }
@@ -96,11 +96,11 @@ function Figures({ boards, recent }) {
   const waits = boards.map(waitOf).filter((wait) => wait !== null);
   const figures = [
     ['Ready', sum((board) => board.ready), recent.jobs_ready, 'Jobs that can be claimed now'],
-    ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, or pausing after a failure'],
-    ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers hold'],
-    ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or given up'],
-    ['Posted/s', rate(recent.posted?.at(-1)), recent.posted, 'Jobs posted a second'],
-    ['Consumed/s', rate(recent.consumed?.at(-1)), recent.consumed, 'Jobs finished a second'],
+    ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, or in backoff after a failure'],
+    ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers have claimed'],
+    ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or trashed manually'],
+    ['Posted/s', rate(recent.posted?.at(-1)), recent.posted, 'Jobs posted per second'],
+    ['Consumed/s', rate(recent.consumed?.at(-1)), recent.consumed, 'Jobs consumed per second'],
     ['Oldest ready', span(waits.length ? Math.max(...waits) : null), recent.oldest_ready_ms, 'How long the first job in line has been ready'],
   ];
   return html`
@@ -125,7 +125,7 @@ function Failures() {
             <span><${JobName} job=${event} /></span> <span class="muted"><${Age} at=${event.at} /></span>
             <span class="failure" title=${event.failure}>${event.event === 'LEASE_EXPIRED' ? `lease of ${event.owner} expired` : event.failure ?? 'trashed'}</span>
           </li>`)}
-        </ul>` : data && html`<p class="muted">None lately.</p>`}
+        </ul>` : data && html`<p class="muted">No recent failures.</p>`}
     </section>`;
 }
 
@@ -158,7 +158,7 @@ export function Overview({ cluster, state }) {
         <h1 class="unseen">Overview</h1>
         <${Figures} boards=${boards} recent=${recent} />
         <div class="charts">
-          <${Chart} title="Jobs a second" times=${recent.at} series=${[
+          <${Chart} title="Jobs per second" times=${recent.at} series=${[
             { label: 'posted', state: 'ready', isFilled: true, values: recent.posted },
             { label: 'consumed', state: 'complete', values: recent.consumed },
             { label: 'failed', state: 'trashed', values: recent.failed },
@@ -172,7 +172,7 @@ export function Overview({ cluster, state }) {
         </div>
         <div class="columns">
           <section class="panel">
-            <h2>Boards ${boards.length > shownBoards && html`<span class="muted">${shownBoards} of ${count(boards.length)}, the longest waits first</span>`}</h2>
+            <h2>Boards ${boards.length > shownBoards && html`<span class="muted">${shownBoards} of ${count(boards.length)}, longest wait first</span>`}</h2>
             <${Table} columns=${columns} rows=${shown} id="board" />
           </section>
           <${Failures} />

@@ -51,7 +51,7 @@ export async function copyWithNote(text) {
     }
     note('Copied');
   } catch {
-    note('This browser does not let the page copy', { isBad: true });
+    note('The browser blocked access to the clipboard', { isBad: true });
   }
 }
 

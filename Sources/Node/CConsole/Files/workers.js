@@ -42,7 +42,7 @@ const columns = [
   ['Jobs', ({ jobs }) => html`
     ${jobs.slice(0, shownJobs).map((job) => html`<span class="held"><${JobName} job=${job} /></span>`)}
     ${jobs.length > shownJobs && html`<span class="muted">and ${count(jobs.length - shownJobs)} more</span>`}`],
-  ['Last heard', ({ heard }) => html`<${Age} at=${heard} />`, 'number'],
+  ['Last seen', ({ heard }) => html`<${Age} at=${heard} />`, 'number'],
   ['Lease ends in', ({ lease, jobs }) => (lease ? html`<${Age} at=${lease} ahead />` : jobs.length > 0 && 'with its session'), 'number'],
 ];
 
@@ -53,6 +53,6 @@ export function Workers() {
     <${Loaded} from=${answer}>${(workers) => (workers.length
       ? html`<section class="panel"><${Table} columns=${columns} rows=${workers} id="name" /></section>
         <p class="more muted">${plural(workers.length, 'worker')}, ${count(workers.filter(({ jobs }) => !jobs.length).length)} idle</p>`
-      : html`<${Empty} title="No workers"><p>Who works for jobboard appears here: <code>jobboard work</code>, and all who claim jobs.</p><//>`)}
+      : html`<${Empty} title="No workers"><p>Workers appear here: <code>jobboard work</code>, and any other program that claims jobs.</p><//>`)}
     <//>`;
 }

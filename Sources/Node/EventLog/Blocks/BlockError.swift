@@ -24,13 +24,13 @@ package enum BlockError: Error, Sendable, Equatable, CustomStringConvertible {
         case .length: "a block of the wrong length"
         case .notABlock: "not a block"
         case .headerDigest: "a block whose header does not match its digest"
-        case .format(let format): "a block of format \(format), which this version does not know"
+        case .format(let format): "a block in format \(format), which this version does not support"
         case .otherCluster: "a block of another cluster"
         case .unknown(let name): "a block with an unknown \(name)"
         case .field(let name): "a block with an impossible \(name)"
-        case .otherEntry: "the block of another entry"
+        case .otherEntry: "a block that belongs to another entry"
         case .bodyDigest: "a block whose body does not match its digest"
-        case .decompression: "a block that does not decompress to its length"
+        case .decompression: "a block that does not decompress to its declared length"
         }
     }
 }

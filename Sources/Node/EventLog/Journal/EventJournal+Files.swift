@@ -29,15 +29,15 @@ extension EventJournal {
                 case .segment(let segment, let header):
                     segments.append(segment)
                     headers[first] = header
-                    if header == nil { notes.append("\(name): its header is damaged, and its events are used") }
+                    if header == nil { notes.append("\(name): its header is damaged, but its events are still used") }
                 case .foreign(let bytes, let refusal):
                     foreign.append((first, bytes))
                     let whose = refusal == .newer ? "a newer version of jobboard" : "another cluster"
-                    notes.append("\(name): it is of \(whose), and stays until its space is needed")
+                    notes.append("\(name): written by \(whose); kept until its space is needed")
                 case .useless(let isBlank):
-                    if first != all.last || !isBlank { notes.append("\(name): it is damaged, and was removed") }
+                    if first != all.last || !isBlank { notes.append("\(name): damaged, so it was removed") }
                     try? disk.remove(name)
-                case .ignored(let reason): notes.append("\(name): it is left out: \(reason)")
+                case .ignored(let reason): notes.append("\(name): skipped: \(reason)")
                 }
             }
             while !segments.isEmpty, next == 0 { if let note = try openLast() { notes.append(note) } }
@@ -88,7 +88,7 @@ extension EventJournal {
             let isNext = header.former?.first == last.first
             if isNext, let bytes = header.former?.bytes, bytes <= last.bytes { continue }
             whole = next.first
-            if isNext { notes.append("\(FileNames.journal(last.first)): it ends early, and the events of its end are lost") }
+            if isNext { notes.append("\(FileNames.journal(last.first)): truncated, so its last events are lost") }
         }
         return notes
     }
@@ -116,7 +116,7 @@ extension EventJournal {
             if error.reason == .transient { throw error }
             close(first)
             segments.removeLast()
-            return "\(FileNames.journal(first)): it is left out: \(error.description)"
+            return "\(FileNames.journal(first)): skipped: \(error.description)"
         }
         close(first)
         segments.removeLast()
@@ -164,7 +164,7 @@ extension EventJournal {
             }
             if free >= options.freeBytes + 2 * snapshotBytes { return }
             guard try removeOldest() else {
-                throw EventLogError(.noSpace, "the disk has \(free) bytes left, which the log may need")
+                throw EventLogError(.noSpace, "the disk has only \(free) bytes left, which are reserved for the log")
             }
         }
     }

@@ -159,7 +159,7 @@ package final class EventJournal {
         guard position >= whole, position < next, let slot = segments.lastIndex(where: { $0.first <= position }) else { return }
         whole = positionAfterBlock(with: position)
         let name = FileNames.journal(segments[slot].first)
-        throw EventLogError(.damaged, "\(name): the events from \(position) to \(whole - 1) are lost: \(reason)")
+        throw EventLogError(.damaged, "\(name): events \(position) to \(whole - 1) are lost: \(reason)")
     }
 
     /// Where the next block begins that may be readable; always later than `position`.

@@ -11,7 +11,7 @@ extension LogAssembly {
         if let noted { return noted.base }
         guard let first = segments.first, first.number > 1 else { return .beforeFirst }
         guard let start = catalog.starts.first, start.start.segment == first.number else {
-            throw EventLogError(.damaged, "\(first.name) is damaged at its start: it is unknown where the log begins")
+            throw EventLogError(.damaged, "\(first.name) is damaged at its start, so the first entry of the log is unknown")
         }
         return catalog.truncations.map(\.last).filter { $0.index < start.start.last.index }.min { $0.index < $1.index }
             ?? start.start.last
@@ -34,7 +34,7 @@ extension LogAssembly {
         let found = blocks.map { MissingBlocks.Found(summary: $0.summary, parent: $0.parent, isWhole: $0.isWhole) }
         guard let missing = MissingBlocks.resolve(base: base, last: last, found: found) else {
             let chain = "the chain of entries from \(last.index) down"
-            throw EventLogError(.damaged, "\(chain) does not lead to entry \(base.index), after which the log begins")
+            throw EventLogError(.damaged, "\(chain) does not lead to entry \(base.index), after which the log starts")
         }
         var locations: [Digest: ScannedBlock] = [:]
         for block in blocks {

@@ -26,12 +26,12 @@ package struct LogDamage: Sendable, Equatable, CustomStringConvertible {
         let lost = whatIsLost.joined(separator: ", ")
         guard let location else { return "acknowledged data is missing from the log (\(lost))" }
         return
-            "\(location.file) is damaged behind offset \(location.offset) (\(lost)); refusing to truncate what was acknowledged"
+            "\(location.file) is damaged after offset \(location.offset) (\(lost)); refusing to truncate acknowledged data"
     }
 
     private var whatIsLost: [String] {
         var lost = entries.map { $0.count == 1 ? "entry \($0.lowerBound)" : "entries \($0.lowerBound) to \($0.upperBound)" }
-        if let lostFrom { lost.append("entries from \(lostFrom) on") }
+        if let lostFrom { lost.append("entries from \(lostFrom) onward") }
         if isHardStateLost { lost.append("votes") }
         return lost
     }

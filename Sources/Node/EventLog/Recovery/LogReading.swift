@@ -54,7 +54,7 @@ struct LogReading {
         guard let membership, let noted = superblock.newest?.membership, noted != membership else { return }
         throw EventLogError(
             .wrongMembership,
-            "it belongs to a cluster of \(noted.words), and this node's cluster file lists \(membership.words)")
+            "it belongs to a cluster of \(noted.words), but this node's cluster file lists \(membership.words)")
     }
 
     func close() {
@@ -76,7 +76,7 @@ private struct Owner {
         fault =
             isFileThere
             ? "both copies in \(FileNames.superblock) are damaged"
-            : "\(FileNames.superblock) is missing from a data folder that holds a log"
+            : "\(FileNames.superblock) is missing from a data folder that contains a log"
         if let found = superblock.newest {
             identity = found.identity
             cluster = BlockCodec.clusterTag(found.identity.cluster)
@@ -90,11 +90,11 @@ private struct Owner {
             }
             if let newer { throw EventLogError.newer(newer.what, in: newer.name) }
             guard isFileThere || !segments.isEmpty else {
-                throw EventLogError(.damaged, "there is neither a superblock nor a segment: no data folder, or its log is gone")
+                throw EventLogError(.damaged, "no superblock or segment found: this is not a data folder, or its log was deleted")
             }
             guard starts.count == segments.count, let first = starts.first,
                 starts.allSatisfy({ $0.cluster == first.cluster && $0.node == first.node })
-            else { throw EventLogError(.damaged, "\(fault), and the segments don't tell who owns the folder") }
+            else { throw EventLogError(.damaged, "\(fault), and the segments don't identify the folder's node") }
             cluster = first.cluster
             let tag = expected.map { BlockCodec.clusterTag($0.cluster) }
             // The segments contain only the digest of the cluster's name.

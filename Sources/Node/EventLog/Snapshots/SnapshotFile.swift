@@ -16,14 +16,14 @@ package final class SnapshotFile {
         do {
             file = try disk.open(name, create: false)
         } catch  where error.reason == .notFound {
-            throw EventLogError(.notInLog, "there is no \(name)")
+            throw EventLogError(.notInLog, "\(name) does not exist")
         } catch {
             throw EventLogError(error)
         }
         do throws(EventLogError) {
             (contents, offsets) = try Self.readEnd(of: file, named: name, on: disk)
             guard contents.cluster == cluster, contents.last.index == index else {
-                throw EventLogError(.damaged, "\(name) holds another snapshot than its name says")
+                throw EventLogError(.damaged, "\(name) contains a different snapshot than its name indicates")
             }
         } catch {
             disk.close(file)

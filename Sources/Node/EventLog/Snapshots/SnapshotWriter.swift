@@ -76,7 +76,7 @@ package final class SnapshotWriter {
                 throw EventLogError(error)
             }
             guard let raw = stored.withUnsafeBytes({ SnapshotChunk.raw($0, chunk) }) else {
-                throw EventLogError(.damaged, "\(name): the bytes at offset \(start) are not those that were written")
+                throw EventLogError(.damaged, "\(name): the bytes at offset \(start) differ from what was written")
             }
             try take(raw)
             start += UInt64(length)

@@ -43,7 +43,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         connection = node.add(self)
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         handshakeTimer = context.eventLoop.scheduleTask(in: .milliseconds(Int64(budgets[.handshakeTime]))) {
-            bound.value.refuse("no handshake in time")
+            bound.value.refuse("handshake timed out")
         }
     }
 
@@ -56,7 +56,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // Clients may disconnect at any time: not worth a warning.
-        node.logger.debug("client connection broke", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
+        node.logger.debug("client connection failed", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
         close()
     }
 
@@ -96,8 +96,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
             }
         } catch {
             if !hasGreeted, splitter.holdsHTTP {
-                context?.writeAndFlush(wrapOutboundOut(MisdirectedHTTP.answer(onPortOf: "clients of the library")), promise: nil)
-                refuse("it speaks HTTP, which is for http_port")
+                context?.writeAndFlush(wrapOutboundOut(MisdirectedHTTP.answer(onPortOf: "library clients")), promise: nil)
+                refuse("it sent an HTTP request; HTTP is served on http_port")
             } else {
                 refuse(hasGreeted ? "\(error)" : "this is not a jobboard client")
             }
@@ -153,7 +153,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     /// Answers a request that only newer nodes know. The connection stays open: the client can go on without it.
     private func answerNewer(_ number: UInt64, _ reason: WireError) {
-        let error = JobboardError(.unsupported, "this node does not know the request: \(reason)")
+        let error = JobboardError(.unsupported, "this node does not support the request: \(reason)")
         ClientCodec.append(.failed(error), number: number, to: &output)
         hasOwnAnswers = true
         // Before they grow large, so that a client that does not read them is noticed.
@@ -180,7 +180,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         if output.count - start - Framing.prefixLength > Framing.maximumClientFrame {
             // The client would reject a frame this large, and then repeat its request forever.
             output.removeSubrange(start...)
-            let error = JobboardError(.tooLarge, "the answer does not fit into a frame; ask for less", outcome: .unknown)
+            let error = JobboardError(
+                .tooLarge, "the response exceeds the maximum frame size; request fewer items", outcome: .unknown)
             ClientCodec.append(.failed(error), number: number, to: &output)
         }
         return start == 0
@@ -214,7 +215,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         accepted.holds(unsent: unsent.count)
         if unsent.count > budgets[.unsentBytesPerConnection] {
             node.connections.exceeded(.unsentBytesPerConnection)
-            return refuse("it does not read its replies")
+            return refuse("it is not reading its responses")
         }
         guard unsent.hasChanged(limit: budgets[.blockingBytes]) else { return }
         node.receive(unsent.isBlocking ? .connectionBlocked(connection) : .connectionWritable(connection))

@@ -61,7 +61,7 @@ extension ClusterConfiguration {
     private static func secret(_ section: inout Section, _ file: String?) throws(ConfigurationError) -> SecretSource? {
         let text = try section.optionalText("secret")
         guard let name = try section.optionalText("secret_file") else { return text.map { .text($0, file: file) } }
-        guard text == nil else { throw ConfigurationError("\"secret\" and \"secret_file\" exclude each other") }
+        guard text == nil else { throw ConfigurationError("\"secret\" and \"secret_file\" can't be used together") }
         guard !name.hasPrefix("/"), let end = file?.lastIndex(of: "/"), let file else { return .file(name) }
         return .file(file[...end] + name)
     }
@@ -84,7 +84,7 @@ extension ClusterConfiguration {
     /// Checks rules beyond the type and range of a single key.
     private func check() throws(ConfigurationError) {
         guard [1, 3, 5, 7].contains(nodes.count) else {
-            throw ConfigurationError("\"nodes\" must name 1, 3, 5 or 7 nodes, not \(nodes.count)")
+            throw ConfigurationError("\"nodes\" must list 1, 3, 5 or 7 nodes, not \(nodes.count)")
         }
         var ids: Set<UInt64> = []
         var ports: Set<String> = []
@@ -135,14 +135,14 @@ private struct Section {
 
     mutating func name(_ key: String) throws(ConfigurationError) -> String {
         guard let text = try optionalText(key) else { throw ConfigurationError("\"\(key)\" is missing in \(title)") }
-        guard text.utf8.count <= 255 else { throw ConfigurationError("\"\(key)\" in \(title) has more than 255 bytes") }
+        guard text.utf8.count <= 255 else { throw ConfigurationError("\"\(key)\" in \(title) must be at most 255 bytes") }
         return text
     }
 
     mutating func texts(_ key: String) throws(ConfigurationError) -> [String] {
         guard let value = take(key) else { return [] }
         guard let texts = value.items?.map(\.string), !texts.contains(where: { $0?.isEmpty ?? true }) else {
-            throw ConfigurationError("\"\(key)\" in \(title) must be an array of texts")
+            throw ConfigurationError("\"\(key)\" in \(title) must be an array of strings")
         }
         return texts.compactMap { $0 }
     }

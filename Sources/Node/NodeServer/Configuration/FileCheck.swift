@@ -41,7 +41,7 @@ package struct FileCheck: Sendable {
             let disk = try PosixDisk(path: path, access: .reader)
             if let history = EventLog.history(on: disk) { context.openings.opened(history, met: [:]) }
             switch try EventLog.owner(on: disk) {
-            case nil: return Finding(verdict: .unknown, line: "data folder \(path): holds no log yet")
+            case nil: return Finding(verdict: .unknown, line: "data folder \(path): has no log yet")
             case (let owner, let membership)?:
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
@@ -51,11 +51,13 @@ package struct FileCheck: Sendable {
                 }
                 return Finding(
                     verdict: .wrong,
-                    line: "data folder \(path): belongs to a cluster of \(membership.words), and the cluster file lists "
-                        + "\(context.membership.words); use the cluster file of the other nodes, or another data folder")
+                    line:
+                        "data folder \(path): belongs to a cluster of \(membership.words), but the cluster file lists "
+                        + "\(context.membership.words); use the cluster file of the other nodes, or another data folder"
+                )
             }
         } catch let error as DiskError where error.reason == .notFound {
-            return Finding(verdict: .unknown, line: "data folder \(path): not there yet; `serve` makes it")
+            return Finding(verdict: .unknown, line: "data folder \(path): does not exist yet; `serve` will create it")
         } catch {
             return Finding(verdict: .wrong, line: "data folder \(path): \(error)")
         }
@@ -81,8 +83,9 @@ package struct FileCheck: Sendable {
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
                             guard case .lacks = context.openings.meeting(id, facts) else { return nil }
-                            return "knows a later state of this data folder, which is an old copy: a node "
-                                + "that starts with it waits until all others have restored what it lacks"
+                            return
+                                "has seen a newer state of this data folder, so the folder is an old copy; a node started "
+                                + "on it waits until all its peers have restored the missing data"
                         })
                 }
             }
@@ -94,7 +97,7 @@ package struct FileCheck: Sendable {
             }
             return Finding(verdict: .wrong, line: "\(name): \(refusal)")
         } catch {
-            return Finding(verdict: .unknown, line: "\(name): does not answer")
+            return Finding(verdict: .unknown, line: "\(name): no response")
         }
     }
 }
@@ -138,7 +141,7 @@ private final class CheckHandler: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end("it refuses this node: the secret, the cluster's name or the ids differ; its log says which", context)
+        end("it rejected this node: the secret, cluster name or node ids differ; see its log for details", context)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {

@@ -15,44 +15,45 @@ struct NoticeLog {
             logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .fetchesSnapshot(let index, let peer):
             logger.info("fetching a snapshot", metadata: [LogKey.snapshot: "\(index)", LogKey.peer: "\(peer)"])
-        case .blocksMissing(0): logger.info("all corrupt blocks of the log are repaired")
+        case .blocksMissing(0): logger.info("all corrupt log blocks are repaired")
         case .blocksMissing(let count):
             logger.error(
-                "blocks of the log are corrupt: fetching them from the other nodes", metadata: [LogKey.missing: "\(count)"])
+                "found corrupt log blocks: fetching them from peers", metadata: [LogKey.missing: "\(count)"])
         case .blockCombined(let index, let succeeded):
             logger.log(
                 level: succeeded ? .info : .error,
                 succeeded
-                    ? "a block that was corrupt on every node was put together from all copies"
-                    : "a block is corrupt on every node, and the copies are not enough to put it together",
+                    ? "reconstructed a block that was corrupt on every node"
+                    : "a block is corrupt on every node and can't be reconstructed from the copies",
                 metadata: [LogKey.index: "\(index)"])
         case .snapshotUnreadable(let index, let reason):
             logger.error(
-                "a new snapshot can't be read, so the log is kept and grows: install a corrected version before the disk is full",
+                "a new snapshot is unreadable, so the log can't be compacted: install a fixed version before the disk fills up",
                 metadata: [LogKey.snapshot: "\(index)", LogKey.reason: "\(reason)"])
         case .snapshotRepaired(let index):
             logger.info("the corrupt snapshot is repaired", metadata: [LogKey.snapshot: "\(index)"])
         case .snapshotLost(let index):
             logger.error(
-                "no other node has the corrupt snapshot: a new one will replace it", metadata: [LogKey.snapshot: "\(index)"])
+                "no peer has a copy of the corrupt snapshot: a new snapshot will replace it",
+                metadata: [LogKey.snapshot: "\(index)"])
         case .headroom(let headroom): write(headroom)
         case .readOnly(true, let headroom):
             logger.warning(
                 "refusing posts: the cluster's disks are low on space", metadata: [LogKey.headroom: "\(headroom.description)"])
-        case .readOnly(false, _): logger.info("accepting posts again: disk space recovered, or this node no longer leads")
+        case .readOnly(false, _): logger.info("accepting posts again: disk space recovered, or this node is no longer the leader")
         case .memoryIsShort(let isShort, let used, let limit):
             let metadata: Logger.Metadata = [LogKey.memoryUsed: "\(used)", LogKey.memoryLimit: "\(limit)"]
             if isShort {
                 logger.warning(
                     "refusing posts: jobs use nearly all of the memory reserved for them", metadata: metadata)
             } else {
-                logger.info("accepting posts again: memory recovered, or this node no longer leads", metadata: metadata)
+                logger.info("accepting posts again: memory recovered, or this node is no longer the leader", metadata: metadata)
             }
         case .installedSnapshot(let index):
             logger.info("installed a fetched snapshot", metadata: [LogKey.snapshot: "\(index)"])
         case .logTimeAhead(let milliseconds):
             logger.warning(
-                "log time is over a day ahead and runs slow: wait for the clocks, or move the jobs to a new cluster",
+                "log time is over a day ahead and has slowed down: wait for the clocks, or move the jobs to a new cluster",
                 metadata: [LogKey.milliseconds: "\(milliseconds)"])
         case .snapshotsDiffer(let peer, let index):
             logger.error(
@@ -63,9 +64,9 @@ struct NoticeLog {
                 LogKey.peer: "\(peer)", LogKey.datagramsFrom: "\(from)", LogKey.datagramsTo: "\(to)",
             ]
             if from, to {
-                logger.info("datagrams arrive again", metadata: metadata)
+                logger.info("datagrams are arriving again", metadata: metadata)
             } else {
-                logger.warning("datagrams from a peer are lost: using TCP alone", metadata: metadata)
+                logger.warning("datagrams from a peer are being lost: using TCP only", metadata: metadata)
             }
         }
     }
@@ -76,7 +77,8 @@ struct NoticeLog {
         case .ample: logger.info("the disk has space again", metadata: metadata)
         case .low: logger.warning("the disk is nearly full: no space for another spare segment", metadata: metadata)
         case .reserve: logger.warning("the disk is full: the reserve is kept for claims and consumes", metadata: metadata)
-        case .exhausted: logger.error("the disk is full and its reserve is used up: writes wait for space", metadata: metadata)
+        case .exhausted:
+            logger.error("the disk is full and its reserve is used up: writes are waiting for space", metadata: metadata)
         }
     }
 }

@@ -160,7 +160,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         // Send nothing more: the log and the vote of this node are out of date.
         guard phase.insert(.isStopped).inserted else { return }
         logger.warning(
-            "this node's data folder is an old copy: a peer knows a later state of it", metadata: [LogKey.peer: "\(peer)"])
+            "this node's data folder is an old copy: a peer has seen a newer state", metadata: [LogKey.peer: "\(peer)"])
         ended(.outdated(opening))
     }
 
@@ -293,9 +293,10 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         let next =
             peers.links.isEmpty
             ? "restore a backup"
-            : "if most nodes halt and name the same node, that node is at fault: stop it and restart the others. Otherwise this "
-                + "node is. Keep the faulty node's data folder for a bug report, and start it on an empty one with --rejoin"
-        return "node \(turns.engine.replica.id) halts, since an invariant is broken: \(reason); \(next)"
+            : "if most nodes halt and name the same node, that node is at fault: stop it and restart the others. "
+                + "Otherwise this node is at fault. Keep the faulty node's data folder for a bug report, and restart that "
+                + "node on an empty folder with --rejoin"
+        return "node \(turns.engine.replica.id) halted on an invariant violation: \(reason); \(next)"
     }
 
     /// Adds what the engine does not know: the budgets of sockets and threads, and exact times.

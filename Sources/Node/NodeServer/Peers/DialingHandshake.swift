@@ -41,7 +41,7 @@ struct DialingHandshake {
         case .greeted:
             let hello = try PeerCodec.decodeHello(body)
             guard hello.cluster == context.cluster, hello.from == peer, hello.to == context.own else {
-                throw WireError("node \(hello.from) of cluster \"\(hello.cluster)\" answers at this address")
+                throw WireError("node \(hello.from) of cluster \"\(hello.cluster)\" is listening at this address")
             }
             _ = try PeerHello.formats.newestInCommon(with: hello.formats)
             let greetings = greeting.withUnsafeBytes { PeerTranscript(dialer: bodyOf(frame: $0), acceptor: body) }
@@ -50,13 +50,13 @@ struct DialingHandshake {
         case .proving(let greetings, let facts):
             let proof = try PeerCodec.decodeProof(body)
             guard context.secret.isValid(proof: proof.code, by: .acceptor, of: greetings) else {
-                throw WireError("its cluster secret differs, or its handshake was altered on the way")
+                throw WireError("its cluster secret differs, or its handshake was altered in transit")
             }
             state = .done
             if let refusal = context.refusal(of: peer, facts) { throw WireError(refusal) }
             return .proved(StreamKeys(context.secret, own: .dialer, greetings), facts)
         case .done:
-            throw WireError("it sends handshake messages after the handshake")
+            throw WireError("it sent a handshake message after the handshake")
         }
     }
 }
@@ -95,7 +95,7 @@ struct AcceptingHandshake {
             guard hello.cluster == context.cluster else { throw WireError("it belongs to cluster \"\(hello.cluster)\"") }
             guard hello.to == context.own else { throw WireError("it expects node \(hello.to)") }
             guard hello.from != context.own else {
-                throw WireError("it calls itself node \(hello.from), like this one: two nodes were started with one id")
+                throw WireError("it also identifies as node \(hello.from): two nodes were started with the same id")
             }
             let greeting = PeerCodec.encode(
                 PeerHello(
@@ -115,7 +115,7 @@ struct AcceptingHandshake {
         case .proving(let peer, let greetings, let facts):
             let proof = try PeerCodec.decodeProof(body)
             guard context.secret.isValid(proof: proof.code, by: .dialer, of: greetings) else {
-                throw WireError("its cluster secret differs, or its handshake was altered on the way")
+                throw WireError("its cluster secret differs, or its handshake was altered in transit")
             }
             state = .done
             let own = PeerCodec.encode(PeerProof(code: context.secret.proof(by: .acceptor, of: greetings)))
@@ -123,7 +123,7 @@ struct AcceptingHandshake {
             if facts.isCheck { return .checked(peer, sending: own) }
             return .proved(peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings), facts)
         case .done:
-            throw WireError("it sends handshake messages after the handshake")
+            throw WireError("it sent a handshake message after the handshake")
         }
     }
 }

@@ -19,12 +19,11 @@ final class MembershipAgreement: Sendable {
             agreeing.remove(peer)
             return agreeing
         }
-        let lists = "that of node \(peer) lists \(Self.words(theirs.members)), that of this node \(Self.words(ours.members))"
+        let lists = "node \(peer) lists \(Self.words(theirs.members)), this node lists \(Self.words(ours.members))"
         guard !others.isEmpty, others.count + 1 > ours.members.count / 2 else {
-            return "the cluster files of node \(peer) and of this node, \(own), differ: \(lists); "
-                + "give all nodes the same file"
+            return "the cluster files of node \(peer) and this node (\(own)) differ: \(lists); use the same file on all nodes"
         }
-        return "node \(peer) has another cluster file than the majority: \(lists); give node \(peer) the file of the others"
+        return "the cluster file of node \(peer) differs from the majority's: \(lists); copy the majority's file to node \(peer)"
     }
 
     private static func words(_ members: [UInt64]) -> String {

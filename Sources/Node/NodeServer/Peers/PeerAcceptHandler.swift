@@ -61,12 +61,12 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         } catch {
             guard case .greeting = state, input.holdsHTTP else { return refuse("\(error)") }
             channel.writeAndFlush(wrapOutboundOut(MisdirectedHTTP.answer(onPortOf: "the other nodes")), promise: nil)
-            refuse("it speaks HTTP, which is for http_port")
+            refuse("it sent an HTTP request; HTTP is served on http_port")
         }
     }
 
     func errorCaught(context channel: ChannelHandlerContext, error: any Error) {
-        node.logger.debug("peer connection broke", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
+        node.logger.debug("peer connection failed", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
         channel.close(promise: nil)
     }
 
@@ -85,11 +85,11 @@ final class PeerAcceptHandler: ChannelInboundHandler {
                 refuse(reason)
             case .checked(let peer, let proof):
                 write(proof)
-                node.logger.info("a peer checks its files", metadata: [LogKey.peer: "\(peer)"])
+                node.logger.info("a peer is checking its configuration", metadata: [LogKey.peer: "\(peer)"])
                 end()
             case .proved(let peer, let proof, let keys, let facts):
                 _ = accepted.greeted()
-                guard node.links[peer] != nil else { throw WireError("this node is not ready for it") }
+                guard node.links[peer] != nil else { throw WireError("this node is not ready yet") }
                 switch context.openings.meeting(peer, facts) {
                 case .isFine:
                     state = .meeting
@@ -120,7 +120,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
 
     /// The handshake has taken too long.
     private func isLate() {
-        if case .meeting = state { refuse(StreamText.ownDiskIsSlow) } else { refuse("no complete handshake in time") }
+        if case .meeting = state { refuse(StreamText.ownDiskIsSlow) } else { refuse("handshake timed out") }
     }
 
     /// Sends the proof and opens the stream. The dialler sends no records before it has the proof.
@@ -138,13 +138,13 @@ final class PeerAcceptHandler: ChannelInboundHandler {
             TransferCodec.isTransfer(bytes) ? try TransferCodec.decode(bytes) : nil
         }
         if let transfer {
-            guard transfer.from == peer else { throw WireError("it sent a message in the name of node \(transfer.from)") }
+            guard transfer.from == peer else { throw WireError("it sent a message claiming to be from node \(transfer.from)") }
             return node.receive(.transfer(from: peer, transfer.transfer))
         }
         let frame = try body.withUnsafeReadableBytes { bytes in
             try PeerCodec.decodeBody(bytes) { try BlockCodec.parse($0, cluster: cluster) }
         }
-        guard frame.from == peer else { throw WireError("it sent a message in the name of node \(frame.from)") }
+        guard frame.from == peer else { throw WireError("it sent a message claiming to be from node \(frame.from)") }
         node.receive(.peer(frame, via: .stream))
     }
 
@@ -187,7 +187,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
                 .peerPort, "peer connection refused", [LogKey.address: "\(address)", LogKey.reason: "\(reason)"])
         case .open(let peer, _, _):
             node.strangers.warning(
-                .peerStream, "stream of a peer closed",
+                .peerStream, "peer stream closed",
                 [LogKey.peer: "\(peer)", LogKey.address: "\(address)", LogKey.reason: "\(reason)"])
         case .closed: break
         }

@@ -123,7 +123,7 @@ final class PeerLink {
         guard unsent <= context.budgets[.unsentToPeer] else {
             unsent -= count
             overflows += 1
-            node.logger.warning("peer does not read", metadata: [LogKey.peer: "\(peer)"])
+            node.logger.warning("peer is not reading", metadata: [LogKey.peer: "\(peer)"])
             return stream.close()
         }
         let bound = NIOLoopBound(self, eventLoop: node.loop)

@@ -141,7 +141,7 @@ struct StreamInput {
                 UnsafeRawBufferPointer(rebasing: bytes[covered..<covered + RecordCode.byteCount]),
                 over: UnsafeRawBufferPointer(rebasing: bytes[..<covered]))
         }
-        guard isRight == true else { throw WireError("a record's code does not match: it was altered, or is not the next") }
+        guard isRight == true else { throw WireError("a record failed authentication: it was altered or is out of order") }
         buffer.moveReaderIndex(forwardBy: Framing.prefixLength)
         let content = buffer.readSlice(length: Int(prefix))
         buffer.moveReaderIndex(forwardBy: RecordCode.byteCount)

@@ -23,7 +23,7 @@ struct RepairLog {
         guard wasUnexplained, !state.isUnexplained else { return }
         wasUnexplained = false
         logger.warning(
-            "this node has lost its log, or never had it: asking the other nodes",
+            "this node's log is lost or was never created: recovering from peers",
             metadata: [LogKey.reason: "\(state.reason)"])
     }
 
@@ -31,14 +31,14 @@ struct RepairLog {
     mutating func report(_ repair: FolderRepair) {
         if let scarcity = repair.scarcity, scarcityMessages.take() != nil {
             logger.warning(
-                "the repair waits: descriptors or memory are short", metadata: [LogKey.reason: "\(scarcity)"])
+                "repair is waiting: descriptors or memory are low", metadata: [LogKey.reason: "\(scarcity)"])
         }
         if repair.headroom != headroom {
             headroom = repair.headroom
             logger.log(
                 level: headroom.isShort ? .error : .info,
                 headroom.isShort
-                    ? "the disk is full: the repair waits for space" : "the disk has space again: the repair continues",
+                    ? "the disk is full: repair is waiting for space" : "the disk has space again: repair continues",
                 metadata: [LogKey.headroom: "\(headroom.description)"])
         }
         let now = DispatchTime.now().uptimeNanoseconds
@@ -50,7 +50,7 @@ struct RepairLog {
     private func report(_ state: NodeRepair) {
         let waits = state.awaitedPeers.map { "\($0)" }.joined(separator: ",")
         guard !state.isUnexplained else {
-            return logger.info("a cluster begins when all its nodes are there", metadata: [LogKey.waitsFor: "\(waits)"])
+            return logger.info("waiting for all nodes before bootstrapping the cluster", metadata: [LogKey.waitsFor: "\(waits)"])
         }
         if let wayOut = state.wayOut { return logger.error("\(wayOut)", metadata: [LogKey.waitsFor: "\(waits)"]) }
         logger.info(

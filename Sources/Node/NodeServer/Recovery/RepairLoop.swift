@@ -82,7 +82,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         loop.preconditionInEventLoop()
         end(.failure(CancellationError()))
         let deadline = loop.scheduleTask(in: .seconds(Int64(NodeServer.stopSeconds))) { [done, logger] in
-            logger.warning("the disk is still busy: ending without it")
+            logger.warning("the disk is still busy: exiting without waiting for it")
             done.fail(CancellationError())
         }
         whenDone.whenComplete { _ in deadline.cancel() }
@@ -194,8 +194,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
                 self.logger.log(
                     level: bytes == nil ? .error : .info,
                     bytes == nil
-                        ? "a block is corrupt on every node, and the copies are not enough to put it together"
-                        : "a block that was corrupt on every node was put together from all copies",
+                        ? "a block is corrupt on every node and can't be reconstructed from the copies"
+                        : "reconstructed a block that was corrupt on every node",
                     metadata: [LogKey.index: "\(combination.block.index)"])
             }
         }

@@ -170,7 +170,8 @@ final class ConnectionRegistry: @unchecked Sendable {
     func cannotAccept(on port: String, _ reason: String, lacksDescriptors: Bool) {
         if lacksDescriptors { refused[.descriptors, default: 0] += 1 }
         guard acceptMessages.take() != nil else { return }
-        logger.warning("cannot accept connections for now", metadata: [LogKey.port: "\(port)", LogKey.reason: "\(reason)"])
+        logger.warning(
+            "temporarily unable to accept connections", metadata: [LogKey.port: "\(port)", LogKey.reason: "\(reason)"])
     }
 
     /// The use of each budget.

@@ -50,7 +50,7 @@ final class ListeningPort: @unchecked Sendable {
     private func closed() {
         channel = nil
         guard !isClosed else { return }
-        say("an error has closed a listening socket: opening it again", "the system closed it")
+        say("a listening socket failed: reopening it", "the system closed it")
         reopen()
     }
 
@@ -61,7 +61,7 @@ final class ListeningPort: @unchecked Sendable {
                 switch result {
                 case .success(let channel): self.opened(channel)
                 case .failure(let error):
-                    self.say("can't open a listening socket again: trying further", "\(error)")
+                    self.say("can't reopen a listening socket: retrying", "\(error)")
                     self.reopen()
                 }
             }

@@ -20,15 +20,16 @@ struct NodeNetwork: Sendable {
             guard !configuration.insecure, !addresses.areLoopback else { continue }
             let why =
                 addresses.isKnown ? "would listen on \(node.host)" : "might listen on \(node.host), which can't be resolved,"
-            throw ConfigurationError("node \(node.id) \(why) without TLS; only loopback may, unless \"insecure\" is true")
+            throw ConfigurationError("node \(node.id) \(why) without TLS; use a loopback address, or set \"insecure\" to true")
         }
         if configuration.secret == nil, !hosts.values.allSatisfy(\.areLoopback) {
             throw ConfigurationError(
-                "\"secret_file\" or \"secret\" is needed where a node listens on more than loopback; "
-                    + "`jobboard secret new` makes one")
+                "\"secret_file\" or \"secret\" is required when a node listens on a non-loopback address; create one with "
+                    + "`jobboard secret new`"
+            )
         }
         guard let peerAddress = hosts[own.id]?.first, let family = HostAddresses.family(of: peerAddress) else {
-            throw ConfigurationError("\(own.host), the \"host\" of node \(own.id), can't be resolved")
+            throw ConfigurationError("can't resolve \(own.host), the \"host\" of node \(own.id)")
         }
         self.peerAddress = peerAddress
         var clientAddress = peerAddress

@@ -96,7 +96,7 @@ final class DiskWorker: @unchecked Sendable {
             // After a clean stop, recovery knows that the last batch was durable.
             try log.markDurable()
         } catch {
-            listener.failed(NodeError(.failed, "the disk failed, so this node stops: \(error)"))
+            listener.failed(NodeError(.failed, "the disk failed, so this node is stopping: \(error)"))
         }
         log.close()
         inbox.end()
@@ -127,7 +127,7 @@ final class DiskWorker: @unchecked Sendable {
         guard error.code == .transient else { throw error }
         guard scarcityMessages.take() != nil else { return }
         logger.warning(
-            "the log waits: descriptors or memory are short", metadata: [LogKey.reason: "\(error)"])
+            "log writes are waiting: descriptors or memory are low", metadata: [LogKey.reason: "\(error)"])
     }
 
     private func perform(_ item: Work) throws(EventLogError) {
@@ -224,7 +224,7 @@ final class DiskWorker: @unchecked Sendable {
             if index <= writes.lastIndex { entries = try log.read(from: index, through: writes.lastIndex, maxBytes: maxBytes) }
         } catch {
             logger.error(
-                "entries can't be read for a peer", metadata: [LogKey.peer: "\(peer)", LogKey.reason: "\(error)"])
+                "can't read entries for a peer", metadata: [LogKey.peer: "\(peer)", LogKey.reason: "\(error)"])
             // The node fetches the blocks that are marked as missing from its peers.
             try? log.markUnreadableMissing(from: index, through: writes.lastIndex)
         }

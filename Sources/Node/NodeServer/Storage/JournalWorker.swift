@@ -70,6 +70,6 @@ final class JournalWorker: @unchecked Sendable {
             report(.journal(.oldest(reported)))
         }
         guard let failure = service.takeFailure(), messages.take() != nil else { return }
-        logger.warning("old events are lost", metadata: [LogKey.reason: "\(failure)"])
+        logger.warning("old events were lost", metadata: [LogKey.reason: "\(failure)"])
     }
 }

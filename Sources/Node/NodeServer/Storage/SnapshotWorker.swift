@@ -65,7 +65,7 @@ final class SnapshotWorker: @unchecked Sendable {
                 logger.info(
                     "snapshot taken", metadata: [LogKey.snapshot: "\(last.index)", LogKey.milliseconds: "\(milliseconds)"])
             } catch {
-                logger.error("no snapshot could be written", metadata: [LogKey.reason: "\(error)"])
+                logger.error("can't write a snapshot", metadata: [LogKey.reason: "\(error)"])
                 report(.snapshotTaken(nil, storedBytes: 0))
             }
         }
@@ -76,7 +76,7 @@ final class SnapshotWorker: @unchecked Sendable {
             do {
                 try writer.removeOlder(than: index)
             } catch {
-                logger.error("old snapshots can't be removed", metadata: [LogKey.reason: "\(error)"])
+                logger.error("can't remove old snapshots", metadata: [LogKey.reason: "\(error)"])
             }
         }
     }
@@ -108,14 +108,14 @@ final class SnapshotWorker: @unchecked Sendable {
             do {
                 if let corruption = try writer.scrub(maxBytes: Self.scrubBytes) { tell(corruption) }
             } catch {
-                logger.error("snapshots can't be read", metadata: [LogKey.reason: "\(error)"])
+                logger.error("can't read snapshots", metadata: [LogKey.reason: "\(error)"])
             }
         }
     }
 
     private func tell(_ corruption: SnapshotCorruption) {
         for fault in corruption.faults {
-            logger.error("a snapshot is corrupt: fetching it from the other nodes", metadata: [LogKey.reason: "\(fault)"])
+            logger.error("a snapshot is corrupt: fetching it from peers", metadata: [LogKey.reason: "\(fault)"])
         }
         report(corruption.input)
     }
@@ -126,7 +126,7 @@ final class SnapshotWorker: @unchecked Sendable {
                 report(try work(server))
             } catch {
                 logger.error(
-                    "a snapshot can't be fetched",
+                    "can't fetch a snapshot",
                     metadata: [LogKey.snapshot: "\(snapshot.index)", LogKey.reason: "\(error)"])
                 report(.snapshotFailed(snapshot))
             }

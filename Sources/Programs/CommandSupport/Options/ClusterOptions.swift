@@ -13,22 +13,23 @@ package struct ClusterOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Client addresses of the nodes; one is enough to begin with. Default: \(defaultNode).", valueName: "host:port,…",
+            "Client addresses of the nodes; one is enough to discover the rest. Default: \(defaultNode).",
+            valueName: "host:port,…",
             variable: "JOBBOARD_NODES"))
     package var nodes: String?
 
     @Option(
         help: ArgumentHelp(
-            "A cluster file to take the client addresses from.", valueName: "file", variable: "JOBBOARD_CONFIG"))
+            "Read the client addresses from this cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
     package var config: String?
 
     @Option(
         help: ArgumentHelp(
-            "How long a call may take, such as 500ms, 5s or 2m.", valueName: "duration", variable: "JOBBOARD_TIMEOUT"))
+            "Timeout for each call, such as 500ms, 5s or 2m.", valueName: "duration", variable: "JOBBOARD_TIMEOUT"))
     package var timeout: Duration = .seconds(10)
 
     package func validate() throws {
-        if nodes != nil, config != nil { throw ValidationError("--nodes and --config exclude each other") }
+        if nodes != nil, config != nil { throw ValidationError("--nodes and --config can't be used together") }
         if timeout <= .zero { throw ValidationError("--timeout must be greater than 0") }
     }
 
@@ -39,7 +40,7 @@ package struct ClusterOptions: ParsableArguments {
             return (configuration.clientAddresses, configuration.cluster)
         }
         let addresses = Self.split(nodes ?? Self.defaultNode)
-        guard !addresses.isEmpty else { throw CommandFailure.usage("no node addresses were given") }
+        guard !addresses.isEmpty else { throw CommandFailure.usage("at least one node address is required") }
         return (addresses, "")
     }
 
@@ -95,7 +96,7 @@ package struct IdempotencyOptions: ParsableArguments {
     @Option(
         name: .customLong("idempotency-key"),
         help: ArgumentHelp(
-            "Your name for this request: made again under the same key, it has no second effect and gets the same answer.",
+            "A unique name for this request. Repeating it with the same key has no further effect and returns the same result.",
             valueName: "key"))
     package var key: String?
 

@@ -19,7 +19,10 @@ package struct CommandDescription: Decodable {
         package var shouldDisplay: Bool
 
         /// What is typed after `--`; nil if it has no such name.
-        package var longName: String? { names?.first { $0.kind == "long" }?.name }
+        package var longName: String? { longNames.first }
+
+        /// The documented long name, followed by its aliases.
+        package var longNames: [String] { (names ?? []).filter { $0.kind == "long" }.map(\.name) }
 
         /// The variable of the environment that gives its value when it is not typed. It is a part of the help, because the
         /// parser keeps nothing else about an option.

@@ -28,7 +28,7 @@ package struct CommandWords {
         let names = command.configuration.subcommands.map { $0._commandName }
         let near = Self.nearest(to: unknown, in: names).map { ". Did you mean '\((words + [$0]).joined(separator: " "))'?" } ?? ""
         let help = ([program] + words + ["--help"]).joined(separator: " ")
-        throw .usage("There is no command '\((words + [unknown]).joined(separator: " "))'\(near) (see '\(help)')")
+        throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (see '\(help)')")
     }
 
     /// The name that differs least from a mistyped one; nil if none is near.

@@ -3,7 +3,7 @@ package import ArgumentParser
 /// Takes options that are not typed from the environment.
 ///
 /// An option's variable is named after command and option, as in `JOBBOARD_POST_PRIORITY`, unless its help names another one
-/// (`ArgumentHelp.init(_:valueName:variable:)`).
+/// (`ArgumentHelp.init(_:valueName:variable:)`). An alias of an option has a variable too, which is read second.
 package struct EnvironmentOptions {
     /// Options that exclude each other. What is typed goes before a variable; of two variables, the
     /// option declared first wins.
@@ -34,14 +34,13 @@ package struct EnvironmentOptions {
         var texts: [String] = []
         for option in options {
             guard let name = option.longName, !ignored.contains(name) else { continue }
-            let variable =
-                option.variable
-                ?? (["jobboard"] + words.words + [name]).joined(separator: "_").uppercased().replacing("-", with: "_")
-            guard let value = environment[variable], !value.isEmpty,
+            let variables = option.variable.map { [$0] } ?? option.longNames.map { Self.variable(for: words.words + [$0]) }
+            guard let variable = variables.first(where: { environment[$0, default: ""] != "" }),
+                let value = environment[variable],
                 !given.contains(name), !Self.exclusive.contains(where: { $0.contains(name) && !$0.isDisjoint(with: given) })
             else { continue }
             if let bytes = SystemText.variable(variable), String(validating: bytes, as: UTF8.self) == nil {
-                throw CommandFailure.usage("\(variable) is not UTF-8")
+                throw CommandFailure.usage("\(variable) is not valid UTF-8")
             }
             let arguments = try Self.arguments(for: option, name, value, of: variable)
             guard !arguments.isEmpty else { continue }
@@ -50,6 +49,10 @@ package struct EnvironmentOptions {
             texts += arguments
         }
         arguments.insert(contentsOf: texts, at: words.words.count)
+    }
+
+    private static func variable(for words: [String]) -> String {
+        (["jobboard"] + words).joined(separator: "_").uppercased().replacing("-", with: "_")
     }
 
     private static func arguments(

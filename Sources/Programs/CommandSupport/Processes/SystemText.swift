@@ -46,7 +46,8 @@ package enum SystemText {
         for (offset, argument) in arguments.enumerated() {
             if isWork, argument == Array("--".utf8) { return }
             guard String(validating: argument, as: UTF8.self) == nil else { continue }
-            throw .usage("argument \(offset + 1) is not UTF-8: \(Console.printable(String(decoding: argument, as: UTF8.self)))")
+            throw .usage(
+                "argument \(offset + 1) is not valid UTF-8: \(Console.printable(String(decoding: argument, as: UTF8.self)))")
         }
     }
 

@@ -10,28 +10,27 @@ struct BenchCommand: AsyncParsableCommand {
         commandName: "bench",
         abstract: "Measure how many jobs a cluster can process.",
         discussion: """
-            A job cycle is a post, a claim of that job and its consume, one after the other. --concurrency says how many \
-            cycles run at the same time; each begins when the one before it has ended. A measurement follows a warm-up and is \
-            repeated --repeat times: figures are medians of the repetitions, and RANGE is the lowest and the highest. The jobs \
-            go to a separate board.
+            A job cycle posts a job, claims it and consumes it. --concurrency sets how many cycles run in parallel; each starts \
+            when the previous one ends. Each measurement follows a warm-up and runs --repeat times: the figures are medians, and \
+            RANGE shows the minimum and maximum. The jobs go to a separate board.
 
-            Costs are per job: syncs and log entries of all nodes, bytes of the log before and after compression, and \
-            processor time and memory of the nodes that run on this machine.
+            Costs are per job: syncs and log entries across all nodes, log bytes before and after compression, and the CPU time \
+            and memory of the nodes on this machine.
 
-            --failover measures something else: the leader is killed with SIGKILL again and again, while jobs are in flight, \
-            and the longest time without an acknowledgement is reported. The killed node is restarted each time.
+            --failover measures availability instead: it repeatedly kills the leader with SIGKILL while jobs are in flight, and \
+            reports the longest time without an acknowledgement. The killed node is restarted each time.
 
             Examples:
               jobboard bench --config cluster.json --concurrency 1,64 --seconds 10
-              jobboard bench --nodes-own 3 --repeat 3 --mode claim-next
-              jobboard bench --nodes-own 3 --failover 20 --concurrency 16
+              jobboard bench --local-nodes 3 --repeat 3 --mode claim-next
+              jobboard bench --local-nodes 3 --failover 20 --concurrency 16
             """)
 
     @Option(
         help: ArgumentHelp("What to measure: \(BenchMode.allCases.map(\.rawValue).joined(separator: ", ")).", valueName: "mode"))
     var mode = BenchMode.cycle
 
-    @Option(help: ArgumentHelp("Numbers of rounds that run at the same time, with a measurement for each.", valueName: "numbers"))
+    @Option(help: ArgumentHelp("Numbers of rounds to run in parallel; each number is measured separately.", valueName: "numbers"))
     var concurrency: NumberList = NumberList(numbers: [1, 16, 64, 256])
 
     @Option(help: ArgumentHelp("Number of clients; each has its own connection.", valueName: "number"))
@@ -46,23 +45,25 @@ struct BenchCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Seconds of warm-up before each measurement. Default: 1.", valueName: "number"))
     var warmUp: Double?
 
-    @Option(name: .customLong("repeat"), help: ArgumentHelp("How often to repeat each measurement.", valueName: "number"))
+    @Option(name: .customLong("repeat"), help: ArgumentHelp("How many times to run each measurement.", valueName: "number"))
     var repetitions = 1
 
     @Option(
         help: ArgumentHelp("End each measurement after this many rounds, instead of after --seconds.", valueName: "number"))
     var jobs: Int?
 
-    @Option(help: ArgumentHelp("Jobs in a round of the batch mode.", valueName: "number"))
+    @Option(help: ArgumentHelp("Jobs per round in batch mode.", valueName: "number"))
     var batch = 100
 
-    @Option(help: ArgumentHelp("Watchers in the watch mode.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of watchers in watch mode.", valueName: "number"))
     var watchers = 8
 
-    @Option(help: ArgumentHelp("Number of jobs that are posted before and stay on the board.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of jobs to post beforehand and leave on the board.", valueName: "number"))
     var held = 0
 
-    @Option(help: ArgumentHelp("Instead kill the leader this many times, and measure the interruptions.", valueName: "number"))
+    @Option(
+        help: ArgumentHelp("Kill the leader this many times and measure the outages, instead of throughput.", valueName: "number")
+    )
     var failover: Int?
 
     @Flag(help: "Print the results as JSON.")
@@ -72,8 +73,9 @@ struct BenchCommand: AsyncParsableCommand {
     var board = "bench"
 
     @Option(
+        name: [.long, .customLong("nodes-own")],
         help: ArgumentHelp("Start a cluster of this many nodes on this machine, and remove it afterwards.", valueName: "number"))
-    var nodesOwn: Int?
+    var localNodes: Int?
 
     @OptionGroup var cluster: ClusterOptions
 
@@ -89,15 +91,15 @@ struct BenchCommand: AsyncParsableCommand {
         if !(0...10_000_000).contains(held) { throw ValidationError("--held must be from 0 to 10000000") }
         if let failover {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
-            if nodesOwn ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --nodes-own 3 or 5") }
+            if localNodes ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --local-nodes 3 or 5") }
             if ![.cycle, .life].contains(mode) || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
-                throw ValidationError("--failover excludes --mode, --held, --jobs, --repeat, --seconds and --warm-up")
+                throw ValidationError("--failover can't be used with --mode, --held, --jobs, --repeat, --seconds or --warm-up")
             }
         }
-        if let nodesOwn {
-            if ![1, 3, 5].contains(nodesOwn) { throw ValidationError("--nodes-own must be 1, 3 or 5") }
+        if let localNodes {
+            if ![1, 3, 5].contains(localNodes) { throw ValidationError("--local-nodes must be 1, 3 or 5") }
             if cluster.nodes != nil || cluster.config != nil {
-                throw ValidationError("--nodes-own excludes --nodes and --config")
+                throw ValidationError("--local-nodes can't be used with --nodes or --config")
             }
         }
     }
@@ -112,16 +114,16 @@ struct BenchCommand: AsyncParsableCommand {
 
     /// Stops the nodes that it has started, also after an error.
     private func perform() async throws -> String {
-        guard let nodesOwn else {
+        guard let localNodes else {
             let (addresses, name) = try cluster.addresses()
             return try await measure(addresses, cluster: name, own: nil, folder: ".")
         }
-        var description = try ClusterDescription(name: "bench", nodesOnLoopback: nodesOwn)
+        var description = try ClusterDescription(name: "bench", nodesOnLoopback: localNodes)
         // Take no snapshots: they would slow down some measurements and not others.
         description.snapshotBytes = 1 << 40
         let own = try TemporaryCluster(description, in: try TemporaryFolder(for: "bench"), program: ProgramFile.own)
         do {
-            for node in 1...nodesOwn { try own.start(node) }
+            for node in 1...localNodes { try own.start(node) }
             let text =
                 if let failover {
                     try await measureFailover(failover, on: own)

@@ -31,10 +31,10 @@ struct FailoverBench {
         while falls.count < kills {
             let leader = try await settled(watch, cluster.nodeCount, beyond: 0)
             let before = clock.acknowledged
-            try await wait("jobs go through") { clock.acknowledged > before + inFlight }
+            try await wait("jobs are processed") { clock.acknowledged > before + inFlight }
             clock.begin()
             await cluster.kill([leader.node])
-            try await wait("another node leads") {
+            try await wait("another node is the leader") {
                 await watch.look().contains { $0.role == .leader && $0.term > leader.term }
             }
             let known = await watch.look().map(\.commit).max() ?? 0
@@ -65,7 +65,7 @@ struct FailoverBench {
     private func wait(_ what: String, _ isSo: () async -> Bool) async throws {
         let deadline = ContinuousClock.now + Self.maxWait
         while await !isSo() {
-            guard .now < deadline else { throw CommandFailure.failed("gave up after \(Self.maxWait) of waiting until \(what)") }
+            guard .now < deadline else { throw CommandFailure.failed("timed out after \(Self.maxWait) waiting until \(what)") }
             try await Task.sleep(for: Self.pause)
         }
     }

@@ -28,7 +28,7 @@ struct FailoverReport {
         }
         var text = table.text
         text += "\nmedians in ms: GAP is the time without an acknowledgement after a kill, "
-        text += "BACK AFTER what the restarted node took to catch up; "
+        text += "BACK AFTER the time the restarted node took to catch up; "
         text += "\(nodes) nodes, \(machine.cores) cores of \(machine.processor), Linux \(machine.kernel)"
         if let sync = machine.syncMicroseconds { text += ", fdatasync p50 \(Figures.grouped(Int(sync.rounded()))) µs" }
         text += "\n"

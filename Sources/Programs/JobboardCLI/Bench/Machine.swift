@@ -53,9 +53,9 @@ struct Machine: Sendable, Equatable {
     /// any measurement.
     func disturbance(stolen: Double) -> String? {
         var reasons: [String] = []
-        if load > Double(cores) / 4 { reasons.append("the load was \(Figures.fixed(load, 2)) before it began") }
-        if stolen > 0.01 { reasons.append("other machines took \(Figures.fixed(stolen * 100, 1)) % of the processor") }
-        return reasons.isEmpty ? nil : "not a quiet machine: " + reasons.joined(separator: ", ")
+        if load > Double(cores) / 4 { reasons.append("the load average was \(Figures.fixed(load, 2)) at the start") }
+        if stolen > 0.01 { reasons.append("CPU steal time was \(Figures.fixed(stolen * 100, 1)) %") }
+        return reasons.isEmpty ? nil : "the machine was busy: " + reasons.joined(separator: ", ")
     }
 
     private static func text(_ path: String) -> String {

@@ -7,8 +7,8 @@ struct BulkCommand: AsyncParsableCommand {
         commandName: "bulk",
         abstract: "Restore, retry, trash, purge or change all jobs that match a filter.",
         discussion: """
-            The cluster carries the operation out in the background, also if this command or a node ends. Each job is changed \
-            at most once. Claimed jobs are never touched, and neither are jobs that are posted later.
+            The cluster runs the operation in the background, even if this command exits or a node fails. Each job is changed at \
+            most once. Claimed jobs and jobs posted later are never changed.
 
             Examples:
               jobboard bulk retry 'name=resize failure~timeout' --dry-run
@@ -25,9 +25,9 @@ struct BulkCommand: AsyncParsableCommand {
 struct BulkRestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Put all matching jobs from the trash back on the board.",
+        abstract: "Restore all matching jobs from the trash.",
         discussion: """
-            Each returns to its old place, as with 'jobboard restore'.
+            Each job returns to its original position, as with 'jobboard restore'.
 
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
@@ -42,10 +42,10 @@ struct BulkRestoreCommand: AsyncParsableCommand {
 struct BulkRetryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "retry",
-        abstract: "Run matching jobs again: out of the trash, or without the rest of their pause.",
+        abstract: "Retry matching jobs now: restore them from the trash, or skip their backoff.",
         discussion: """
-            Jobs in the trash are restored. Jobs that wait and have ever failed or lost a claim can be claimed at once, even \
-            if they were given another delay since. Other delayed jobs keep waiting.
+            Trashed jobs are restored. Waiting jobs that have ever failed or lost a claim become claimable immediately, even if \
+            they were given another delay since. Other delayed jobs keep waiting.
 
             Example:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait
@@ -60,9 +60,9 @@ struct BulkRetryCommand: AsyncParsableCommand {
 struct BulkTrashCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "trash",
-        abstract: "Move all unclaimed jobs that match to the trash.",
+        abstract: "Move all matching unclaimed jobs to the trash.",
         discussion: """
-            A --reason replaces the text of each job's last failure.
+            --reason replaces each job's last failure message.
 
             Example:
               jobboard bulk trash 'tag=customer:7' --reason 'customer has left'
@@ -77,9 +77,9 @@ struct BulkTrashCommand: AsyncParsableCommand {
 struct BulkPurgeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "purge",
-        abstract: "Delete all matching jobs from the trash for good.",
+        abstract: "Permanently delete all matching jobs from the trash.",
         discussion: """
-            Complete jobs are deleted only if the filter asks for them with 'state=complete'.
+            Complete jobs are deleted only if the filter includes 'state=complete'.
 
             Example:
               jobboard bulk purge 'age>=30d' --yes
@@ -94,7 +94,7 @@ struct BulkPurgeCommand: AsyncParsableCommand {
 struct BulkSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change all unclaimed jobs that match.",
+        abstract: "Change all matching unclaimed jobs.",
         discussion: """
             Example:
               jobboard bulk set 'name=invoice age>=1h' --priority high

@@ -7,10 +7,10 @@ import Jobboard
 struct BulkListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List the bulk operations that run, and the last ones that ended.",
+        abstract: "List running and recently finished bulk operations.",
         discussion: """
-            The newest first. SKIPPED counts jobs that match and could not be changed: they are claimed, or another job has \
-            their key by now.
+            Newest first. SKIPPED counts matching jobs that could not be changed because they are claimed or another job now has \
+            their key.
 
             Example:
               jobboard bulk list -o jsonl | jq 'select(.state == "RUNNING")'
@@ -29,15 +29,15 @@ struct BulkListCommand: AsyncParsableCommand {
 struct BulkCancelCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cancel",
-        abstract: "End a bulk operation early.",
+        abstract: "Cancel a bulk operation.",
         discussion: """
-            What it has changed stays changed.
+            Changes that were already made are not undone.
 
             Example:
               jobboard bulk cancel 91230
             """)
 
-    @Argument(help: ArgumentHelp("The operation's number, as in 'bulk list'.", valueName: "id"))
+    @Argument(help: ArgumentHelp("The operation's number, as shown by 'bulk list'.", valueName: "id"))
     var operation: UInt64
 
     @OptionGroup var cluster: ClusterOptions

@@ -5,19 +5,19 @@ import Jobboard
 
 /// What all commands have that begin a bulk operation, and how they do it.
 struct BulkOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Change at most this many jobs, the oldest first.", valueName: "number"))
+    @Option(help: ArgumentHelp("Change at most this many jobs, oldest first.", valueName: "number"))
     var limit: Int?
 
-    @Option(help: ArgumentHelp("Change at most this many jobs a second, such as 50 or 50/s.", valueName: "number"))
+    @Option(help: ArgumentHelp("Change at most this many jobs per second, such as 50 or 50/s.", valueName: "number"))
     var rate: BulkRate?
 
-    @Option(help: ArgumentHelp("Why; told to everybody who watches the board.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, shown to everyone watching the board.", valueName: "text"))
     var reason: String?
 
-    @Option(help: ArgumentHelp("Who asks for it.", valueName: "name", variable: "JOBBOARD_WHO"))
+    @Option(help: ArgumentHelp("The name to record as the requester.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String?
 
-    @Flag(help: "Wait until the operation has ended, and show how far it is.")
+    @Flag(help: "Wait for the operation to finish, and show its progress.")
     var wait = false
 
     @OptionGroup var confirmation: ConfirmationOptions
@@ -45,7 +45,7 @@ struct BulkOptions: ParsableArguments {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 guard preview.matched > preview.skipped, try confirmation.allows(deed(request, preview)) else {
-                    if preview.sample.isEmpty { Console.note("there is no job to \(request.action.name)") }
+                    if preview.sample.isEmpty { Console.note("no jobs to \(request.action.name)") }
                     return try BulkPrinter.print(preview, output.format)
                 }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
@@ -71,9 +71,9 @@ struct BulkOptions: ParsableArguments {
     private func deed(_ request: BulkRequest, _ preview: BulkPreview) -> String {
         let count = min(preview.matched - preview.skipped, request.limit ?? .max)
         let filter = request.filter.isEmpty ? "" : " that match '\(request.filter)'"
-        let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) others match and can't be changed)" : ""
-        let end = request.action == .purge ? " for good" : ""
-        return "\(request.action.name) \(Figures.grouped(count)) jobs of board \(request.board)\(filter)\(end)\(left)"
+        let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) more match but can't be changed)" : ""
+        let end = request.action == .purge ? " permanently" : ""
+        return "\(request.action.name) \(Figures.grouped(count)) jobs on board \(request.board)\(filter)\(end)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {

@@ -5,7 +5,7 @@ import BoardRules
 struct BulkSelection: ParsableArguments {
     @OptionGroup var filter: FilterArgument
 
-    @Flag(help: "All jobs that the command can change; in place of a filter.")
+    @Flag(help: "Select every job that the command can change, instead of using a filter.")
     var all = false
 
     @OptionGroup var options: BulkOptions
@@ -13,7 +13,7 @@ struct BulkSelection: ParsableArguments {
     func validate() throws {
         // An empty shell variable in place of the filter must not stand for everything.
         let isEmpty = filter.filter.allSatisfy { $0.allSatisfy(\.isWhitespace) }
-        if isEmpty != all { throw ValidationError("give a filter such as 'name=resize', or --all") }
+        if isEmpty != all { throw ValidationError("specify a filter such as 'name=resize', or --all") }
     }
 
     func request(_ action: BulkAction) throws(JobboardError) -> BulkRequest { try options.request(action, on: filter.read()) }

@@ -9,14 +9,14 @@ struct BoardListCommand: AsyncParsableCommand {
         commandName: "list",
         abstract: "List all boards with their counters.",
         discussion: """
-            READY counts the unclaimed jobs that can be claimed now, COMPLETE all that were ever consumed. PAUSED says what is \
-            stopped (in: posts, out: claims), and how many names of jobs are paused on their own; 'board show' names them.
+            READY counts the jobs that can be claimed now, and COMPLETE all jobs ever consumed. PAUSED shows what is paused (in: \
+            posts, out: claims) and how many job names are paused individually; 'board show' lists them.
 
             Example:
               jobboard board list -o jsonl | jq -r 'select(.paused) | .board'
             """)
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions

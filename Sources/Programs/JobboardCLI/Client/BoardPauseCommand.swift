@@ -9,8 +9,8 @@ struct BoardPauseCommand: AsyncParsableCommand {
         commandName: "pause",
         abstract: "Stop claims or posts on a board until it is resumed.",
         discussion: """
-            Without --in and --out, claims are stopped and posts go on. Jobs that are claimed already go on, and workers that \
-            wait for a job keep waiting. Refused posts exit with 4. Follow-up jobs of a consume are let through.
+            Without --in or --out, claims are paused and posts continue. Existing claims are not affected, and waiting workers \
+            keep waiting. Refused posts exit with code 4. Follow-up jobs of a consume are still accepted.
 
             Examples:
               jobboard board pause mail --reason 'the mail server is down' --for 30m
@@ -19,22 +19,22 @@ struct BoardPauseCommand: AsyncParsableCommand {
 
     @OptionGroup var target: BoardArgument
 
-    @Flag(name: .customLong("in"), help: "Refuse posts.")
+    @Flag(name: .customLong("in"), help: "Pause posts.")
     var posts = false
 
-    @Flag(name: .customLong("out"), help: "Give out no jobs.")
+    @Flag(name: .customLong("out"), help: "Pause claims.")
     var claims = false
 
-    @Option(help: ArgumentHelp("Only jobs of this name.", valueName: "name"))
+    @Option(help: ArgumentHelp("Pause only jobs with this name.", valueName: "name"))
     var name: String?
 
-    @Option(help: ArgumentHelp("Why, for people.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, shown in errors and in the board's status.", valueName: "text"))
     var reason: String?
 
-    @Option(help: ArgumentHelp("When the pause ends by itself (RFC 3339).", valueName: "time"))
+    @Option(help: ArgumentHelp("Resume automatically at this time (RFC 3339).", valueName: "time"))
     var until: JobTimestamp?
 
-    @Option(name: .customLong("for"), help: ArgumentHelp("How long the pause lasts.", valueName: "duration"))
+    @Option(name: .customLong("for"), help: ArgumentHelp("Resume automatically after this long.", valueName: "duration"))
     var length: Duration?
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -42,7 +42,7 @@ struct BoardPauseCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
-        if until != nil, length != nil { throw ValidationError("--until and --for exclude each other") }
+        if until != nil, length != nil { throw ValidationError("--until and --for can't be used together") }
     }
 
     func run() async throws {

@@ -7,10 +7,10 @@ import Jobboard
 struct BoardResumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "resume",
-        abstract: "End a pause.",
+        abstract: "Resume a paused board.",
         discussion: """
-            Without --in and --out, both posts and claims can go on. Workers that waited get their jobs at once. Names that are \
-            paused on their own stay so, and are resumed with --name.
+            Without --in or --out, both posts and claims resume. Waiting workers get their jobs immediately. Job names that were \
+            paused individually stay paused; resume them with --name.
 
             Examples:
               jobboard board resume mail
@@ -19,13 +19,13 @@ struct BoardResumeCommand: AsyncParsableCommand {
 
     @OptionGroup var target: BoardArgument
 
-    @Flag(name: .customLong("in"), help: "Only take posts again.")
+    @Flag(name: .customLong("in"), help: "Resume only posts.")
     var posts = false
 
-    @Flag(name: .customLong("out"), help: "Only give out jobs again.")
+    @Flag(name: .customLong("out"), help: "Resume only claims.")
     var claims = false
 
-    @Option(help: ArgumentHelp("The name that was paused.", valueName: "name"))
+    @Option(help: ArgumentHelp("The job name to resume.", valueName: "name"))
     var name: String?
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -41,7 +41,7 @@ struct BoardResumeCommand: AsyncParsableCommand {
         try BoardPrinter.print(status, output.format)
         let names = status.pauses.compactMap(\.name)
         if name == nil, !names.isEmpty {
-            Console.note(Console.printable("still paused, to be resumed with --name: \(names.joined(separator: ", "))"))
+            Console.note(Console.printable("still paused (resume with --name): \(names.joined(separator: ", "))"))
         }
     }
 }

@@ -7,10 +7,10 @@ import Jobboard
 struct BoardSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change how long a board keeps finished jobs, and how long failed ones pause.",
+        abstract: "Change how long a board keeps finished jobs, and its backoff after failures.",
         discussion: """
-            What is not given stays as it is. A board that does not exist is created, and stays while it has settings. If a \
-            lower limit may delete jobs, you are asked first.
+            Settings that you omit are unchanged. The board is created if necessary, and exists as long as it has settings. Asks \
+            for confirmation if a lower limit may delete jobs.
 
             Examples:
               jobboard board set reports --keep-complete 100000 --keep-complete-for 7d
@@ -20,25 +20,27 @@ struct BoardSetCommand: AsyncParsableCommand {
 
     @OptionGroup var target: BoardArgument
 
-    @Option(help: ArgumentHelp("How many complete jobs are remembered, with their results.", valueName: "number"))
+    @Option(help: ArgumentHelp("How many complete jobs to keep, with their results.", valueName: "number"))
     var keepComplete: Int?
 
-    @Option(help: ArgumentHelp("How many bytes these take at most.", valueName: "bytes"))
+    @Option(help: ArgumentHelp("The maximum total size of the complete jobs kept.", valueName: "bytes"))
     var keepCompleteBytes: Int?
 
-    @Option(help: ArgumentHelp("How long a complete job is remembered.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long to keep a complete job.", valueName: "duration"))
     var keepCompleteFor: Duration?
 
-    @Option(help: ArgumentHelp("How long a job stays in the trash.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long to keep a trashed job.", valueName: "duration"))
     var keepTrashedFor: Duration?
 
-    @Option(help: ArgumentHelp("The pause after a job's first failure; it doubles with each further one.", valueName: "duration"))
+    @Option(
+        help: ArgumentHelp(
+            "The backoff after a job's first failure; it doubles with each further failure.", valueName: "duration"))
     var firstBackoff: Duration?
 
-    @Option(help: ArgumentHelp("The longest pause after a failure.", valueName: "duration"))
+    @Option(help: ArgumentHelp("The maximum backoff after a failure.", valueName: "duration"))
     var longestBackoff: Duration?
 
-    @Flag(help: "What is not given goes back to the cluster's default.")
+    @Flag(help: "Reset omitted settings to the cluster's defaults.")
     var reset = false
 
     @OptionGroup var confirmation: ConfirmationOptions
@@ -58,8 +60,10 @@ struct BoardSetCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
-        if (keepComplete ?? 0) < 0 || (keepCompleteBytes ?? 0) < 0 { throw ValidationError("what is kept can't be negative") }
-        if !reset, settings == BoardSettings() { throw ValidationError("say what to set, such as --keep-complete 1000") }
+        if (keepComplete ?? 0) < 0 || (keepCompleteBytes ?? 0) < 0 { throw ValidationError("retention limits can't be negative") }
+        if !reset, settings == BoardSettings() {
+            throw ValidationError("specify at least one setting, such as --keep-complete 1000")
+        }
     }
 
     /// What the settings may delete for good, for the user to agree to; nil if they keep at least as much as before.
@@ -77,7 +81,7 @@ struct BoardSetCommand: AsyncParsableCommand {
             || reset && keepCompleteBytes == nil && old.keepCompleteBytes != nil
         if board.complete > 0, keepsFewer { jobs.append("complete") }
         guard !jobs.isEmpty else { return nil }
-        return "delete the \(jobs.joined(separator: " and ")) jobs of board \(board.name) that are over the new limits"
+        return "delete the \(jobs.joined(separator: " and ")) jobs on board \(board.name) that exceed the new limits"
     }
 
     func run() async throws {

@@ -14,7 +14,7 @@ struct BoardShowCommand: AsyncParsableCommand {
 
     @OptionGroup var name: BoardArgument
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
     @OptionGroup var cluster: ClusterOptions

@@ -7,10 +7,10 @@ import Jobboard
 struct ClaimCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "claim",
-        abstract: "Claim a job, or the next ones.",
+        abstract: "Claim a specific job, or the next available jobs.",
         discussion: """
-            Each claim returns a fence, a number larger than every fence given before. Pass it to whatever the job changes \
-            elsewhere, so that changes by an owner whose lease has expired can be recognised and refused.
+            Each claim returns a fence, a number larger than every earlier fence. Pass it to the systems that the job writes to, \
+            so that they can reject writes from an owner whose lease has expired.
 
             Examples:
               jobboard claim 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --lease 2m
@@ -20,13 +20,13 @@ struct ClaimCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID?
 
-    @Option(help: ArgumentHelp("The name under which to claim.", valueName: "name", variable: "JOBBOARD_WHO"))
+    @Option(help: ArgumentHelp("The owner name to claim under.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String
 
-    @Option(help: ArgumentHelp("Lease: when the claim expires unless it is extended.", valueName: "duration"))
+    @Option(help: ArgumentHelp("How long the claim lasts unless it is extended.", valueName: "duration"))
     var lease: Duration?
 
-    @Flag(help: "Claim the first claimable jobs of the board.")
+    @Flag(help: "Claim the next claimable jobs on the board.")
     var next = false
 
     @Option(help: ArgumentHelp("With --next: maximum number of jobs.", valueName: "number"))
@@ -35,10 +35,10 @@ struct ClaimCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("With --next: how long to wait for the first job.", valueName: "duration"))
     var wait: Duration?
 
-    @Option(help: ArgumentHelp("With --next: only jobs of this name.", valueName: "name"))
+    @Option(help: ArgumentHelp("With --next: only jobs with this name.", valueName: "name"))
     var name: String?
 
-    @Option(help: ArgumentHelp("With --next: only jobs of this priority; can be given more than once.", valueName: "priority"))
+    @Option(help: ArgumentHelp("With --next: only jobs with this priority; can be repeated.", valueName: "priority"))
     var priority: [JobPriority] = []
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -47,9 +47,9 @@ struct ClaimCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func validate() throws {
-        if (job != nil) == next { throw ValidationError("give either a job's uuid or --next") }
+        if (job != nil) == next { throw ValidationError("specify either a job's uuid or --next") }
         if !next, count != nil || wait != nil || name != nil || !priority.isEmpty {
-            throw ValidationError("--count, --wait, --name and --priority go with --next")
+            throw ValidationError("--count, --wait, --name and --priority require --next")
         }
         if let count, count < 1 { throw ValidationError("--count must be at least 1") }
     }
@@ -63,7 +63,7 @@ struct ClaimCommand: AsyncParsableCommand {
         }
         let jobs = try await claimNext()
         guard !jobs.isEmpty else {
-            throw CommandFailure(.nothingToClaim, code: "nothing_to_claim", "nothing was claimable in time")
+            throw CommandFailure(.nothingToClaim, code: "nothing_to_claim", "no job was available to claim")
         }
         var printer = JobPrinter(output.format, isList: true)
         for job in jobs { try printer.add(job) }

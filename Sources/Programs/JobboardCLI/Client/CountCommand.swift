@@ -8,10 +8,10 @@ import WireFormat
 struct CountCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "count",
-        abstract: "Print how many jobs there are on a board.",
+        abstract: "Count the jobs on a board.",
         discussion: """
-            The count is exact, and as fast for ten million jobs as for ten. Without --state it covers the jobs on the board, \
-            unclaimed and claimed. Prints the bare number, unless -o asks for JSON.
+            The count is exact and takes constant time. Without --state it covers unclaimed and claimed jobs. Prints only the \
+            number, unless -o selects JSON.
 
             Examples:
               jobboard count --state unclaimed
@@ -21,7 +21,7 @@ struct CountCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Only jobs in this state.", valueName: "state"))
     var state: JobState?
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
     @OptionGroup var board: BoardOptions

@@ -9,9 +9,9 @@ import WireFormat
 struct EntitiesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "entities",
-        abstract: "List the workers that have announced themselves.",
+        abstract: "List the registered workers.",
         discussion: """
-            Each 'jobboard work' does so, and each worker of the library. A worker is gone from the list when its session ends.
+            'jobboard work' and the library's workers register automatically. A worker leaves the list when its session ends.
 
             Examples:
               jobboard entities
@@ -23,7 +23,7 @@ struct EntitiesCommand: AsyncParsableCommand {
         .init("SINCE", .right), .init("DETAILS", .left, .cut),
     ]
 
-    @Option(help: ArgumentHelp("Only workers that take jobs from this board.", valueName: "name", variable: "JOBBOARD_BOARD"))
+    @Option(help: ArgumentHelp("Only workers that claim jobs from this board.", valueName: "name", variable: "JOBBOARD_BOARD"))
     var board: String?
 
     @OptionGroup var cluster: ClusterOptions

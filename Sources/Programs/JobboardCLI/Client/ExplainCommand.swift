@@ -8,9 +8,9 @@ import WireFormat
 struct ExplainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
-        abstract: "Say why a job is not running.",
+        abstract: "Explain why a job is not running.",
         discussion: """
-            Prints every reason that holds, how many jobs are claimed before this one, and how many claims wait for it.
+            Prints every reason that applies, how many jobs are ahead of this one, and how many claims are waiting for it.
 
             Example:
               jobboard explain 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
@@ -37,21 +37,21 @@ struct ExplainCommand: AsyncParsableCommand {
 struct ExplainClaimCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain-claim",
-        abstract: "Say what a worker would get now, and if nothing, why.",
+        abstract: "Show which job a worker would get now, or why it would get none.",
         discussion: """
-            Claims nothing.
+            Does not claim the job.
 
             Example:
               jobboard explain-claim --who worker-7 --name resize
             """)
 
-    @Option(help: ArgumentHelp("The name under which the worker claims.", valueName: "name", variable: "JOBBOARD_WHO"))
+    @Option(help: ArgumentHelp("The owner name that the worker claims under.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String
 
-    @Option(help: ArgumentHelp("Only jobs of this name.", valueName: "name"))
+    @Option(help: ArgumentHelp("Only jobs with this name.", valueName: "name"))
     var name: String?
 
-    @Option(help: ArgumentHelp("Only jobs of this priority; can be given more than once.", valueName: "priority"))
+    @Option(help: ArgumentHelp("Only jobs with this priority; can be repeated.", valueName: "priority"))
     var priority: [JobPriority] = []
 
     @OptionGroup var board: BoardOptions

@@ -8,9 +8,9 @@ import WireFormat
 struct HistoryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
-        abstract: "Show what happened to one job, oldest first.",
+        abstract: "Show a job's events, oldest first.",
         discussion: """
-            Nodes keep old events for a limited time. If the first events are missing, standard error says so.
+            Nodes keep old events for a limited time. If the earliest events are missing, a note is printed on standard error.
 
             Example:
               jobboard history 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
@@ -22,7 +22,7 @@ struct HistoryCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Maximum number of events; the newest are shown.", valueName: "number"))
     var limit = 1000
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
     @OptionGroup var board: BoardOptions
@@ -42,7 +42,7 @@ struct HistoryCommand: AsyncParsableCommand {
         let isCut = history.events.count == limit
         Console.note(
             isCut
-                ? "earlier events are left out; --limit shows more"
-                : "earlier events are no longer kept by the node that was asked")
+                ? "earlier events omitted; raise --limit to see more"
+                : "earlier events are no longer kept on this node")
     }
 }

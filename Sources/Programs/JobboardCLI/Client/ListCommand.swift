@@ -7,10 +7,10 @@ import Jobboard
 struct ListCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
-        abstract: "List jobs by priority, and then in the order in which they were posted.",
+        abstract: "List jobs by priority, then in posting order.",
         discussion: """
-            If no state is named: the jobs on the board, unclaimed and claimed. The list is read page by page; a job that \
-            changes meanwhile may be listed as it was or as it is. Docs/Filters.md describes filters.
+            Lists unclaimed and claimed jobs unless you specify a state. The list is read page by page, so a job that changes in \
+            the meantime may appear in its old or new state. See Docs/Filters.md for the filter syntax.
 
             Examples:
               jobboard list --state claimed --owner worker-7
@@ -21,19 +21,19 @@ struct ListCommand: AsyncParsableCommand {
 
     @OptionGroup var filter: FilterArgument
 
-    @Option(help: ArgumentHelp("Only jobs in this state; can be given more than once.", valueName: "state"))
+    @Option(help: ArgumentHelp("Only jobs in this state; can be repeated.", valueName: "state"))
     var state: [JobState] = []
 
-    @Option(help: ArgumentHelp("Only jobs that are claimed under this name.", valueName: "name"))
+    @Option(help: ArgumentHelp("Only jobs claimed by this owner.", valueName: "name"))
     var owner: String?
 
-    @Option(help: ArgumentHelp("Only jobs of this name.", valueName: "name"))
+    @Option(help: ArgumentHelp("Only jobs with this name.", valueName: "name"))
     var name: String?
 
     @Option(help: ArgumentHelp("Maximum number of jobs.", valueName: "number"))
     var limit: Int?
 
-    @Flag(help: "Read the state of the node that is asked, which may be behind the leader's.")
+    @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
     @OptionGroup var board: BoardOptions

@@ -6,10 +6,10 @@ import Jobboard
 struct PurgeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "purge",
-        abstract: "Delete a trashed or complete job for good, or all that match.",
+        abstract: "Permanently delete a trashed or complete job, or all matching jobs.",
         discussion: """
-            Asks before it does so; where there is no terminal, such as in a script, it needs --yes. Prints the job as it was.
-            --where deletes complete jobs only if the filter asks for them with 'state=complete'.
+            Asks for confirmation; without a terminal, such as in a script, --yes is required. Prints the deleted job. --where \
+            deletes complete jobs only if the filter includes 'state=complete'.
 
             Examples:
               jobboard purge 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --yes

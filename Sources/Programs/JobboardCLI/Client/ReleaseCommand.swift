@@ -7,11 +7,11 @@ import Jobboard
 struct ReleaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
-        abstract: "Take a claim away from its owner.",
+        abstract: "Release a job: take the claim away from its owner.",
         discussion: """
-            The job can be claimed by others at once, or goes to the trash with --trash. What its former owner still sends is \
-            refused. If that worker runs on, it can still change other systems, unless these check the fence. Asks before it \
-            does so; where there is no terminal, such as in a script, it needs --yes.
+            The job becomes claimable immediately, or moves to the trash with --trash. Further requests from its former owner \
+            are refused. If that worker is still running, it can still write to other systems unless they check the fence. Asks \
+            for confirmation; without a terminal, such as in a script, --yes is required.
 
             Example:
               jobboard release 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --reason 'host is being replaced' --yes
@@ -20,7 +20,7 @@ struct ReleaseCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID
 
-    @Option(help: ArgumentHelp("Why; everybody who watches the board is told.", valueName: "text"))
+    @Option(help: ArgumentHelp("The reason, shown to everyone watching the board.", valueName: "text"))
     var reason: String
 
     @Flag(help: "Move the job to the trash.")
@@ -39,7 +39,9 @@ struct ReleaseCommand: AsyncParsableCommand {
                 guard found.state == .claimed, let owner = found.owner else {
                     throw JobboardError(.notClaimed, "job \(found.id) is not claimed")
                 }
-                guard try confirmation.allows("take job \(found.id) (\(found.name)) away from \(owner)") else { return found }
+                guard try confirmation.allows("release job \(found.id) (\(found.name)), which is claimed by \(owner)") else {
+                    return found
+                }
             }
             return try await client.release(job, reason: reason, toTrash: trash)
         }

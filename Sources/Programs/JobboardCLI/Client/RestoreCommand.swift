@@ -6,9 +6,10 @@ import Jobboard
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
-        abstract: "Put a job from the trash back on the board, or all that match.",
+        abstract: "Restore a job from the trash, or all matching jobs.",
         discussion: """
-            The job returns to its old place and can be claimed at once. Its failures and lost claims are counted from 0 again.
+            The job returns to its original position and can be claimed immediately. Its counts of failures and lost claims are \
+            reset to 0.
 
             Examples:
               jobboard restore 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42

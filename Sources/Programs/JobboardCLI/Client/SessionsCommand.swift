@@ -10,8 +10,8 @@ struct SessionsCommand: AsyncParsableCommand {
         commandName: "sessions",
         abstract: "List the sessions that own claims.",
         discussion: """
-            A worker opens one session for all its jobs. When the leader has not heard of it for its TTL, all its claims are \
-            given back. SEEN is how long ago that was; it is empty if the node that answers does not lead.
+            A worker opens one session for all its jobs. If the leader receives no heartbeat within the session's TTL, all its \
+            claims expire. SEEN is the time since the last heartbeat; it is empty if the responding node is not the leader.
 
             Example:
               jobboard sessions -o jsonl | jq 'select(.claims == 0)'

@@ -6,9 +6,9 @@ import Jobboard
 struct SetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change an unclaimed job, or all that match.",
+        abstract: "Change an unclaimed job, or all matching jobs.",
         discussion: """
-            The job keeps its posting position, so it goes before younger jobs of its new priority.
+            The job keeps its posting position, so it stays ahead of newer jobs with its new priority.
 
             Examples:
               jobboard set 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --priority very-high --now

@@ -6,10 +6,10 @@ import Jobboard
 struct TrashCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "trash",
-        abstract: "Move a job to the trash, or all that match; 'restore' brings them back.",
+        abstract: "Move a job, or all matching jobs, to the trash; 'restore' undoes this.",
         discussion: """
-            The job must be unclaimed, or claimed by --who. To trash a job that another worker has claimed, use \
-            'jobboard release --trash'. --where leaves all claimed jobs alone. A --reason is stored with each job.
+            The job must be unclaimed, or claimed by --who. To trash a job that has another owner, use 'jobboard release \
+            --trash'. --where skips claimed jobs. --reason is stored with each job.
 
             Examples:
               jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --reason 'customer has left'
@@ -18,12 +18,12 @@ struct TrashCommand: AsyncParsableCommand {
 
     @OptionGroup var jobs: JobSelection
 
-    @Option(help: ArgumentHelp("The claim's fence: refuse if the job was claimed again since.", valueName: "number"))
+    @Option(help: ArgumentHelp("The claim's fence; fails if the job has been claimed again since.", valueName: "number"))
     var fence: UInt64?
 
     func validate() throws {
-        if jobs.job != nil, jobs.options.who == nil { throw ValidationError("a job's id needs --who") }
-        if jobs.job == nil, fence != nil { throw ValidationError("--fence and --where exclude each other") }
+        if jobs.job != nil, jobs.options.who == nil { throw ValidationError("--who is required with a job id") }
+        if jobs.job == nil, fence != nil { throw ValidationError("--fence and --where can't be used together") }
     }
 
     func run() async throws {

@@ -56,18 +56,19 @@ struct ConsoleDemo: Sendable {
 
     private func welcome(_ cluster: TemporaryCluster, leader: Int, _ printer: inout ProgressPrinter) throws {
         let consoles = cluster.httpAddresses.map { "http://\($0)/" }
-        try printer.tell("\(consoles.count) \(consoles.count == 1 ? "node works" : "nodes work"), with 40 jobs a second")
+        try printer.tell("\(consoles.count) \(consoles.count == 1 ? "node is" : "nodes are") running at 40 jobs per second")
         try Console.write("\n  The console:  \(consoles[0])\n")
         if consoles.count > 1 { try Console.write("  or:           \(consoles.dropFirst().joined(separator: "  "))\n") }
         // The program as it was started, since it need not be where the shell looks for programs.
         try Console.write(
-            "\n  By hand, in another terminal:\n"
-                + "      export JOBBOARD_NODES=\(cluster.addresses.joined(separator: ","))\n"
-                + "      \(CommandLine.arguments[0]) list --limit 10\n")
+            "\n  To use the CLI in another terminal:\n      export "
+                + "JOBBOARD_NODES=\(cluster.addresses.joined(separator: ","))\n      \(CommandLine.arguments[0]) list --limit "
+                + "10\n"
+        )
         if let pid = cluster.process(of: leader)?.pid {
             try Console.write(
-                "\n  Kill the leader, and watch what happens:  kill -9 \(pid)\n"
-                    + "  It is started again after a while. Ctrl-C ends the cluster.\n\n"
+                "\n  Kill the leader and watch what happens:  kill -9 \(pid)\n  It restarts automatically. Ctrl-C stops "
+                    + "the cluster.\n\n"
             )
         }
     }
@@ -88,7 +89,7 @@ struct ConsoleDemo: Sendable {
                 guard .now - since > Self.absence else { continue }
                 ended[end.node] = nil
                 let process = try cluster.start(end.node)
-                try printer.tell("started node \(end.node) again, as process \(process.pid)")
+                try printer.tell("restarted node \(end.node) as process \(process.pid)")
             }
         }
     }
@@ -124,6 +125,6 @@ struct ConsoleDemo: Sendable {
     /// Some jobs fail now and then, and a few each time, until they are trashed.
     private static func failure(of job: Job) -> String? {
         if job.position.isMultiple(of: 701) { return "550 mailbox unavailable: no such user" }
-        return Int.random(in: 0..<60) == 0 ? "timeout after 30 s: storage does not answer" : nil
+        return Int.random(in: 0..<60) == 0 ? "timeout after 30 s: storage is not responding" : nil
     }
 }

@@ -8,15 +8,15 @@ struct DemoCommand: AsyncParsableCommand {
         commandName: "demo",
         abstract: "Run a real cluster on this machine, kill its leader, and check that every job was consumed once.",
         discussion: """
-            Everything is real: the nodes, the workers and the process that posts run this program on loopback, with their \
-            data in a temporary folder. When 40 % of the jobs are consumed, the leader is killed with SIGKILL; three seconds \
-            later it is started again. Meanwhile a probe measures the longest time without an acknowledgement.
+            The nodes, the workers and the producer are real processes on loopback, with their data in a temporary folder. When \
+            40 % of the jobs are consumed, the leader is killed with SIGKILL; it is restarted three seconds later. Meanwhile a \
+            probe measures the longest time without an acknowledgement.
 
-            In the end, each posted job must have been acknowledged as consumed to exactly one worker, each node's log must \
-            hold exactly one CONSUMED event for it, and all logs must be equal. Only then is the exit code 0.
+            The exit code is 0 only if exactly one worker consumed each posted job, each node's log contains exactly one \
+            CONSUMED event for it, and all logs are identical.
 
-            With --console nothing is counted and no node is killed: the cluster works at a moderate rate until Ctrl-C, and \
-            you can look at it in a browser.
+            With --console nothing is checked and no node is killed: the cluster runs under a moderate load until Ctrl-C, so \
+            that you can explore it in a browser.
 
             Examples:
               jobboard demo
@@ -24,16 +24,16 @@ struct DemoCommand: AsyncParsableCommand {
               jobboard demo --nodes 5 --jobs 100000 --keep
             """)
 
-    @Option(help: ArgumentHelp("Nodes of the cluster: 1, 3, 5 or 7.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of nodes: 1, 3, 5 or 7.", valueName: "number"))
     var nodes = 3
 
-    @Option(help: ArgumentHelp("Jobs to post.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of jobs to post.", valueName: "number"))
     var jobs = 10_000
 
-    @Option(help: ArgumentHelp("Worker processes.", valueName: "number"))
+    @Option(help: ArgumentHelp("Number of worker processes.", valueName: "number"))
     var workers = 4
 
-    @Flag(help: "Keep the cluster at work, and print the address of its console.")
+    @Flag(help: "Keep the cluster running, and print the address of its console.")
     var console = false
 
     @Flag(help: "Keep the folder with logs and data.")

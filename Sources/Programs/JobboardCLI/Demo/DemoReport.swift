@@ -49,10 +49,10 @@ struct DemoReport {
         var lines: [String] = [
             "",
             "jobs      \(Figures.grouped(ending.posted.count)) posted, claimed and consumed in "
-                + "\(Figures.fixed(ending.workTime.inSeconds, 1)) s: "
-                + "\(Figures.grouped(Int(rate))) jobs/s, the fail-over included",
-            "gap       \(Self.milliseconds(ending.gap.gapAfterKill)) was the longest time without an acknowledgement after the "
-                + "leader's death, \(Self.milliseconds(ending.gap.longestGap)) over all "
+                + "\(Figures.fixed(ending.workTime.inSeconds, 1)) s: \(Figures.grouped(Int(rate))) jobs/s, including the "
+                + "fail-over",
+            "gap       \(Self.milliseconds(ending.gap.gapAfterKill)) without an acknowledgement after the leader was "
+                + "killed; longest overall \(Self.milliseconds(ending.gap.longestGap)) "
                 + "(\(Figures.grouped(ending.gap.acknowledged)) probes)",
             "leaders   \(reigns.joined(separator: "; "))",
             "log       \(Figures.grouped(summary.events)) events in \(Figures.grouped(summary.blocks)) blocks; "
@@ -71,8 +71,8 @@ struct DemoReport {
     private var verdictLines: [String] {
         guard !verdict.isGood else {
             return [
-                "verdict   GOOD: every job was consumed exactly once, by what the workers were told "
-                    + "and by the \(nodes == 1 ? "node's log" : "logs of all \(nodes) nodes, which are equal")"
+                "verdict   GOOD: every job was consumed exactly once, according to the workers and the "
+                    + "\(nodes == 1 ? "node's log" : "identical logs of all \(nodes) nodes")"
             ]
         }
         var lines = ["verdict   BAD: \(Figures.grouped(verdict.findings.count)) findings"]

@@ -65,7 +65,7 @@ struct DemoScenario: Sendable {
         for node in 1...nodes { try cluster.start(node) }
         try printer.tell("started \(nodes) \(nodes == 1 ? "node" : "nodes") in \(cluster.folder.path)")
         let leader = try await cluster.waitForLeader(asking: client, within: .seconds(30))
-        try printer.tell("node \(leader.node) leads, term \(leader.term)")
+        try printer.tell("node \(leader.node) is the leader in term \(leader.term)")
         _ = await leaders.look()
         let posted = try DemoJobs.write(jobs, to: Self.jobFile(in: cluster))
         var records = RecordReader(paths: (1...workers).map { Self.record(ofWorker: $0, in: cluster) })
@@ -94,7 +94,7 @@ struct DemoScenario: Sendable {
         if let bad = await cluster.stopAll().first {
             throw CommandFailure.failed("node \(bad.node) ended with \(bad.end): \(bad.lastLine)")
         }
-        try printer.tell("all processes ended in good order; reading every node's log")
+        try printer.tell("all processes exited cleanly; reading every node's log")
         return Ending(
             posted: posted, records: records.records, workTime: workTime, gap: probe.reading, reigns: leaders.reigns,
             commit: commit)
@@ -118,7 +118,7 @@ struct DemoScenario: Sendable {
             progress.workers.append(try cluster.startCommand(name, arguments + options))
         }
         let noun = workers == 1 ? "worker" : "workers"
-        try printer.tell("posting \(Figures.grouped(jobs)) jobs; \(workers) \(noun) at \(Self.concurrency) jobs a time")
+        try printer.tell("posting \(Figures.grouped(jobs)) jobs; \(workers) \(noun) with \(Self.concurrency) jobs at a time")
     }
 
     /// Waits until all jobs are consumed or there is no more progress. Returns how long that took.
@@ -166,12 +166,12 @@ struct DemoScenario: Sendable {
         }
         if !progress.hasSuccessor, let reign = leaders.reigns.last, reign.since > victim.at {
             progress.hasSuccessor = true
-            try printer.tell("node \(reign.node) leads, term \(reign.term)")
+            try printer.tell("node \(reign.node) is the leader in term \(reign.term)")
         }
         if !progress.isBack, .now - victim.at > Self.absence {
             progress.isBack = true
             try cluster.start(victim.node)
-            try printer.tell("started node \(victim.node) again")
+            try printer.tell("restarted node \(victim.node)")
         }
     }
 
@@ -179,10 +179,10 @@ struct DemoScenario: Sendable {
     private func check(_ cluster: TemporaryCluster, _ progress: Progress) throws(CommandFailure) {
         try cluster.checkNodes()
         for worker in progress.workers where worker.ended != nil {
-            throw .failed("\(worker.name) ended: \(worker.lastLine)")
+            throw .failed("\(worker.name) exited: \(worker.lastLine)")
         }
         if let posting = progress.posting, let end = posting.ended, end != .exited(0) {
-            throw .failed("posting ended: \(posting.lastLine)")
+            throw .failed("the producer exited: \(posting.lastLine)")
         }
     }
 
@@ -199,10 +199,10 @@ struct DemoScenario: Sendable {
             let applied = Set(found.map(\.applied) + answers.map(\.index))
             let digests = Set(answers.map(\.digest))
             if found.count == nodes, answers.count == nodes, applied.count == 1, digests.count == 1, let index = applied.first {
-                try printer.tell("every node has applied the log up to entry \(index); their boards are equal")
+                try printer.tell("every node has applied the log up to entry \(index); their boards are identical")
                 return index
             }
-            guard .now < deadline else { throw CommandFailure.failed("the nodes' boards did not become equal in 30 s") }
+            guard .now < deadline else { throw CommandFailure.failed("the nodes' boards did not converge within 30 s") }
             try await Task.sleep(for: Self.look)
         }
     }

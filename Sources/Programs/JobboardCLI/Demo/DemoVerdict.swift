@@ -50,16 +50,16 @@ struct DemoVerdict: Equatable {
 
         var description: String {
             switch self {
-            case .notRecorded(let job): "\(job) was posted, and no worker has consumed it"
+            case .notRecorded(let job): "\(job) was posted but never consumed"
             case .recordedTwice(let job, let who): "\(job) was consumed \(who.count) times, by \(who.joined(separator: ", "))"
-            case .recordedUnknown(let job, let who): "\(job) was consumed by \(who) and never posted"
+            case .recordedUnknown(let job, let who): "\(job) was consumed by \(who) but never posted"
             case .notInLog(let job, let node): "\(job) is not consumed in the log of node \(node)"
             case .twiceInLog(let job, let times, let node): "\(job) is consumed \(times) times in the log of node \(node)"
-            case .unknownInLog(let job, let node): "\(job) is consumed in the log of node \(node) and was never posted"
+            case .unknownInLog(let job, let node): "\(job) is consumed in the log of node \(node) but was never posted"
             case .otherClaim(let job, let recorded, let logged, let node):
-                "\(job) was consumed under fence \(recorded), and under \(logged) in the log of node \(node)"
+                "\(job) was consumed under fence \(recorded), but under \(logged) in the log of node \(node)"
             case .logsDiffer(let node, let other, let event):
-                "the logs of nodes \(other) and \(node) differ from event \(event) on"
+                "the logs of nodes \(other) and \(node) diverge at event \(event)"
             case .noLog: "there is no log to check"
             }
         }

@@ -13,10 +13,10 @@ import UnixSignals
 struct GatewayCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "gateway",
-        abstract: "Serve a cluster over HTTP from a machine that runs no node.",
+        abstract: "Run a standalone HTTP gateway to a cluster.",
         discussion: """
-            Every node serves HTTP itself on its "http_port". This is for machines that run no node: it needs no data folder, \
-            and any number may run. SIGTERM and SIGINT shut it down gracefully.
+            Every node already serves HTTP on its "http_port". Use this command on machines without a node: it needs no data \
+            folder, and you can run any number of gateways. SIGTERM and SIGINT shut it down gracefully.
 
             Examples:
               jobboard gateway --config cluster.json
@@ -35,23 +35,23 @@ struct GatewayCommand: AsyncParsableCommand {
     @Option(
         name: .customLong("allow-host"),
         help: ArgumentHelp(
-            "A name under which clients may address it, besides localhost and IP addresses.", valueName: "name",
+            "A host name that clients may use, in addition to localhost and IP addresses.", valueName: "name",
             variable: "JOBBOARD_GATEWAY_ALLOW_HOST"))
     var hosts: [String] = []
 
     @Option(
         name: .customLong("allow-origin"),
         help: ArgumentHelp(
-            "The origin of web pages that may use it, such as https://tools.example.com.", valueName: "origin",
+            "An origin whose web pages may call the gateway, such as https://tools.example.com.", valueName: "origin",
             variable: "JOBBOARD_GATEWAY_ALLOW_ORIGIN"))
     var origins: [String] = []
 
-    @Flag(help: "Listen on other addresses than loopback all the same: any client that reaches the port may do everything.")
+    @Flag(help: "Allow listening on non-loopback addresses. Any client that can reach the port has full access.")
     var insecure = false
 
     func run() async throws {
         guard insecure || HostAddresses(of: host, port: Int(port)).areLoopback else {
-            throw CommandFailure.usage("would listen on \(host) without TLS; only loopback may, unless --insecure is given")
+            throw CommandFailure.usage("refusing to listen on \(host) without TLS; use a loopback address, or pass --insecure")
         }
         _ = Console.queueNotes()
         let logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: NIOLockedValueBox(.info)) })

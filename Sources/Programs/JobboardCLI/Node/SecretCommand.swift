@@ -6,7 +6,7 @@ import NodeServer
 /// `jobboard secret`.
 struct SecretCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "secret", abstract: "Create the secret by which the nodes of a cluster authenticate each other.",
+        commandName: "secret", abstract: "Create the secret that the nodes of a cluster use to authenticate each other.",
         subcommands: [New.self])
 
     struct New: AsyncParsableCommand {
@@ -14,15 +14,15 @@ struct SecretCommand: AsyncParsableCommand {
             commandName: "new",
             abstract: "Print a new secret, or write it to a new file that only you can read.",
             discussion: """
-                All nodes of a cluster have the same secret. Each reads it from the file that "secret_file" in its cluster \
-                file names. Clients don't need it.
+                All nodes of a cluster share one secret. Each node reads it from the "secret_file" named in its cluster file. \
+                Clients don't need it.
 
                 Examples:
                   jobboard secret new
                   jobboard secret new --file /etc/jobboard/secret
                 """)
 
-        @Option(help: ArgumentHelp("A new file for it, instead of standard output.", valueName: "file"))
+        @Option(help: ArgumentHelp("Write the secret to this new file instead of standard output.", valueName: "file"))
         var file: String?
 
         func run() async throws {

@@ -17,9 +17,9 @@ struct ServeCommand: AsyncParsableCommand {
         commandName: "serve",
         abstract: "Run one node.",
         discussion: """
-            Without --config: one node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With it: the node of \
-            that id in the cluster file. SIGTERM and SIGINT shut it down gracefully; SIGHUP reads "log_level" from the cluster \
-            file again.
+            Without --config, runs a single node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With \
+            --config, runs the node that --node selects from the cluster file. SIGTERM and SIGINT shut it down gracefully; \
+            SIGHUP reloads "log_level" from the cluster file.
 
             Examples:
               jobboard serve
@@ -34,47 +34,52 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
     var config: String?
 
-    @Option(help: ArgumentHelp("Which of its nodes to run.", valueName: "number", variable: "JOBBOARD_NODE"))
+    @Option(help: ArgumentHelp("The id of the node to run.", valueName: "number", variable: "JOBBOARD_NODE"))
     var node: UInt64?
 
     @Option(
         help: ArgumentHelp(
-            "The data folder; made when it is missing. Default: what the file says, else ./jobboard-data.", valueName: "folder",
+            "The data folder; created if missing. Default: the cluster file's setting, or ./jobboard-data.", valueName: "folder",
             variable: "JOBBOARD_DATA"))
     var data: String?
 
     @Flag(
         help: ArgumentHelp(
-            "The data folder may be empty although this node was a member: it then asks all other nodes for what it had "
-                + "acknowledged, before it takes part again. Has no effect on a folder that holds a log."))
+            "Rejoin the cluster after losing the data folder: the node recovers what it had acknowledged from all its "
+                + "peers before it participates again. Ignored if the folder contains a log."
+        ))
     var rejoin = false
 
     @Flag(
+        name: [.long, .customLong("begin")],
         help: ArgumentHelp(
-            "An empty data folder is that of a new cluster: the node takes part at once, and does not wait until all other nodes "
-                + "have said that theirs are empty too. Jobs may be lost when that is not so. Has no effect on a folder that "
-                + "holds a log."))
-    var begin = false
+            "Treat an empty data folder as part of a new cluster: the node participates immediately, without waiting for "
+                + "all its peers to confirm that their folders are empty too. Jobs may be lost if the cluster is not new. "
+                + "Ignored if the folder contains a log."
+        ))
+    var bootstrap = false
 
     @Flag(
         help: ArgumentHelp(
-            "Run nothing: check the cluster file against the data folder and the nodes that run, which are not disturbed. "
-                + "Exit code 2 when something is wrong."))
+            "Check the cluster file against the data folder and the running nodes, without starting a node or disturbing "
+                + "the others. Exits with code 2 if a check fails."
+        ))
     var check = false
 
     @Option(
         help: ArgumentHelp(
-            "trace, debug, info, notice, warning, error or critical. Default: what the file says, else info.", valueName: "level",
+            "trace, debug, info, notice, warning, error or critical. Default: the cluster file's setting, or info.",
+            valueName: "level",
             variable: "JOBBOARD_LOG_LEVEL")
     )
     var logLevel: LogLevel?
 
     func validate() throws {
-        if (config == nil) != (node == nil) { throw ValidationError("--config and --node go together") }
-        if check, config == nil || rejoin || begin {
-            throw ValidationError("--check goes with --config and --node, and neither with --rejoin nor with --begin")
+        if (config == nil) != (node == nil) { throw ValidationError("--config and --node must be used together") }
+        if check, config == nil || rejoin || bootstrap {
+            throw ValidationError("--check requires --config and --node, and can't be used with --rejoin or --bootstrap")
         }
-        if rejoin && begin { throw ValidationError("--rejoin excludes --begin") }
+        if rejoin && bootstrap { throw ValidationError("--rejoin and --bootstrap can't be used together") }
     }
 
     func run() async throws {
@@ -93,7 +98,7 @@ struct ServeCommand: AsyncParsableCommand {
         let gateway = gateway(configuration, number, connections, logger)
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
-            emptyLog: rejoin ? .lost : begin ? .beginning : .unexplained,
+            emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
             logger: logger, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent)
         jobboard_close_sockets_on_crash()
@@ -130,7 +135,7 @@ struct ServeCommand: AsyncParsableCommand {
         return Task {
             for await signal in signals {
                 guard signal == .sighup else {
-                    logger.notice("a signal that means nothing to a node", metadata: ["signal": "\(signal)"])
+                    logger.notice("ignoring signal", metadata: ["signal": "\(signal)"])
                     continue
                 }
                 reload(level, logger)
@@ -139,15 +144,15 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func reload(_ level: NIOLockedValueBox<Logger.Level>, _ logger: Logger) {
-        guard let config else { return logger.notice("SIGHUP: there is no cluster file to read again") }
+        guard let config else { return logger.notice("SIGHUP: no cluster file to reload") }
         do throws(ConfigurationError) {
             let new = try ClusterConfiguration.load(file: config).logLevel ?? logLevel?.level ?? Self.defaultLogLevel
             // The line is written under whichever level shows it.
             if new <= .notice { level.withLockedValue { $0 = new } }
-            logger.notice("SIGHUP: the log level was read again", metadata: ["log.level": "\(new.rawValue)"])
+            logger.notice("SIGHUP: reloaded the log level", metadata: ["log.level": "\(new.rawValue)"])
             level.withLockedValue { $0 = new }
         } catch {
-            logger.error("SIGHUP: the cluster file can't be read again", metadata: ["error.reason": "\(error)"])
+            logger.error("SIGHUP: can't reload the cluster file", metadata: ["error.reason": "\(error)"])
         }
     }
 
@@ -156,13 +161,13 @@ struct ServeCommand: AsyncParsableCommand {
         try LegacyDataFolder.refuse(folder(configuration, node))
         for weakness in configuration.secret?.weaknesses ?? [] { Console.note("jobboard: warning: \(weakness)") }
         let check = try FileCheck(configuration: configuration, node: node)
-        try Console.write("\(config): right for node \(node) of cluster \"\(configuration.cluster)\"\n")
+        try Console.write("\(config): valid for node \(node) of cluster \"\(configuration.cluster)\"\n")
         let findings = [check.folder(folder(configuration, node))] + (await check.peers())
         for finding in findings {
             try Console.write("\(finding.verdict == .wrong ? "WRONG " : "")\(finding.line)\n")
         }
         let wrong = findings.count { $0.verdict == .wrong }
-        guard wrong == 0 else { throw CommandFailure.usage("\(wrong) of the checks of the cluster file failed") }
+        guard wrong == 0 else { throw CommandFailure.usage("\(wrong) of the cluster file checks failed") }
     }
 
     private func folder(_ configuration: ClusterConfiguration, _ number: UInt64) -> String {

@@ -9,25 +9,25 @@ struct ChangeOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))
     var notBefore: JobTimestamp?
 
-    @Flag(help: "Claimable now, whatever delay the job has.")
+    @Flag(help: "Make the job claimable now, cancelling any delay.")
     var now = false
 
     @Option(
         name: .customLong("tag"), parsing: .singleValue,
-        help: ArgumentHelp("Replaces the job's tags; can be repeated up to 8 times.", valueName: "tag"))
+        help: ArgumentHelp("Replace the job's tags; can be repeated up to 8 times.", valueName: "tag"))
     var tags: [String] = []
 
     @Flag(help: "Remove the job's tags.")
     var noTags = false
 
-    @Option(help: ArgumentHelp("Trashed after this number of failures; 0: never.", valueName: "number"))
+    @Option(help: ArgumentHelp("Trash the job after this many failures; 0 means never.", valueName: "number"))
     var maxFailures: Int?
 
     func validate() throws {
-        if now, notBefore != nil { throw ValidationError("--now and --not-before exclude each other") }
-        if noTags, !tags.isEmpty { throw ValidationError("--no-tags and --tag exclude each other") }
+        if now, notBefore != nil { throw ValidationError("--now and --not-before can't be used together") }
+        if noTags, !tags.isEmpty { throw ValidationError("--no-tags and --tag can't be used together") }
         if (maxFailures ?? 0) < 0 { throw ValidationError("--max-failures can't be negative") }
-        if changes == JobChanges() { throw ValidationError("say what to change, such as --priority high") }
+        if changes == JobChanges() { throw ValidationError("specify at least one change, such as --priority high") }
     }
 
     var changes: JobChanges {

@@ -4,14 +4,14 @@ import Foundation
 
 /// The options `--dry-run` and `--yes` of commands that destroy something.
 struct ConfirmationOptions: ParsableArguments {
-    @Flag(help: "Only say what would be done.")
+    @Flag(help: "Show what would be done, without doing it.")
     var dryRun = false
 
-    @Flag(help: "Don't ask. Needed where there is no terminal.")
+    @Flag(help: "Don't ask for confirmation. Required without a terminal.")
     var yes = false
 
     func validate() throws {
-        if dryRun, yes { throw ValidationError("--dry-run and --yes exclude each other") }
+        if dryRun, yes { throw ValidationError("--dry-run and --yes can't be used together") }
     }
 
     /// Whether to go on. The user is asked, unless `--yes` was given, at the terminal itself: standard input and standard error
@@ -27,14 +27,14 @@ struct ConfirmationOptions: ParsableArguments {
         if yes { return true }
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else {
-            throw .usage("would \(deed), and there is no terminal to ask at: give --yes to do it, --dry-run to only look")
+            throw .usage("would \(deed), but there is no terminal to confirm on; pass --yes to proceed or --dry-run to preview")
         }
         defer { close(terminal) }
-        _ = Console.write(Array("About to \(deed). Go on? [y/N] ".utf8), to: terminal)
+        _ = Console.write(Array("About to \(deed). Continue? [y/N] ".utf8), to: terminal)
         var answer = [UInt8](repeating: 0, count: 256)
         let count = max(0, read(terminal, &answer, answer.count))
         let word = String(decoding: answer.prefix(count), as: UTF8.self).lowercased()
-        guard word == "y\n" || word == "yes\n" else { throw .failed("nothing was done") }
+        guard word == "y\n" || word == "yes\n" else { throw .failed("cancelled; nothing was changed") }
         return true
     }
 }

@@ -7,9 +7,9 @@ struct CredentialOptions: ParsableArguments {
     @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
     var job: JobID
 
-    @Option(help: ArgumentHelp("The name under which the job was claimed.", valueName: "name", variable: "JOBBOARD_WHO"))
+    @Option(help: ArgumentHelp("The owner name that the job was claimed under.", valueName: "name", variable: "JOBBOARD_WHO"))
     var who: String
 
-    @Option(help: ArgumentHelp("The claim's fence: refuse if the job was claimed again since.", valueName: "number"))
+    @Option(help: ArgumentHelp("The claim's fence; fails if the job has been claimed again since.", valueName: "number"))
     var fence: UInt64?
 }

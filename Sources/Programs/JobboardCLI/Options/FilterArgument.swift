@@ -5,7 +5,7 @@ import BoardRules
 struct FilterArgument: ParsableArguments {
     @Argument(
         help: ArgumentHelp(
-            "Conditions that all must hold, such as 'name^=re failures>=3'. Quote them for the shell.", valueName: "filter"))
+            "Conditions that must all match, such as 'name^=re failures>=3'. Quote them for the shell.", valueName: "filter"))
     var filter: [String] = []
 
     /// - Parameter options: conditions that were given as options. The filter must not have the same ones.

@@ -27,7 +27,7 @@ enum JSONArgument {
             // Only the value: a line feed at the end of a file is not part of it.
             return Array(bytes[try JSONReader.read(bytes).range])
         } catch {
-            throw .usage("\(option): not JSON: \(error.message); a text needs quotes, such as '\"hello\"'")
+            throw .usage("\(option): not JSON: \(error.message); a string needs quotes, such as '\"hello\"'")
         }
     }
 

@@ -11,7 +11,8 @@ struct JobSelection: ParsableArguments {
     @Option(
         name: .customLong("where"),
         help: ArgumentHelp(
-            "In place of an id: all jobs that match, as with 'jobboard bulk'. Asks first. --limit, --rate and --wait need it.",
+            "Select all matching jobs instead of one id, as with 'jobboard bulk'. Asks for confirmation. Required for "
+                + "--limit, --rate and --wait.",
             valueName: "filter"))
     var filter: String?
 
@@ -19,20 +20,20 @@ struct JobSelection: ParsableArguments {
 
     func validate() throws {
         guard let filter else {
-            if job == nil { throw ValidationError("give a job's id, or --where and a filter such as 'name=resize'") }
+            if job == nil { throw ValidationError("specify a job id, or --where with a filter such as 'name=resize'") }
             if options.limit != nil || options.rate != nil || options.wait {
-                throw ValidationError("--limit, --rate and --wait need --where")
+                throw ValidationError("--limit, --rate and --wait require --where")
             }
             return
         }
-        if job != nil { throw ValidationError("a job's id and --where exclude each other") }
+        if job != nil { throw ValidationError("a job id and --where can't be used together") }
         // An empty shell variable in place of the filter must not stand for everything.
-        if filter.allSatisfy(\.isWhitespace) { throw ValidationError("--where needs a filter such as 'name=resize'") }
+        if filter.allSatisfy(\.isWhitespace) { throw ValidationError("--where requires a filter such as 'name=resize'") }
     }
 
     /// For the commands that keep no reason when they change one job.
     func refuseReasonForOneJob() throws {
-        if job != nil, options.reason != nil { throw ValidationError("--reason needs --where") }
+        if job != nil, options.reason != nil { throw ValidationError("--reason requires --where") }
     }
 
     /// The bulk operation that is asked for; nil if the command is about one job.
@@ -50,7 +51,7 @@ struct JobSelection: ParsableArguments {
             if confirmation.dryRun || (isPurge && !confirmation.yes) {
                 let found = try await client.job(job)
                 let subject = "job \(found.id) (\(found.name), \(found.state.name))"
-                let deed = isPurge ? "delete \(subject) for good" : "\(action.name) \(subject)"
+                let deed = isPurge ? "permanently delete \(subject)" : "\(action.name) \(subject)"
                 guard try confirmation.allows(deed) else { return found }
             }
             return try await change(client, job)

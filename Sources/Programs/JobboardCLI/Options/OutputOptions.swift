@@ -7,7 +7,7 @@ struct OutputOptions: ParsableArguments {
     @Option(
         name: .shortAndLong,
         help: ArgumentHelp(
-            "How to print: table, json, jsonl or id. Default: table on a terminal, else jsonl.", valueName: "form",
+            "Output format: table, json, jsonl or id. Default: table on a terminal, otherwise jsonl.", valueName: "form",
             variable: "JOBBOARD_OUTPUT"))
     var output: OutputFormat?
 

@@ -23,7 +23,7 @@ enum ExplanationText {
         } else {
             lines.append(
                 explanation.isComplete
-                    ? "It would get nothing." : "None of the first jobs fits; there may be one further back, which a claim finds."
+                    ? "It would get nothing." : "None of the first jobs matches; a real claim may find one further back."
             )
         }
         lines += explanation.reasons.map { "  " + self.reason($0, now) }
@@ -44,7 +44,7 @@ enum ExplanationText {
         switch verdict {
         case .ready: "It can be claimed now."
         case .waiting: "It can't be claimed yet."
-        case .claimed: "A worker has it."
+        case .claimed: "It is claimed."
         case .ended: "It has left the board."
         }
     }
@@ -56,16 +56,16 @@ enum ExplanationText {
         case .delayed where reason.jobs != nil:
             return "delayed: \(jobs) of the board's jobs" + (until.isEmpty ? "" : ", the first" + until)
         case .delayed: return "delayed" + until
-        case .backoff: return "backoff: pauses after \(reason.failures ?? 0) failures or lost claims" + until
+        case .backoff: return "backoff: waiting after \(reason.failures ?? 0) failures or lost claims" + until
         case .paused: return "paused" + until + (reason.text.map { ": \($0)" } ?? "")
         case .claimed where reason.jobs != nil: return "claimed: \(jobs) of the board's jobs"
         case .claimed:
-            let end = reason.session.map { " as long as session \($0) lives" } ?? " with a lease" + until
+            let end = reason.session.map { " for as long as session \($0) is open" } ?? " with a lease" + until
             return "claimed: by \(reason.owner ?? "a worker"), fence \(reason.fence ?? 0)," + end
         case .complete: return "complete: it was consumed"
         case .trashed: return "trashed" + (reason.text.map { ": \($0)" } ?? "")
-        case .noClaimWaits: return "no_claim_waits: no worker waits for such a job at this moment"
-        case .otherJobs: return "other_jobs: \(jobs) of the board's jobs can be claimed, but not under this name or priority"
+        case .noClaimWaits: return "no_claim_waits: no worker is waiting for such a job"
+        case .otherJobs: return "other_jobs: \(jobs) of the board's jobs can be claimed, but not with this name or priority"
         case .noJobs: return "no_jobs: the board has no jobs"
         // Also what newer nodes say.
         default: return reason.kind.rawValue + until + (reason.text.map { ": \($0)" } ?? "")
@@ -73,7 +73,7 @@ enum ExplanationText {
     }
 
     private static func span(from now: JobTimestamp, to end: JobTimestamp) -> String {
-        end > now ? "in \(DurationText.say(milliseconds: end.milliseconds - now.milliseconds))" : "which is over"
+        end > now ? "in \(DurationText.say(milliseconds: end.milliseconds - now.milliseconds))" : "which has passed"
     }
 
     private static func lastClaim(_ time: JobTimestamp?, _ now: JobTimestamp) -> String {

@@ -21,7 +21,7 @@ struct JobPrinter {
     }
 
     mutating func add(_ job: Job, duplicate: Bool = false) throws(CommandFailure) {
-        if job.isGone { Console.note("job \(job.id) is gone; only what the request did to it is still known") }
+        if job.isGone { Console.note("job \(job.id) no longer exists; only the outcome of the request is known") }
         switch format {
         case .table: table.add(JobRow.cells(of: job, now: now))
         case .id: pending += Array("\(job.id)\n".utf8)

@@ -101,7 +101,7 @@ final class Bell: Sendable {
         do {
             pipe = try Spawn.pipe()
         } catch {
-            throw .failed("can't make a pipe: \(String(cString: strerror(error.code)))")
+            throw .failed("can't create a pipe: \(String(cString: strerror(error.code)))")
         }
         // Non-blocking: when the pipe is full, the thread is going to wake up anyway.
         for file in [pipe.read, pipe.write] { _ = fcntl(file, F_SETFL, O_NONBLOCK) }

@@ -30,6 +30,6 @@ final class JobRecorder: Sendable {
         writer.endLine()
         let line = writer.bytes
         let code = file.withLock { Console.write(line, to: $0) }
-        guard code == 0 else { throw .failed("the record: \(String(cString: strerror(code)))") }
+        guard code == 0 else { throw .failed("can't write the record file: \(String(cString: strerror(code)))") }
     }
 }

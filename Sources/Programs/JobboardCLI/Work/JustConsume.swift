@@ -37,7 +37,7 @@ struct JustConsume: Service {
             } catch let error as JobboardError where error.code == .cancelled {
                 return
             } catch let error as JobboardError where error.isRetriable {
-                Console.note("jobboard: claim failed, trying again: \(error)")
+                Console.note("jobboard: claim failed, retrying: \(error)")
                 do { try await Task.sleep(for: Self.pause) } catch { return }
             }
         }
@@ -53,7 +53,7 @@ struct JustConsume: Service {
                 guard error.isRetriable || error.outcome == .unknown else {
                     return Console.note("jobboard: \(job.id) was not consumed: \(error)")
                 }
-                Console.note("jobboard: consume of \(job.id), trying again: \(error)")
+                Console.note("jobboard: consume of \(job.id) failed, retrying: \(error)")
                 do { try await Task.sleep(for: Self.pause) } catch { return }
             }
         }
