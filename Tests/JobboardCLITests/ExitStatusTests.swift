@@ -63,7 +63,7 @@ import Testing
         let named = JobboardError(.unclaimable, "held by w1 until noon", owner: "w1")
         #expect(CommandFailure(named).message == "held by w1 until noon")
         let unnamed = JobboardError(.unclaimable, "it is held", owner: "w1")
-        #expect(CommandFailure(unnamed).message == "it is held (held by w1)")
+        #expect(CommandFailure(unnamed).message == "it is held (owned by w1)")
     }
 
     @Test func `a message of several lines becomes one`() {

@@ -8,7 +8,7 @@ import Testing
     @Test func `arguments that are not UTF-8 are refused, but for those of the command that is run`() throws {
         func words(_ texts: [String]) -> [[UInt8]] { texts.map { Array($0.utf8) } }
         try SystemText.check(words(["post", "é"]))
-        #expect(throws: CommandFailure.usage("argument 2 is not UTF-8: a\u{FFFD}")) {
+        #expect(throws: CommandFailure.usage("argument 2 is not valid UTF-8: a\u{FFFD}")) {
             try SystemText.check(words(["post"]) + [[0x61, 0xFF]])
         }
         try SystemText.check(words(["work", "--who", "w", "--", "x"]) + [[0xFF]])

@@ -59,16 +59,16 @@ extension Rewording {
 
     /// The rules build these messages from a subject and the limit that it exceeds.
     private static let sizes: [(String, String)] =
-        each(
+        combine(
             ["who", "a job's name", "a key", "traceparent", "an entity's kind", "an entity's name"],
             (" has 1 to % bytes", " must be 1 to % bytes"))
-        + each(
+        + combine(
             ["the reason", "the reason of a pause", "the reason of a bulk operation", "a book's name"],
             (" has at most % bytes", " must be at most % bytes"))
-        + each(
+        + combine(
             ["the details", "the result", "the progress", "an entity's details"],
             (" may have % bytes", " must be at most % bytes"))
-        + each(
+        + combine(
             [
                 "the delay", "the length of a pause", "the time to expiry", "the time for which a key is held",
                 "the time for which complete jobs are kept", "the time for which trashed jobs are kept",
@@ -79,7 +79,7 @@ extension Rewording {
             ("the longest pause after a failure" + " is at most % ms", "the longest backoff must be at most % ms"),
         ]
 
-    private static func each(_ subjects: [String], _ predicate: (String, String)) -> [(String, String)] {
+    private static func combine(_ subjects: [String], _ predicate: (String, String)) -> [(String, String)] {
         subjects.map { ($0 + predicate.0, $0 + predicate.1) }
     }
 
