@@ -1,6 +1,6 @@
 /// What nodes and clients must know about a command without carrying it out: whom and what it names, how large it is, and what it
 /// needs. Budgets, admission, retries and tools for damaged logs go by these facts alone, so a new command needs one row in
-/// `Command.facts` and no change in any of them.
+/// `Command.facts`, a place in `Command.isInternal`, and no change in any of them.
 package struct CommandFacts: Sendable {
     /// What the answer is, if the command is not refused.
     package enum Answer: Sendable, Equatable {
@@ -106,6 +106,16 @@ extension Command {
                 jsonBytes: entity.details.count,
                 fixedGrowth: StateCost.entity + entity.textBytes - entity.details.count)
         case .expireSession: CommandFacts(answer: .session)
+        }
+    }
+
+    /// Only a leader proposes it, and it is refused from clients. There is no `default`, so that a new command must decide.
+    package var isInternal: Bool {
+        switch self {
+        case .expireSession, .stepBulk: true
+        case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
+            .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register:
+            false
         }
     }
 }

@@ -148,12 +148,4 @@ extension Command {
     var opensSession: Bool {
         if case .openSession = self { true } else { false }
     }
-
-    /// Only a leader proposes it.
-    var isInternal: Bool {
-        switch self {
-        case .expireSession, .stepBulk: true
-        default: false
-        }
-    }
 }
