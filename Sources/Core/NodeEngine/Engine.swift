@@ -5,8 +5,8 @@ import WireFormat
 
 /// One whole node without I/O: consensus, the boards, and the requests that wait for them.
 ///
-/// The engine passes each input to the value that owns the state concerned, and turns decisions into effects. The owners know
-/// nothing of each other.
+/// The engine passes each input to the value that owns the state concerned, and turns decisions into effects. No owner keeps a
+/// reference to another; one that needs another gets it as an argument, as `ClaimQueue.admit` gets `NoOpAnswers`.
 ///
 /// A *turn* is one call of `step` with all inputs that have arrived since the last one. The engine handles all of them before
 /// it seals a block and starts a read round. So the busier the node is, the less each command costs.

@@ -2,7 +2,7 @@
 ///
 /// All of them together are the table of budgets (`Budget.all`): `Docs/Budgets.md` prints it, `NodeStatus.budgets` reports
 /// from it, and the limits of decoders, queues and invariants are derived from it, so that they add up. A limit is enforced
-/// before the cost arises (DESIGN.md, section 9a).
+/// before the cost arises.
 package struct Budget: Sendable, Hashable {
     /// What a limit counts.
     package enum Unit: String, Sendable {
