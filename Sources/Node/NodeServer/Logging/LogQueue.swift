@@ -90,7 +90,8 @@ package final class LogQueue: @unchecked Sendable {
     }
 
     private func write() {
-        while let bytes = next() { put(bytes) }
+        // After an error the lines are lost, since there is nowhere else to report it.
+        while let bytes = next() { _ = BlockingOutput.write(bytes, to: file) }
     }
 
     /// Takes all waiting lines, followed by a line about dropped ones if there are any. Blocks while there is nothing to write;
@@ -114,25 +115,6 @@ package final class LogQueue: @unchecked Sendable {
             state.byteCount = 0
             state.untold = 0
             return bytes
-        }
-    }
-
-    /// Writes all bytes, however long the reader takes. After an error they are lost, since there is nowhere else to report it.
-    private func put(_ bytes: [UInt8]) {
-        bytes.withUnsafeBytes { all in
-            var rest = all[...]
-            while !rest.isEmpty {
-                let part = UnsafeRawBufferPointer(rebasing: rest)
-                let count = Foundation.write(file, part.baseAddress, part.count)
-                if count < 0, errno == EAGAIN {
-                    // Another process that shares the file has made it non-blocking.
-                    var ready = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
-                    _ = poll(&ready, 1, -1)
-                } else if count < 0, errno != EINTR {
-                    return
-                }
-                rest = rest.dropFirst(max(0, count))
-            }
         }
     }
 }
