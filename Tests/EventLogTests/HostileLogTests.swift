@@ -36,7 +36,7 @@ import Testing
     }
 
     private static func superblock(
-        sequence: UInt64 = 9, incarnation: UInt32 = 9, durable: UInt64 = 1, notes: SuperblockNotes? = nil
+        sequence: UInt64 = 9, incarnation: UInt32 = 9, durable: UInt64 = 1, notes: SuperblockNotes = Self.notes()
     ) -> Superblock {
         Superblock(identity: me, sequence: sequence, incarnation: incarnation, durable: durable, notes: notes)
     }
@@ -99,7 +99,6 @@ import Testing
             #expect(Self.isRefused(try Self.folder(superblock: Self.superblock(notes: notes))), "\(notes)")
         }
         #expect(Self.isRefused(try Self.folder(superblock: Self.superblock(durable: .max))))
-        #expect(Self.isRefused(try Self.folder(superblock: Self.superblock(durable: .max, notes: Self.notes()))))
         #expect(Self.isRefused(try Self.folder(superblock: Self.superblock(sequence: far))))
     }
 

@@ -20,17 +20,17 @@ import Testing
         #expect(hex(superblock[4080..<4096]) == Golden.superblock2Digest)
     }
 
-    /// A folder of an earlier version. Its superblock has neither the last entry nor the vote.
-    @Test func `a superblock of format1 is read`() throws {
+    /// Treating it as damage would rebuild the superblock, and lose what only it records.
+    @Test func `a superblock of format 1 is refused, and the folder stays unchanged`() throws {
         let disk = SimulatedDisk()
-        let (log, _) = try open(disk)
-        let entries = chain(3)
-        try log.append([write(entries, state: HardState(term: 1, vote: NodeID(3)))])
+        try open(disk).0.close()
         let slot = bytes(hex: Golden.superblock) + [UInt8](repeating: 0, count: 4080 - 56) + bytes(hex: Golden.superblockDigest)
         try disk.overwrite("superblock", at: 0, slot + [UInt8](repeating: 0, count: 4096))
-        let recovery = try open(disk).1
-        #expect(recovery.entries == entries.map(\.summary) && recovery.hardState == HardState(term: 1, vote: NodeID(3)))
-        #expect(recovery.incarnation == 2 && recovery.damage == nil)
+        let writes = disk.counters.writes
+        let error = try #require(throws: EventLogError.self) { _ = try open(disk) }
+        #expect(error.code == .older && error.description.contains("format 1"), "\(error)")
+        #expect(code { _ = try EventLog.scan(disk) { _ in true } } == .older)
+        #expect(disk.counters.writes == writes)
     }
 
     @Test func `a batch starts on a page with these bytes`() throws {

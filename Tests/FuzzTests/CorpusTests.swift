@@ -27,8 +27,6 @@ import Testing
         #expect(try Corpus.holds(noted, as: "notes", of: "superblock"))
         #expect(try Corpus.holds(Array(noted[..<560] + noted[4096..<4656]), as: "notes", of: "superblock-sealed"))
         #expect(try Corpus.holds(LogFolderMaker.samplePatch, as: "patch", of: "patches"))
-        let fields = LogFolderMaker.superblockFields
-        #expect(try Corpus.holds(fields(2) + fields(1), as: "fields", of: "superblock-sealed"))
         for (offset, block) in LogFolderMaker.sampleBlocks.enumerated() {
             #expect(try Corpus.holds(block, as: "\(offset)", of: "block"))
             #expect(try Corpus.holds(block, as: "\(offset)", of: "block-sealed"))

@@ -11,7 +11,7 @@ extension EventLog {
         } catch {
             throw EventLogError(error)
         }
-        if let what = file.newer { throw EventLogError.newer(what, in: FileNames.superblock) }
+        if let refusal = file.refusal { throw refusal }
         guard let found = file.newest else {
             throw EventLogError(.damaged, "both copies in \(FileNames.superblock) are damaged")
         }

@@ -7,6 +7,8 @@ package struct EventLogError: Error, Sendable, Equatable, CustomStringConvertibl
         case wrongMembership
         /// A newer version wrote the folder in a format that this version does not know; nothing in it was changed.
         case newer
+        /// The folder has a format that is too old for this version; nothing in it was changed.
+        case older
         /// Bytes that were acknowledged are unreadable, or files are missing.
         case damaged
         /// The block is in the log but can't be read. `EventLog.repair` may restore it.

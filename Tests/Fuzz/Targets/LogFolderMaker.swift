@@ -8,8 +8,12 @@ package enum LogFolderMaker {
     static let options = EventLogOptions(segmentBytes: 8 << 10)
     private static let pageBytes = 4096
 
-    /// Two copies with valid digests; the one with the higher sequence number is current.
-    package static let superblock = slot(superblockFields(2)) + slot(superblockFields(1))
+    /// The superblock of a new log, which constrains the segments least.
+    package static let superblock: [UInt8] = {
+        let disk = SimulatedDisk()
+        promised { try EventLog.open(on: disk, identity: identity, options: options).0.close() }
+        return disk.contents("superblock") ?? []
+    }()
 
     /// Consecutive blocks. The compressed one is made by hand, since another LZ4 version may produce other bytes.
     package static let sampleBlocks = sampleEntries.map(\.block) + [compressedBlock]
@@ -89,20 +93,6 @@ package enum LogFolderMaker {
         let disk = corruptSample()
         write(patch, to: "patch-00000001", on: disk)
         return disk
-    }
-
-    /// The first fields of a superblock copy; see `EventLog/Superblock/Superblock.swift`.
-    package static func superblockFields(_ sequence: UInt64) -> [UInt8] {
-        var bytes = [UInt8](repeating: 0, count: 48) + Array(Digests.cluster.utf8)
-        bytes.put(Array("supr".utf8), at: 0)
-        bytes.put(1 as UInt32, at: 4)
-        bytes.put(sequence, at: 8)
-        bytes.put(BlockCodec.clusterTag(Digests.cluster), at: 16)
-        bytes.put(identity.node, at: 24)
-        bytes.put(1 as UInt32, at: 32)
-        bytes.put(UInt32(Digests.cluster.utf8.count), at: 36)
-        bytes.put(1 as UInt64, at: 40)
-        return bytes
     }
 
     /// One copy of a superblock: the fields, zeros, and the digest.

@@ -17,7 +17,7 @@ struct FolderOpening: Equatable {
 struct FolderOpenings {
     private(set) var all: [FolderOpening]
 
-    /// The openings in the superblock; none without a superblock, or if it has format 1.
+    /// The openings in the superblock; none without a superblock.
     init(_ superblock: Superblock?) {
         all = []
         guard let superblock, let notes = superblock.notes else { return }

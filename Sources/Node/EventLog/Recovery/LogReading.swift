@@ -23,7 +23,7 @@ struct LogReading {
             // Read the superblock first: every segment that it names then exists, even if a running node adds more.
             var folder = try LogFolder(on: disk)
             let superblock = folder.hasSuperblock ? try SuperblockFile(on: disk) : SuperblockFile([])
-            if let what = superblock.newer { throw EventLogError.newer(what, in: FileNames.superblock) }
+            if let refusal = superblock.refusal { throw refusal }
             folder = try LogFolder(on: disk)
             let segments = try folder.openSegments(on: disk)
             let owner = try Owner(superblock, segments, on: disk, expected: identity, isFileThere: folder.hasSuperblock)

@@ -2,8 +2,7 @@ import Consensus
 
 /// The owner of the folder, how often it was opened, and how far its log is known to be durable.
 ///
-/// The file has two copies of 4 KiB, which are written alternately, so that a torn write leaves one intact. `SuperblockNotes` and
-/// `Membership` exist since format 2; format 1 has zeros there:
+/// The file has two copies of 4 KiB, which are written alternately, so that a torn write leaves one intact. Each has:
 ///
 ///     0  magic "supr"   8  sequence   24  node          36  name's length   48     name     2560   membership
 ///     4  format        16  cluster    32  incarnation   40  durable         304    notes    3632   own openings
@@ -18,7 +17,7 @@ struct Superblock: Equatable {
     static let lastIncarnation = UInt32(Int32.max)
     private static let lastSequence = UInt64(Int64.max)
     private static let magic: UInt32 = 0x7270_7573
-    private static let newestFormat: UInt32 = 2
+    private static let format: UInt32 = 2
     private static let nameOffset = 48
     private static let notesOffset = 304
     private static let metOffset = 2032
@@ -33,7 +32,7 @@ struct Superblock: Equatable {
     var incarnation: UInt32
     /// The last frame known to be durable when this copy was written.
     var durable: UInt64
-    /// Nil if the copy has format 1, which is still read but no longer written.
+    /// Nil only while a lost superblock is rebuilt, before its first copy is written.
     var notes: SuperblockNotes?
     /// The members of the cluster; nil until a node has opened the folder.
     var membership: Membership?
@@ -45,12 +44,13 @@ struct Superblock: Equatable {
     var slot: Int { Int(sequence % 2) }
 
     func encoded() -> [UInt8] {
+        guard let notes else { fatalError("a superblock without notes") }
         var slot = [UInt8](repeating: 0, count: Self.slotBytes)
         slot.withUnsafeMutableBytes { bytes in
             let name = Array(identity.cluster.utf8)
             invariant(name.count <= Self.maxNameBytes, "a cluster name of \(name.count) bytes")
             bytes.put(Self.magic, at: 0)
-            bytes.put(UInt32(notes == nil ? 1 : 2), at: 4)
+            bytes.put(Self.format, at: 4)
             bytes.put(sequence, at: 8)
             bytes.put(BlockCodec.clusterTag(identity.cluster), at: 16)
             bytes.put(identity.node, at: 24)
@@ -58,7 +58,7 @@ struct Superblock: Equatable {
             bytes.put(UInt32(name.count), at: 36)
             bytes.put(durable, at: 40)
             UnsafeMutableRawBufferPointer(rebasing: bytes[Self.nameOffset...]).copyBytes(from: name)
-            notes?.write(to: bytes, at: Self.notesOffset)
+            notes.write(to: bytes, at: Self.notesOffset)
             if let membership {
                 membership.write(to: bytes, at: Self.membershipOffset)
                 met.write(to: bytes, at: Self.metOffset, membership)
@@ -74,6 +74,8 @@ struct Superblock: Equatable {
         case whole(Superblock)
         /// The digest is valid, but this version does not know the content; the associated value describes it.
         case newer(String)
+        /// The digest is valid, but the copy has format 1, which no release has written.
+        case older
         case damaged
     }
 
@@ -82,36 +84,29 @@ struct Superblock: Equatable {
         guard bytes.count == slotBytes, bytes.integer(at: 0) == magic else { return .damaged }
         guard Hashing.digest(bytes.part(0..<digestOffset)) == bytes.digest(at: digestOffset) else { return .damaged }
         let format: UInt32 = bytes.integer(at: 4)
-        guard format <= Self.newestFormat else { return .newer("a superblock of format \(format)") }
-        guard let copy = decode(bytes, format) else { return .damaged }
+        guard format <= Self.format else { return .newer("a superblock of format \(format)") }
+        guard format != 1 else { return .older }
+        guard format == Self.format, let copy = decode(bytes) else { return .damaged }
         // Every byte must be as this version writes it, so that newer versions can use the bytes that are zero now.
         let isExact = copy.encoded().withUnsafeBytes { $0.elementsEqual(bytes) }
         return isExact ? .whole(copy) : .newer("a superblock with unknown fields")
     }
 
-    private static func decode(_ bytes: UnsafeRawBufferPointer, _ format: UInt32) -> Superblock? {
-        var notes: SuperblockNotes?
-        if format == 2 {
-            notes = SuperblockNotes(bytes, at: notesOffset)
-            if notes == nil { return nil }
-        } else if format != 1 {
-            return nil
-        }
+    private static func decode(_ bytes: UnsafeRawBufferPointer) -> Superblock? {
+        guard let notes = SuperblockNotes(bytes, at: notesOffset) else { return nil }
         let count = Int(bytes.integer(at: 36, as: UInt32.self))
         guard count <= maxNameBytes else { return nil }
         guard let name = String(validating: bytes.part(nameOffset..<nameOffset + count), as: UTF8.self) else { return nil }
         var copy = Superblock(
             identity: LogIdentity(cluster: name, node: bytes.integer(at: 24)), sequence: bytes.integer(at: 8),
             incarnation: bytes.integer(at: 32), durable: bytes.integer(at: 40), notes: notes,
-            membership: notes == nil ? nil : Membership(bytes, at: membershipOffset))
-        if notes != nil {
-            copy.history = OpeningHistory(bytes, at: historyOffset)
-            if let membership = copy.membership { copy.met = MetOpenings(bytes, at: metOffset, membership) }
-        }
+            membership: Membership(bytes, at: membershipOffset))
+        copy.history = OpeningHistory(bytes, at: historyOffset)
+        if let membership = copy.membership { copy.met = MetOpenings(bytes, at: metOffset, membership) }
         // A superblock is only created after the first frame is durable, and `opened` never exceeds what was durable then.
-        guard copy.durable > 0, notes.map({ $0.opened <= copy.durable }) ?? true else { return nil }
+        guard copy.durable > 0, notes.opened <= copy.durable else { return nil }
         // Otherwise the next copy, which lists this opening among the earlier ones, would be invalid.
-        guard notes?.earlier.last.map({ $0.incarnation < copy.incarnation }) ?? true else { return nil }
+        guard notes.earlier.last.map({ $0.incarnation < copy.incarnation }) ?? true else { return nil }
         return copy.sequence <= lastSequence && copy.incarnation <= lastIncarnation ? copy : nil
     }
 }

@@ -4,8 +4,13 @@ struct SuperblockFile {
     var newest: Superblock?
     /// Both copies are intact, so no newer one was lost.
     var isCertain = false
-    /// Describes content that this version does not know, if a copy has any.
-    var newer: String?
+    /// Set if a copy is intact but this version can't read it. The folder must then stay unchanged.
+    var refusal: EventLogError?
+
+    private static let older = EventLogError(
+        .older,
+        "\(FileNames.superblock) has format 1, from a development build older than any release, and can't be read; "
+            + "use that build or an empty data folder, nothing was changed")
 
     init(on disk: any Disk) throws(DiskError) {
         let file = try disk.open(FileNames.superblock, create: false)
@@ -20,7 +25,8 @@ struct SuperblockFile {
             for start in [0, Superblock.slotBytes] where start + Superblock.slotBytes <= bytes.count {
                 switch Superblock.read(slot: bytes.part(start..<start + Superblock.slotBytes)) {
                 case .whole(let copy): copies.append(copy)
-                case .newer(let what): newer = what
+                case .newer(let what): refusal = .newer(what, in: FileNames.superblock)
+                case .older: refusal = Self.older
                 case .damaged: break
                 }
             }

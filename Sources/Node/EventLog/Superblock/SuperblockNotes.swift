@@ -1,6 +1,6 @@
 import Consensus
 
-/// The state of the log when a superblock of format 2 was written. It contains a second copy of everything that a single corrupt
+/// The state of the log when a superblock was written. It contains a second copy of everything that a single corrupt
 /// frame could destroy.
 ///
 ///     0   hard state     136  first segment     160  size of the last segment's file
