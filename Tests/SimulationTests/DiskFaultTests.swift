@@ -44,11 +44,7 @@ import Testing
     }
 
     @Test(arguments: [1, 3]) func `a node that is short of descriptors waits for them and ends for nothing`(nodes: Int) throws {
-        let plan = Self.plan {
-            $0.scarcityEvery = 150
-            $0.fullDiskEvery = 100_000
-        }
-        let coverage = try Self.run(plan, nodes: nodes, seeds: 1...20)
+        let coverage = try Self.run(Self.plan { $0.scarcityEvery = 150 }, nodes: nodes, seeds: 1...20)
         for point in [CoveragePoint.scarcities, .scarcityWaits] { #expect(coverage[point] > 0, "\(point.rawValue)") }
         #expect(coverage[.starts] == UInt64(20 * nodes), "no node exits for lack of descriptors")
     }
@@ -102,8 +98,6 @@ import Testing
         for point in [CoveragePoint.repairs, .blocksRepaired] { #expect(coverage[point] > 0, "\(point.rawValue)") }
     }
 
-    /// With 2 nodes, seeds 6 and 21 corrupt a range with a block's whole header when they were found, and seed 39 corrupted
-    /// adjacent ranges.
     @Test(arguments: [2, 3, 5]) func `a block that is corrupt on every node is put together from all copies`(nodes: Int) throws {
         let plan = Self.plan {
             $0.sharedCorruptionEvery = 1000

@@ -6,7 +6,7 @@ import PeerProtocol
 import Testing
 import WireFormat
 
-/// A leader's only snapshot is corrupt, and no peer has a copy.
+/// A node must not be left without a snapshot, even if its only one is corrupt and no peer has a copy.
 @Suite struct LostSnapshotTests {
     private static let peers = [NodeID(2), NodeID(3)]
     private static let tag = BlockCodec.clusterTag("three")
@@ -14,6 +14,7 @@ import WireFormat
     private var engine: Engine
     private let snapshot: SnapshotReference
     private var time: UInt64 = 0
+    private var isDiskStalled = false
 
     init() throws { try self.init(isReleased: false) }
 
@@ -39,7 +40,7 @@ import WireFormat
         ) { _, _ in [entry] }
     }
 
-    /// Runs one turn, and further turns for its writes, which complete at once.
+    /// Runs one turn, and further turns for its writes, which complete at once unless the disk is stalled.
     private mutating func step(_ inputs: EngineInput..., after milliseconds: UInt64 = 0) -> [EngineEffect] {
         time += milliseconds
         var all: [EngineEffect] = []
@@ -49,6 +50,7 @@ import WireFormat
             engine.step(next, at: Moment(monotonic: time, wall: 1_700_000_000_000 + time), into: &effects)
             next = effects.compactMap { if case .persist(let write) = $0 { .persisted(upTo: write.number) } else { nil } }
             all += effects
+            if isDiskStalled { break }
         }
         return all
     }
@@ -132,6 +134,29 @@ import WireFormat
         #expect(marks(step(.tick, agreed, after: 100)) == 0)
         #expect(asked(step(.snapshotCorrupted(1, snapshot))) == nil, "there is a pause")
         #expect(asked(step(.snapshotCorrupted(1, snapshot), agreed, after: 5000)) == NodeID(2))
+    }
+
+    /// A follower applies committed entries before its own disk has them. After a crash, its log must still reach a snapshot.
+    @Test(arguments: [false, true])
+    func `the log is released only up to a snapshot that the durable log reaches`(isDiskStalled: Bool) throws {
+        var node = try Self(isReleased: false)
+        node.isDiskStalled = isDiskStalled
+        var last = node.snapshot.last
+        var released: [LogIndex] = []
+        for index in 2...3 as ClosedRange<LogIndex> {
+            let mark = BlockCodec.seal(
+                EntryDraft(
+                    kind: .snapshotMark, term: 1, index: index, time: last.time, firstCommand: 0, commandCount: 0,
+                    parent: last.digest, payload: []), cluster: Self.tag)
+            let append = AppendEntries(
+                term: 1, previousIndex: last.index, previousTerm: 1, previousDigest: last.digest, commit: index, entries: [mark])
+            _ = node.step(node.from(NodeID(2), .appendEntries(append)))
+            try #require(node.engine.state.index == index)
+            last = mark.summary
+            let taken = SnapshotReference(last: last, digest: Digest(high: index, low: 0))
+            for case .release(let through) in node.step(.snapshotTaken(taken, storedBytes: 100)) { released.append(through) }
+        }
+        #expect(released == (isDiskStalled ? [1, 1] : [1, 2]))
     }
 
     @Test(arguments: [false, true])

@@ -48,8 +48,8 @@ import Testing
         }
     }
 
-    /// When pre-votes also used datagrams, the old leader was elected again within 8 s with each of these seeds.
-    @Test(arguments: [(3, 15), (3, 16), (3, 18), (3, 19), (5, 12)] as [(Int, UInt64)])
+    /// If pre-votes also used datagrams, the old leader would be elected again in some of these runs.
+    @Test(arguments: [3, 5], 1...20 as ClosedRange<UInt64>)
     func `a leader without streams gives way and does not come back`(nodes: Int, seed: UInt64) throws {
         var run = try Run(seed: seed, nodes: nodes)
         let (successor, wins) = try run.watch()

@@ -23,12 +23,11 @@ struct ClusterSetup {
         settings.limits.timersPerBlock = 4
         // Dead clients leave sessions behind and hostile clients open more. A full table would refuse new sessions.
         settings.limits.sessions = 200
-        var slices = SplitMix64(seed: seed ^ 0x534c_4943)
-        settings.limits.namesAtOnce = Int(slices.below(4))
-        settings.nameRecords = 1 + Int(slices.below(3))
+        settings.limits.namesAtOnce = Int(random.below(4))
+        settings.nameRecords = 1 + Int(random.below(3))
         // No key gets old enough in a run to be forgotten.
-        settings.limits.idempotencyKeys = 8 << Int(slices.below(7))
-        settings.limits.bulkChanges = 1 + Int(slices.below(4))
+        settings.limits.idempotencyKeys = 8 << Int(random.below(7))
+        settings.limits.bulkChanges = 1 + Int(random.below(4))
         // They take memory, of which some nodes have little.
         (settings.limits.bulkOperations, settings.limits.endedBulkOperations) = (6, 2)
         if smallBudgets > 0 { settings.drawSmallBudgets(from: smallBudgets) }

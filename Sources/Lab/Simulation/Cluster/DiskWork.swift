@@ -18,11 +18,11 @@ struct DiskWork {
 
     mutating func order(_ write: LogWrite) { writes.append(write) }
 
-    /// `isExact`: writes that are ordered during the sync wait for the next one, as on a real disk.
-    mutating func startSync(isExact: Bool) {
+    /// Writes that are ordered during the sync wait for the next one, as on a real disk.
+    mutating func startSync() {
         isSyncing = true
         sync += 1
-        covered = isExact ? writes.count : .max
+        covered = writes.count
     }
 
     /// The running sync ends at another time than planned.

@@ -42,14 +42,14 @@ extension SimulatedCluster {
         return true
     }
 
-    /// Spares are prepared ahead, as on a real node, but only in runs with full disks: otherwise existing seeds would change.
+    /// Spares are prepared ahead, as on a real node.
     var logOptions: EventLogOptions {
-        EventLogOptions(segmentBytes: setup.segmentBytes, readySpares: plan.fullDiskEvery > 0 ? 2 : 0)
+        EventLogOptions(segmentBytes: setup.segmentBytes, readySpares: 2)
     }
 
     /// Does what the disk thread does besides writing: prepares the next segments and tells the node its headroom.
     mutating func checkFreeSpace(at node: Int) throws {
-        guard plan.fullDiskEvery > 0, let log = nodes[node].log else { return }
+        guard let log = nodes[node].log else { return }
         // A paused process checks later.
         guard time >= nodes[node].faults.freeAt else { return }
         if log.wantsSpare() {

@@ -5,10 +5,8 @@ import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {
-    /// In every third run each node has a small memory limit of its own. Drawn from a separate random stream, so that existing
-    /// seeds don't change.
-    mutating func drawMemoryLimits(seed: UInt64) {
-        var random = SplitMix64(seed: seed ^ 0x6d65_6d6f_7279)
+    /// In every third run each node has a small memory limit of its own.
+    mutating func drawMemoryLimits() {
         guard random.below(3) == 0 else { return }
         for node in nodes.indices { nodes[node].memoryBytes = (9 + random.below(12)) << 10 }
     }

@@ -220,7 +220,7 @@ extension SimulatedCluster {
     }
 
     private mutating func startSync(_ node: Int) {
-        nodes[node].work.startSync(isExact: plan.syncsOverlap > 0)
+        nodes[node].work.startSync()
         var duration = 1 + random.below(2 * plan.syncTime)
         if random.below(1000) < plan.slowSyncs {
             report.coverage.add(.slowSyncs)

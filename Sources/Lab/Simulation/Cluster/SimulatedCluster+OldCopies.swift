@@ -5,8 +5,6 @@ import NodeEngine
 import NodeStorage
 
 /// Data folders that are replaced by old copies, and the handshakes between nodes that detect this.
-///
-/// Nodes exchange handshakes only in runs with this fault; otherwise existing seeds would change.
 extension SimulatedCluster {
     /// A real node's folder grows older every five minutes.
     static var growthPause: UInt64 { 600_000 }
@@ -69,7 +67,7 @@ extension SimulatedCluster {
 
     /// Whether two nodes have completed a handshake, so that messages between them arrive. If not, plans one.
     mutating func haveMet(_ node: Int, _ other: Int) -> Bool {
-        guard plan.oldCopyEvery > 0, !network.haveMet(node, other) else { return true }
+        guard !network.haveMet(node, other) else { return true }
         if network.beginGreeting(node, other) {
             queue.plan(.greeting(node, other), at: time + 1 + random.below(2 * plan.delay))
         }

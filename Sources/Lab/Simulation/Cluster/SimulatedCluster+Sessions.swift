@@ -8,8 +8,7 @@ extension SimulatedCluster {
     private static let heartbeatConnections: UInt64 = 250
 
     /// In every third run clients have sessions that own claims.
-    mutating func drawSessions(seed: UInt64) {
-        var random = SplitMix64(seed: seed ^ 0x5e55_1045)
+    mutating func drawSessions() {
         guard random.below(3) == 0 else { return }
         let ttl = 1000 + UInt32(random.below(500))
         for client in clients.indices {

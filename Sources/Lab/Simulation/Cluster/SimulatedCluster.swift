@@ -64,29 +64,20 @@ package struct SimulatedCluster {
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }
-        // A separate random stream, so that existing seeds don't change: in every third run clients claim by name.
-        var names = SplitMix64(seed: seed ^ 0x4e41_4d82)
-        if names.below(3) == 0 {
-            for client in clients.indices { clients[client].choices.names = SplitMix64(seed: names.next()) }
-        }
-        // The same for pauses, settings, keys and follow-up jobs.
-        var boards = SplitMix64(seed: seed ^ 0x424f_4152)
-        if boards.below(3) == 0 {
-            for client in clients.indices { clients[client].choices.board = SplitMix64(seed: boards.next()) }
-        }
-        var bulk = SplitMix64(seed: seed ^ 0x4255_4c4b)
-        if bulk.below(3) == 0 {
-            for client in clients.indices { clients[client].bulk.random = SplitMix64(seed: bulk.next()) }
-        }
-        var keys = SplitMix64(seed: seed ^ 0x4b45_5953)
-        if keys.below(2) == 0 {
-            for client in clients.indices { clients[client].idempotency.random = SplitMix64(seed: keys.next()) }
+        // Some runs have claims by name; pauses, settings, keys and follow-up jobs; bulk operations; or idempotency keys.
+        let (names, boards) = (random.below(3) == 0, random.below(3) == 0)
+        let (bulk, keys) = (random.below(3) == 0, random.below(2) == 0)
+        for client in clients.indices {
+            if names { clients[client].choices.names = SplitMix64(seed: random.next()) }
+            if boards { clients[client].choices.board = SplitMix64(seed: random.next()) }
+            if bulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
+            if keys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
         }
         checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count)
         report = SimulationReport(seed: seed)
         self.random = random
-        drawMemoryLimits(seed: seed)
-        drawSessions(seed: seed)
+        drawMemoryLimits()
+        drawSessions()
         for node in nodes {
             if node.clock.skew != Int64(plan.clocksAhead) { report.coverage.add(.skewedClocks) }
             if node.clock.rate != 1000 { report.coverage.add(.driftingClocks) }
@@ -167,7 +158,7 @@ package struct SimulatedCluster {
             let inputs = try requests(in: bytes, on: connection)
             guard case .request(let reference, let request) = inputs.last else { return }
             // A paused process finds the request in its socket later.
-            if time < nodes[node].faults.pausedUntil, plan.requestsWait > 0, nodes[node].isRunning {
+            if time < nodes[node].faults.pausedUntil, nodes[node].isRunning {
                 return queue.plan(happening, at: nodes[node].faults.pausedUntil)
             }
             checker.freshReads.asked(request, reference, at: node, committed: checker.committed.count)

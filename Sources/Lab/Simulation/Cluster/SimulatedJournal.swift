@@ -4,8 +4,7 @@ import EventLog
 import NodeEngine
 import NodeStorage
 
-/// The event journal of a simulated node. It has a disk and random choices of its own, so that runs without journals don't
-/// change.
+/// The event journal of a simulated node. It has its own disk.
 struct SimulatedJournal {
     /// Small enough that watches read old events from the journal, and enough for those that the journal can lack after a
     /// crash: the rest of a page.

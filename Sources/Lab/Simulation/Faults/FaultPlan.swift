@@ -66,15 +66,10 @@ package struct FaultPlan: Sendable, Equatable {
     /// Not 0: nodes have small budgets, drawn from this seed.
     package var smallBudgets: UInt64 = 0
 
-    // Not faults, but the speed and order of I/O.
+    // Not faults, but the speed of I/O.
 
     /// The usual delay of a message, in microseconds. Each delay is drawn from 0 to twice this value.
     package var delay: UInt64 = 200
-    /// 1: writes ordered while a sync is running wait for the next one. 0: the running sync covers them.
-    package var syncsOverlap: UInt64 = 0
-    /// 1: requests to a paused process are delivered when it resumes. 0: they are lost.
-    package var requestsWait: UInt64 = 0
-
     /// The usual duration of a sync, in microseconds. Each duration is drawn from 0 to twice this value.
     package var syncTime: UInt64 = 300
 
@@ -107,32 +102,21 @@ package struct FaultPlan: Sendable, Equatable {
         clockJumpEvery = every(4000, oneIn: 4)
         clockSkew = sometimes(10_000)
         clockDrift = sometimes(50, oneIn: 4)
-        // New kinds of faults draw from separate random streams, so that they don't change what existing seeds do.
-        var later = SplitMix64(seed: random.state ^ 0x5354_5245_414d)
-        if later.below(4) == 0 { streamCutEvery = 300 + later.below(4000) }
-        var pace = SplitMix64(seed: random.state ^ 0x5041_4345)
-        if pace.below(4) > 0 { syncsOverlap = 1 }
-        if pace.below(4) > 0 { requestsWait = 1 }
-        if later.below(4) == 0 { diskErrorEvery = 300 + later.below(4000) }
-        if later.below(4) == 0 { fullDiskEvery = 300 + later.below(6000) }
-        if later.below(3) == 0 { corruptionEvery = 300 + later.below(6000) }
-        deepPowerLoss = later.below(2)
-        if later.below(4) == 0 { emptyingEvery = 1000 + later.below(8000) }
-        var clocks = SplitMix64(seed: random.state ^ 0x434c_4f43_4b53)
-        if clocks.below(8) == 0 { clocksAhead = 60_000 << clocks.below(8) }
-        var shared = SplitMix64(seed: random.state ^ 0x5348_4152_4544)
-        if shared.below(4) == 0 { sharedCorruptionEvery = 500 + shared.below(4000) }
-        var strangers = SplitMix64(seed: random.state ^ 0x5354_524e_4752)
-        if strangers.below(3) == 0 { hostility = 2 + strangers.below(80) }
-        if strangers.below(3) == 0 { smallBudgets = 1 + strangers.below(1 << 32) }
-        var surroundings = SplitMix64(seed: random.state ^ 0x5343_4152_4345)
-        if surroundings.below(4) == 0 { scarcityEvery = 300 + surroundings.below(5000) }
-        if surroundings.below(4) == 0 { deadStreamEvery = 300 + surroundings.below(5000) }
-        var backups = SplitMix64(seed: random.state ^ 0x4f4c_4443_4f50)
-        if backups.below(4) == 0 { oldCopyEvery = 300 + backups.below(3000) }
-        var starts = SplitMix64(seed: random.state ^ 0x5354_4152_5453)
-        if starts.below(4) == 0 { lateStarts = 1 + starts.below(1500) }
-        if starts.below(8) == 0 { unreadableSnapshots = 100 + starts.below(800) }
+        streamCutEvery = every(4000, oneIn: 4)
+        deadStreamEvery = every(5000, oneIn: 4)
+        diskErrorEvery = every(4000, oneIn: 4)
+        fullDiskEvery = every(6000, oneIn: 4)
+        scarcityEvery = every(5000, oneIn: 4)
+        corruptionEvery = every(6000, oneIn: 3)
+        oldCopyEvery = every(3000, oneIn: 4)
+        deepPowerLoss = random.below(2)
+        hostility = random.below(3) == 0 ? 2 + random.below(80) : 0
+        smallBudgets = sometimes(1 << 32, oneIn: 3)
+        lateStarts = sometimes(1500, oneIn: 4)
+        if random.below(4) == 0 { emptyingEvery = 1000 + random.below(8000) }
+        if random.below(4) == 0 { sharedCorruptionEvery = 500 + random.below(4000) }
+        if random.below(8) == 0 { unreadableSnapshots = 100 + random.below(800) }
+        if random.below(8) == 0 { clocksAhead = 60_000 << random.below(8) }
     }
 
     /// All faults with their names, so that `Shrinking` can leave out one after another.
