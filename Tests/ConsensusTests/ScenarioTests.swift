@@ -21,17 +21,50 @@ import Testing
     @Test(arguments: names) func `the exchange is as written`(_ name: String) throws {
         let file = Self.folder.appending(path: name)
         let written = try String(contentsOf: file, encoding: .utf8)
-        let happened = ScenarioPlayer.play(written)
+        let happened = try ScenarioPlayer.play(written)
         if ProcessInfo.processInfo.environment["UPDATE_SCENARIOS"] == "1" {
             try happened.write(to: file, atomically: true, encoding: .utf8)
         }
         #expect(happened == written, "\(name) differs; run with UPDATE_SCENARIOS=1 and review the difference")
     }
+
+    /// `UPDATE_SCENARIOS=1` must not record a misspelled command as one that does nothing.
+    @Test func `an unknown command is an error`() {
+        #expect(throws: ScenarioPlayer.UnknownCommand(name: "delivr")) { try ScenarioPlayer.play("cluster 3\ndelivr 1 2\n") }
+    }
 }
 
 /// Runs one script and returns it with the actual responses in place of the expected ones.
+///
+/// Messages and writes wait until a command lets them through. Nodes are numbered from 1; a line that starts with `#` is a
+/// comment.
+///
+///     cluster 3           Start nodes 1 to 3 with empty logs.
+///     times-out 1         Advance the clock of node 1 until its election timeout expires.
+///     elapse 100          Advance all clocks by 100 ms. `elapse 100 2`: only the clock of node 2.
+///     sync 1              Complete the pending writes of node 1.
+///     deliver             Deliver the waiting messages, but not the replies to them. `deliver 1`: only those from node 1.
+///                         `deliver 1 2`: from node 1 to node 2. `deliver * 2`: from any node to node 2.
+///     drop 1 2            Discard waiting messages, selected as for `deliver`.
+///     run                 Complete writes and deliver messages until none is left.
+///     propose 1 x         Propose an entry with the payload "x" at node 1, if it leads.
+///     read 1 7            Start a linearizable read with the number 7 at node 1.
+///     lost 2 1            Tell node 2 that its connection to node 1 is closed.
+///     compact 1           Take a snapshot of what node 1 has applied, and release its log up to there.
+///     fetch 3             Complete the snapshot fetch that node 3 has started.
+///     crash 1             Stop node 1. Its pending writes and the messages to and from it are lost.
+///     restart 1           Start node 1 from its disk.
+///     headroom 1 ample    Report the free disk space of node 1, as a `DiskHeadroom`.
+///     shutdown 1          Ask node 1 to stop gracefully; a leader transfers its leadership.
+///     cut 3               Discard messages to and from node 3 when they are delivered.
+///     heal 3              End that cut.
+///     show                Print the role, term, commit index and log of each running node.
 enum ScenarioPlayer {
-    static func play(_ text: String) -> String {
+    struct UnknownCommand: Error, Equatable {
+        let name: String
+    }
+
+    static func play(_ text: String) throws(UnknownCommand) -> String {
         var harness = ReplicaHarness()
         var result: [String] = []
         var skipping = false
@@ -48,7 +81,7 @@ enum ScenarioPlayer {
                 result.append(line)
             } else {
                 result.append(line)
-                perform(line.split(separator: " ").map(String.init), on: &harness)
+                try perform(line.split(separator: " ").map(String.init), on: &harness)
                 result.append("----")
                 result += harness.transcript.take()
             }
@@ -57,7 +90,7 @@ enum ScenarioPlayer {
         return result.joined(separator: "\n") + "\n"
     }
 
-    private static func perform(_ words: [String], on harness: inout ReplicaHarness) {
+    private static func perform(_ words: [String], on harness: inout ReplicaHarness) throws(UnknownCommand) {
         func node(_ offset: Int) -> NodeID { NodeID(UInt64(words[offset])!) }
         func matches(_ envelope: ReplicaHarness.Envelope) -> Bool {
             (words.count < 2 || words[1] == "*" || envelope.from == node(1)) && (words.count < 3 || envelope.to == node(2))
@@ -83,7 +116,7 @@ enum ScenarioPlayer {
         case "cut": harness.setCut(node(1), true)
         case "heal": harness.setCut(node(1), false)
         case "show": show(&harness)
-        default: harness.transcript.add("no such command: \(words[0])")
+        default: throw UnknownCommand(name: words[0])
         }
     }
 
