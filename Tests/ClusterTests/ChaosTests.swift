@@ -6,23 +6,40 @@ import Testing
     /// CHAOS_SECONDS sets the duration, and CHAOS_SEED the seed.
     private static let environment = ProcessInfo.processInfo.environment
 
+    private struct Report: Decodable {
+        let good: Bool
+        let limits: String?
+        let faults: [String: Int]
+    }
+
+    /// Runs chaos, and checks that nothing went wrong although nodes were killed and paused.
+    private func chaos(_ arguments: [String]) throws -> Report {
+        let result = try TestCluster.run(lab: ["chaos", "--json"] + arguments)
+        try #require(result.status == 0, "\(result.output)\n\(result.errors)")
+        let report = try JSONDecoder().decode(Report.self, from: Data(result.output.utf8))
+        #expect(report.good)
+        for fault in ["kills", "stops"] { #expect(report.faults[fault, default: 0] > 0, "no \(fault): \(result.errors)") }
+        return report
+    }
+
+    /// A run ends with about 15 s without faults, so 35 s leave 20 s for them. The seed cuts off the leader, kills all nodes,
+    /// pauses the leader, and leaves a node behind until it needs a snapshot.
     @Test(.timeLimit(.minutes(130))) func `clients see one board whatever breaks`() throws {
-        let seconds = Self.environment["CHAOS_SECONDS"] ?? "75"
-        let seed = Self.environment["CHAOS_SEED"] ?? "20"
-        let result = try TestCluster.run(lab: ["chaos", "--seconds", seconds, "--seed", seed])
-        #expect(result.status == 0, "\(result.output)\n\(result.errors)")
-        #expect(result.output.contains("verdict   GOOD"))
+        let seconds = Self.environment["CHAOS_SECONDS"] ?? "35"
+        let seed = Self.environment["CHAOS_SEED"] ?? "30893"
+        let report = try chaos(["--seconds", seconds, "--seed", seed])
         // Without permission for namespaces, the run only sends signals. It reports that, and it is not a failure of the nodes.
-        if let limits = result.output.split(separator: "\n").first(where: { $0.hasPrefix("limits") }) {
+        if let limits = report.limits {
             print("chaos: \(limits)")
+        } else {
+            #expect(report.faults["cuts", default: 0] > 0)
         }
     }
 
+    /// 30 s is the shortest run that `chaos` accepts.
     @Test(.timeLimit(.minutes(5))) func `signals alone need no namespaces`() throws {
-        let result = try TestCluster.run(lab: ["chaos", "--loopback", "--seconds", "30", "--nodes", "3", "--seed", "1"])
-        #expect(result.status == 0, "\(result.output)\n\(result.errors)")
-        #expect(result.output.contains("limits    only signals"))
-        #expect(result.output.contains("SIG"), "something was broken: \(result.output)")
+        let report = try chaos(["--loopback", "--seconds", "30", "--nodes", "3", "--seed", "30893"])
+        #expect(report.limits?.contains("only signals") == true)
     }
 
     @Test(.timeLimit(.minutes(5))) func `nothing is left of a run that is interrupted`() throws {
