@@ -64,9 +64,45 @@ import WireFormat
         let leader = try #require(status.leader)
         cluster.kill(Int(leader))
         let posted = try await client.post(NewJob(name: "second"), timeout: .seconds(30))
-        #expect(!posted.duplicate, "the retry of a lost answer is told apart from a second post")
+        #expect(!posted.duplicate)
         #expect(try await client.count() == 2)
         await client.shutdown()
+    }
+
+    @Test(.timeLimit(.minutes(5))) func `a post whose response dies with the leader creates one job`() async throws {
+        let cluster = try await TestCluster(nodes: 3)
+        let observer = try JobboardClient(nodes: cluster.addresses)
+        _ = try await observer.post(NewJob(name: "first"), board: "other", timeout: .seconds(30))
+        let leader = Int(try #require(try await observer.status().leader))
+        // The poster knows only the proxy, which acts as a load balancer in front of the leader.
+        let proxy = try await TamperingProxy()
+        proxy.pass(to: cluster.clientPorts[leader - 1])
+        var configuration = JobboardClient.Configuration(endpoints: [.hostname("127.0.0.1", port: proxy.port)])
+        (configuration.followsLeader, configuration.learnsNodes) = (false, false)
+        let poster = try JobboardClient(configuration)
+        _ = try await poster.post(NewJob(name: "opens the session"), board: "other", timeout: .seconds(30))
+
+        proxy.dropReplies(true)
+        let connections = proxy.counts.connections
+        async let retried = poster.post(NewJob(name: "once"), timeout: .seconds(120))
+        try await eventually("the post is applied") { try await observer.count() == 1 }
+        cluster.kill(leader)
+        var successor = leader
+        try await eventually("another node leads") {
+            successor = try await observer.status().leader.map { Int($0) } ?? leader
+            return successor != leader
+        }
+        proxy.dropReplies(false)
+        proxy.pass(to: cluster.clientPorts[successor - 1])
+
+        let posted = try await retried
+        #expect(proxy.counts.connections > connections, "the response must come from the retry")
+        #expect(!posted.duplicate, "a retry gets the original response, unlike a second post of the same job")
+        var jobs: [JobID] = []
+        for try await job in observer.jobs(matching: JobsQuery(board: "default", limit: 10)) { jobs.append(job.id) }
+        #expect(jobs == [posted.job.id])
+        await poster.shutdown()
+        await observer.shutdown()
     }
 
     @Test(.timeLimit(.minutes(2))) func `a leader that is stopped hands over before it ends`() async throws {

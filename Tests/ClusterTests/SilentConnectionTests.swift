@@ -16,7 +16,7 @@ import Testing
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 1...5 { _ = try await client.post(NewJob(name: "before-\(number)"), timeout: .seconds(30)) }
         try Self.raiseLimit(to: 6 * Self.flood + 512)
-        let ports = cluster.peerPorts + cluster.addresses.compactMap { Int($0.split(separator: ":").last ?? "") }
+        let ports = cluster.peerPorts + cluster.clientPorts
         try #require(ports.count == 6)
         var sockets: [Int32] = []
         defer { for socket in sockets { close(socket) } }

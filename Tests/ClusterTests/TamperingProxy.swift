@@ -2,13 +2,14 @@ import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 
-/// Passes TCP connections on to a port on loopback, and can alter the data that the dialler sends.
+/// Passes TCP connections on to a port on loopback, and can alter what the dialler sends or drop the replies.
 final class TamperingProxy: Sendable {
     private struct State {
         var target = 0
         var connections = 0
         var mask: [UInt8]?
         var tampered = 0
+        var dropsReplies = false
     }
 
     let port: Int
@@ -42,6 +43,11 @@ final class TamperingProxy: Sendable {
     /// Alters the next bytes from the dialler with this mask, once.
     func tamper(_ mask: [UInt8]) {
         state.withLockedValue { $0.mask = mask }
+    }
+
+    /// Whether to discard all bytes from the target to the dialler.
+    func dropReplies(_ drops: Bool) {
+        state.withLockedValue { $0.dropsReplies = drops }
     }
 
     /// How many connections were accepted, and how often bytes were altered.
@@ -78,7 +84,8 @@ final class TamperingProxy: Sendable {
                     state.withLockedValue { $0.connections += 1 }
                     try dialled.pipeline.syncOperations.addHandler(
                         Passing(to: onward) { bytes in TamperingProxy.alter(&bytes, state) })
-                    try onward.pipeline.syncOperations.addHandler(Passing(to: dialled) { _ in })
+                    try onward.pipeline.syncOperations.addHandler(
+                        Passing(to: dialled) { bytes in if state.withLockedValue({ $0.dropsReplies }) { bytes.clear() } })
                 }
                 .flatMap { dialled.setOption(.autoRead, value: true) }
                 .whenComplete { result in

@@ -54,6 +54,7 @@ final class TestCluster {
     var folder: URL { URL(filePath: cluster.folder.path) }
     var addresses: [String] { cluster.addresses }
     var peerPorts: [Int] { cluster.description.nodes.map(\.peerPort) }
+    var clientPorts: [Int] { cluster.description.nodes.map(\.clientPort) }
     func dataFolder(_ node: Int) -> URL { URL(filePath: cluster.dataFolder(of: node)) }
 
     /// `errors`: where the node's standard error goes, if not into a file. `descriptors`: a limit that the node can't raise.
