@@ -61,7 +61,10 @@ extension Command {
             case .claim(_, _, _, _, let key): key
             case .claimNext(let want): want.session
             case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
-            default: nil
+            // No default: a command that is left out would put its token in the log.
+            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
+                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession:
+                nil
             }
         }
         set {
@@ -75,7 +78,9 @@ extension Command {
             case .openOwningSession(_, let who, let ttl): self = .openOwningSession(newValue, who: who, ttlMilliseconds: ttl)
             case .closeOwningSession: self = .closeOwningSession(newValue)
             case .register(let entity, _): self = .register(entity, newValue)
-            default: break
+            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
+                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession:
+                break
             }
         }
     }
