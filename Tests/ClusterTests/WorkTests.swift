@@ -99,7 +99,7 @@ import Testing
         for _ in 0..<3 { _ = try await post() }
         let result = try await run("timeout 60 \"$0\" work --nodes $1 --who w --until-idle 1s -- \"$2\"", script.path)
         #expect(result.status == 1)
-        let line = "jobboard: failed: can't start \(script.path): No such file or directory; the job was given back\n"
+        let line = "jobboard: failed: can't start \(script.path): No such file or directory; the job was abandoned\n"
         #expect(result.errors == line)
         #expect(try await client.count(state: .trashed) == 0)
         #expect(try await client.count(state: .unclaimed) == 2)

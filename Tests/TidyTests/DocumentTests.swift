@@ -6,7 +6,7 @@ struct DocumentTests {
     private static let libraries = [
         "deque": "swift-collections", "heap": "swift-collections", "ordered": "swift-collections", "crypto": "swift-crypto",
         "logging": "Logging", "metrics": "Metrics", "lifecycle": "ServiceLifecycle", "signals": "UnixSignals", "nio": "NIO",
-        "argumentParser": "ArgumentParser", "liblz4": "liblz4", "Histogram": "hdrhistogram",
+        "argumentParser": "ArgumentParser", "liblz4": "liblz4", "histogram": "hdrhistogram", "http": "Hummingbird",
     ]
 
     /// The targets that ship and what the manifest lets them import.
@@ -14,14 +14,12 @@ struct DocumentTests {
         var found: [String: Set<String>] = [:]
         let manifest = SourceTree.files.first { $0.path == "Package.swift" }!
         let code = manifest.lines.map { $0.drop { $0 == " " } }.filter { !$0.hasPrefix("//") }.joined()
-        let shipped = code.split(separator: ".testTarget(")[0]
-        for piece in shipped.replacing(".systemLibrary(", with: "Target(").split(separator: "arget(name: \"").dropFirst() {
-            let name = String(piece.prefix { $0 != "\"" })
-            // What follows is settings.
-            let end =
-                ["path:", "exclude:", "swiftSettings"].compactMap { piece.firstRange(of: $0)?.lowerBound }.min() ?? piece.endIndex
-            let words = piece[..<end].dropFirst(name.count).split { !$0.isLetter && !$0.isNumber && $0 != "-" }.map(String.init)
-            found[name] = Set(words.compactMap { libraries[$0] ?? ($0.first!.isUppercase && $0 != "T" ? $0 : nil) })
+        let shipped = code.split(separator: "tests(\"BoardRulesTests\"")[0]
+        let declaration = #/(?:module|program|arget|systemLibrary)\((?:name: )?"(\w+)"(.*?)(?:\)|path:|exclude:)/#
+        for match in shipped.matches(of: declaration) {
+            let words = match.output.2.split { !$0.isLetter && !$0.isNumber }.map(String.init)
+            let ours = words.filter { $0.first!.isUppercase || ["values", "engine", "node"].contains($0) }
+            found[String(match.output.1)] = Set(ours + words.compactMap { libraries[$0] })
         }
         return found
     }

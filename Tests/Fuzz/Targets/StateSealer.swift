@@ -1,7 +1,7 @@
 import BoardState
 import WireFormat
 
-/// Appends the correct last record to the bytes of a state. Written from the description in `NodeEngine/Snapshots/SnapshotFormat.swift`.
+/// Appends the correct last record to the bytes of a state. Written from the description in `SnapshotFormat.swift`.
 struct StateSealer {
     private let bytes: UnsafeRawBufferPointer
     private var offset = 8

@@ -128,7 +128,7 @@ struct WorkCommand: AsyncParsableCommand {
         await client.shutdown()
         switch failure {
         case nil: break
-        case let trouble as JobboardWorker.CannotRun: throw CommandFailure.failed("\(trouble); the job was given back")
+        case let trouble as JobboardWorker.CannotRun: throw CommandFailure.failed("\(trouble); the job was abandoned")
         case let error?: throw error
         }
     }
