@@ -16,7 +16,8 @@ import WireFormat
         var expected: [String] = []
         var widths = [320, 640, 1280][...]
         for try await job in client.jobs(states: [.complete]) {
-            let (width, fence) = (try #require(widths.popFirst()), try #require(job.fence))
+            let next = widths.popFirst()
+            let (width, fence) = (try #require(next), try #require(job.fence))
             #expect(job.result == Array(#"{"done":true}"#.utf8))
             expected += ["hello-worker resizes cat.png to \(width), fence \(fence)", "\(job.id) is COMPLETE"]
         }

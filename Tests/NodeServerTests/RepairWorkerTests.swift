@@ -6,6 +6,7 @@ import Logging
 import NIOConcurrencyHelpers
 import NodeEngine
 import NodeStorage
+import PeerProtocol
 import Testing
 import WireFormat
 

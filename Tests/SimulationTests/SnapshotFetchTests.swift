@@ -1,5 +1,6 @@
 import Consensus
 import NodeEngine
+import PeerProtocol
 import Testing
 import WireFormat
 

@@ -5,7 +5,7 @@ package import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
-package import Primitives
+import Primitives
 import ServiceLifecycle
 
 /// The HTTP interface: a client of the cluster that speaks HTTP and JSON with others, on an event loop of its own.

@@ -1,5 +1,6 @@
 import Consensus
 import NodeServer
+import PeerProtocol
 import WireFormat
 
 extension FuzzTarget {

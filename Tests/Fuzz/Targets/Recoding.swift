@@ -1,5 +1,5 @@
 import Consensus
-package import PeerProtocol
+import PeerProtocol
 package import WireFormat
 
 /// Decodes a body and encodes the result. Each value has one encoding, but for parts that are skipped, so this must give the same

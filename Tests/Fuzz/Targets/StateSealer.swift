@@ -1,4 +1,5 @@
 import BoardState
+import NodeEngine
 import WireFormat
 
 /// Appends the correct last record to the bytes of a state. Written from the description in `SnapshotFormat.swift`.
