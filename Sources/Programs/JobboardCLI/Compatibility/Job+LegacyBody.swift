@@ -8,7 +8,7 @@ extension Job {
     /// them null. Nothing is added under an idempotency key, where every repetition must print the same.
     func withLegacyBody(from client: JobboardClient, key: String?, _ format: OutputFormat) async -> Job {
         guard key == nil, format == .json || format == .jsonl,
-            let stored = try? await client.job(id, board: board), stored.position == position
+            let stored = try? await client.job(id, board: board, timeout: .seconds(1)), stored.position == position
         else { return self }
         var job = self
         job.details = stored.details

@@ -16,6 +16,8 @@ enum LegacyBoardLookup {
 
     /// The board that has the job; nil unless exactly one has it.
     static func board(of id: JobID, through client: JobboardClient, consistency: ReadConsistency) async throws -> String? {
+        // One read settles a miss. It throws on a cluster with too many boards to search, which also bounds the loop.
+        _ = try await client.findJob(id, consistency: consistency)
         var found: [String] = []
         var next: String? = ""
         while let first = next, found.count < 2 {
