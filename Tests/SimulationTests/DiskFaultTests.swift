@@ -121,10 +121,14 @@ import Testing
     }
 
     @Test func `corrupt snapshots are found and repaired`() throws {
-        let coverage = try Self.run(Self.plan { $0.corruptionEvery = 200 }, nodes: 3, seeds: 1...150)
-        for point in [CoveragePoint.corruptSnapshots, .snapshotCorruptionFound, .snapshotsRepaired] {
-            #expect(coverage[point] > 0, "\(point.rawValue)")
+        // A damaged node is spared further corruption, so it must come late enough for snapshots to exist.
+        let plan = Self.plan { $0.corruptionEvery = 2000 }
+        var missing: Set<CoveragePoint> = [.corruptSnapshots, .snapshotCorruptionFound, .snapshotsRepaired]
+        for seed in 1...600 as ClosedRange<UInt64> where !missing.isEmpty {
+            let coverage = try Self.run(plan, nodes: 3, seeds: [seed])
+            missing = missing.filter { coverage[$0] == 0 }
         }
+        #expect(missing.isEmpty)
     }
 
     @Test func `power loss tears writes and loses names`() throws {

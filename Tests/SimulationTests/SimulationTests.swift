@@ -23,9 +23,9 @@ import Testing
             .corruptBits, .corruptSnapshots, .snapshotCorruptionFound, .unidentifiedSnapshots, .snapshotsRepaired,
             .readOnlyRefusals, .oldCopies, .runningCopies, .oldCopiesFound, .folderErrors,
         ]
-        // Points that need peers.
+        // Points that need peers. A lone node refuses writes before its spares run out, so it hardly ever waits for space.
         let social: Set<CoveragePoint> =
-            nodes == 1 ? [.snapshotInstalls, .emptyLogs, .beginnings, .repairs, .blocksRepaired] : []
+            nodes == 1 ? [.snapshotInstalls, .emptyLogs, .beginnings, .repairs, .blocksRepaired, .fullDiskWaits] : []
         let missing = sweep.neverMet.filter { !rare.contains($0) && !social.contains($0) }
         #expect(missing.isEmpty, "no run of \(nodes) nodes met \(missing.map(\.rawValue))")
     }

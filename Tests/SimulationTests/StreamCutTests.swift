@@ -29,6 +29,15 @@ import Testing
             cluster.nodes[node].engine.map { $0.replica.isLeader && $0.replica.isTermStartCommitted } == true
         }
 
+        /// Runs until the leader has an entry that it can't commit. While its clients only wait, it has no reason to step down.
+        mutating func advanceUntilStuck() throws {
+            let end = cluster.time + 60_000_000
+            while let replica = cluster.nodes[leader].engine?.replica, replica.commit == replica.log.lastIndex {
+                try #require(cluster.time < end, "no client writes")
+                try cluster.advance(until: cluster.time + 10_000)
+            }
+        }
+
         /// Runs for 8 s. Returns after how many milliseconds another node led and had committed its first entry, and how often
         /// the old leader was elected again.
         mutating func watch() throws -> (successor: UInt64?, wins: Int) {
@@ -52,6 +61,7 @@ import Testing
     @Test(arguments: [3, 5], 1...20 as ClosedRange<UInt64>)
     func `a leader without streams gives way and does not come back`(nodes: Int, seed: UInt64) throws {
         var run = try Run(seed: seed, nodes: nodes)
+        try run.advanceUntilStuck()
         let (successor, wins) = try run.watch()
         // The leader steps down 1 to 2 s after its last commit, and the others elect a leader within another second or two.
         #expect(wins == 0)
