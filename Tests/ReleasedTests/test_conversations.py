@@ -8,6 +8,15 @@ from releases import NUMBERED, load, program
 from steps import Conversation
 
 
+def allow_bodies(step):
+    """0.1.0 printed null for these fields, and 8e58e42 their values. Today's commands print the values."""
+    if step.get("run", [""])[0] in ("extend", "abandon", "consume") and isinstance(step.get("out"), list):
+        for job in step["out"]:
+            if isinstance(job, dict):
+                job.update({key: "<any>" for key in ("details", "result") if job.get(key, "") is None})
+    return step
+
+
 class Conversations(unittest.TestCase):
     def replay(self, name, differences):
         for release in NUMBERED:
@@ -18,7 +27,7 @@ class Conversations(unittest.TestCase):
     @staticmethod
     def check_steps(steps, cluster):
         talk = Conversation(cluster)
-        return [line for step in steps for line in talk.check(step)]
+        return [line for step in steps for line in talk.check(allow_bodies(step))]
 
     def test_command_line(self):
         self.replay("commands", self.check_steps)
