@@ -56,7 +56,7 @@ import WireFormat
         try cluster.start(3)
         let log = cluster.folder.appending(path: "node-3.log")
         try await eventually("it says that it has lost its log") {
-            try String(contentsOf: log, encoding: .utf8).contains("log is lost or was never created")
+            try String(contentsOf: log, encoding: .utf8).contains(/has lost its log|log is lost/)
         }
         // Node 1 gets no majority with its help.
         try await eventually("it waits for node 2 alone") {

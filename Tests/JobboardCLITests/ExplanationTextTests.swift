@@ -15,7 +15,7 @@ import WireFormat
         #expect(
             ExplanationText.text(of: explanation, now: Self.now) == """
                 It can't be claimed yet.
-                  backoff: pauses after 3 failures or lost claims until 1970-01-01T00:18:10.000Z, in 1m 30s
+                  backoff: waiting after 3 failures or lost claims until 1970-01-01T00:18:10.000Z, in 1m 30s
                   no_claim_waits: no worker is waiting for such a job
                 jobs ahead      at least 512000
                 waiting claims  0

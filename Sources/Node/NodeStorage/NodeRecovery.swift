@@ -112,7 +112,9 @@ package struct NodeRecovery {
                 return
             }
             if reason.isEmpty {
-                let why = damagedSnapshots.isEmpty ? "no snapshot reaches there" : damagedSnapshots.joined(separator: "; ")
+                let why =
+                    damagedSnapshots.isEmpty
+                    ? "no snapshot covers the entries before it" : damagedSnapshots.joined(separator: "; ")
                 reason = "the log begins after entry \(recovery.base.index), and \(why)"
             }
             if isAlone { throw EventLogError(.damaged, reason) }

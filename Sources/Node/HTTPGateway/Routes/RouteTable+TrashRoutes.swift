@@ -39,7 +39,7 @@ extension RouteTable {
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/force-release", operation: "releaseJob",
-            summary: "Releases a claimed job, whoever owns it; for operators.", body: Schemas.release,
+            summary: "Releases a claimed job, regardless of its owner; for operators.", body: Schemas.release,
             answers: [.json("The job.", Schemas.job)], refusals: ["not_found", "not_claimed", "too_large", "unavailable"]
         ) { request, services in
             .job(
