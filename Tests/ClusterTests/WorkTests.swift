@@ -104,7 +104,8 @@ import Testing
         #expect(try await client.count(state: .trashed) == 0)
         #expect(try await client.count(state: .unclaimed) == 2)
         let again = try await run("timeout 60 \"$0\" work --nodes $1 --who w --until-idle 1s -- \"$2\"", script.path)
-        #expect(again.status == 2 && again.errors == "jobboard: usage: can't run \(script.path)\n")
+        #expect(again.status == 2)
+        #expect(again.errors == "jobboard: usage: can't run \(script.path): not found or not executable\n")
     }
 
     @Test func `a lack of descriptors makes the worker pause, and harms no job`() async throws {

@@ -13,7 +13,7 @@ struct RootCommand: AsyncParsableCommand {
             way, and checks that every job was consumed exactly once.
 
             Basic use:
-              jobboard serve                                    one node on loopback, in ./jobboard-data
+              jobboard serve                                    one node on loopback
               jobboard post resize --details '{"width":640}'    prints the job
               jobboard work --who me -- ./resize.sh             runs a command for each job
 

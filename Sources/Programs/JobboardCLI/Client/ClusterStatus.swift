@@ -118,7 +118,7 @@ enum ClusterStatus {
         let changes = LeaderChanges.merged(reports.compactMap(\.status?.leaderChanges)).filter { $0.reason != .start }
         return changes.suffix(3).map { change in
             let time = RFC3339.text(JobTimestamp(milliseconds: Int64(clamping: change.at)))
-            return "node \(change.leader) became leader at \(time): \(change.reason.name)\n"
+            return "node \(change.leader) became leader at \(time) (reason: \(change.reason.name))\n"
         }.joined()
     }
 

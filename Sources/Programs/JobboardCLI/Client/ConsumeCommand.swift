@@ -8,7 +8,7 @@ import WireFormat
 struct ConsumeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "consume",
-        abstract: "Finish a claimed job, which removes it from the board.",
+        abstract: "Mark a claimed job as complete.",
         discussion: """
             Examples:
               jobboard consume 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812

@@ -93,7 +93,9 @@ struct WorkCommand: AsyncParsableCommand {
         signal(SIGCHLD, SIG_DFL)
         let ignoresHangup = Hangup.isIgnored
         let words = SystemText.lastArguments(command)
-        if let program = words.first, Spawn.find(program) == nil { throw CommandFailure.usage("can't run \(command[0])") }
+        if let program = words.first, Spawn.find(program) == nil {
+            throw CommandFailure.usage("can't run \(command[0]): not found or not executable")
+        }
         // A log line that waits for the reader of standard error would hold up a job's verdict, and the end of the worker.
         _ = Console.queueNotes()
         let thread = try CommandThread()
