@@ -48,7 +48,7 @@ extension JobsQuery {
 }
 
 extension JobsQuery.Cursor {
-    /// A cursor from its text; nil unless the text is hexadecimal, as that of every page is.
+    /// A cursor from its text; nil unless the text is hexadecimal, like every page's cursor.
     @available(*, deprecated, message: "import Jobboard, where this can't fail and the node checks the text")
     public init?(text: some StringProtocol) {
         guard !text.isEmpty, text.allSatisfy(\.isHexDigit) else { return nil }

@@ -4,7 +4,7 @@
 public struct BulkOperation: Sendable, Equatable {
     /// How far an operation has come.
     @nonexhaustive public enum State: UInt8, Sendable, CaseIterable {
-        /// It goes on by itself, also after a change of the leader.
+        /// It continues automatically, even after a leader change.
         case running = 1
         /// It has looked at all jobs, or has changed as many as it was to.
         case done = 2
