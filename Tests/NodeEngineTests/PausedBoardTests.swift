@@ -45,11 +45,14 @@ import WireFormat
     }
 
     @Test func `a resumed board serves claims by name while its index of names is still being built`() throws {
-        var node = try LoneEngine { $0.nameRecords = 1 }
-        try node.turn((0..<8).map { _ in node.post("other") } + [node.post("a"), node.post("b")])
+        var node = try LoneEngine {
+            $0.limits.namesAtOnce = 1
+            $0.nameRecords = 1
+        }
+        try node.turn((0..<8).map { _ in node.post("other") } + [node.post("a"), node.post("b"), node.post("other")])
         try node.turn([node.write(Self.pause())])
         // The first could take all jobs, so the second is looked at only after the first has begun the index.
-        let claims = [node.claim("a", count: 10), node.claim("b")]
+        let claims = [node.claim("a", count: 11), node.claim("b")]
         try node.turn(claims)
         try node.turn([node.write(.resume(board: "default", name: nil, .all))])
         #expect(Set(served(&node)) == Set(claims.map(\.client)))
