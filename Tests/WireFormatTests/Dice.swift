@@ -202,6 +202,7 @@ struct Dice: RandomNumberGenerator {
                 .waitForEnd(board: text(), job: jobID(), milliseconds: small()),
                 .watch(board: maybe { $0.text() }, after: maybe { $0.cursor() }, filter: filter()), .cancel(number()),
                 .heartbeat(SessionToken(high: number(), low: number())),
+                .transferLeadership(term: number(), to: maybe { $0.number() }),
             ]
     }
 

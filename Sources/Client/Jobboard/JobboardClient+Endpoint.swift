@@ -6,8 +6,8 @@ extension JobboardClient {
         /// The port that a node uses unless the cluster file names another.
         public static let defaultPort = 7201
 
-        let host: String
-        let port: Int
+        package let host: String
+        package let port: Int
 
         /// An endpoint from a host name or a numeric address; an IPv6 address goes without brackets.
         public static func hostname(_ host: String, port: Int = defaultPort) -> Endpoint {

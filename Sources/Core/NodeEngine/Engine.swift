@@ -158,6 +158,7 @@ package struct Engine: Sendable {
                 effects.append(.reply(client, .failed(error)))
             }
         case .heartbeat(let token): takeHeartbeat(token, client)
+        case .transferLeadership(let term, let node): transferLeadership(of: term, to: node.map { NodeID($0) }, client)
         case .cancel(let request):
             cancel(ClientReference(connection: client.connection, request: request))
         }

@@ -79,6 +79,8 @@ package enum Work: Sendable {
     case read(Query, fresh: Bool)
     /// Only the leader answers it.
     case heartbeat(SessionToken)
+    /// Safe to repeat, since only the leader of this term acts on it.
+    case transferLeadership(term: UInt64, to: UInt64?)
     case waitForClaimable(board: String, wait: Int64)
     case waitForEnd(board: String, job: JobID, wait: Int64)
     /// The state machine's own request: opens a session for a lane.
@@ -87,7 +89,7 @@ package enum Work: Sendable {
     /// How long the node may park the request.
     var wait: Int64 {
         switch self {
-        case .write, .read, .heartbeat, .openSession: 0
+        case .write, .read, .heartbeat, .transferLeadership, .openSession: 0
         case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait): wait
         }
     }
@@ -98,7 +100,7 @@ package enum Work: Sendable {
         switch self {
         case .write(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
-        case .read, .heartbeat, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .read, .heartbeat, .transferLeadership, .waitForClaimable, .waitForEnd, .openSession: nil
         }
     }
 
@@ -107,7 +109,7 @@ package enum Work: Sendable {
         switch self {
         case .write, .claimNext, .heartbeat, .openSession: true
         case .read(_, let fresh): fresh
-        case .waitForClaimable, .waitForEnd: false
+        case .transferLeadership, .waitForClaimable, .waitForEnd: false
         }
     }
 
@@ -116,7 +118,7 @@ package enum Work: Sendable {
         switch self {
         case .claimNext(let claim, _): claim.who
         case .write(.claim(_, _, let who, _, _)): who
-        case .write, .read, .heartbeat, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .write, .read, .heartbeat, .transferLeadership, .waitForClaimable, .waitForEnd, .openSession: nil
         }
     }
 
@@ -124,7 +126,7 @@ package enum Work: Sendable {
     var changes: Bool {
         switch self {
         case .write, .claimNext, .openSession: true
-        case .read, .heartbeat, .waitForClaimable, .waitForEnd: false
+        case .read, .heartbeat, .transferLeadership, .waitForClaimable, .waitForEnd: false
         }
     }
 }

@@ -6,13 +6,28 @@ struct LeadershipTransfer: Sendable, Equatable {
     var isAsked = false
 }
 
+/// Why a leader can't begin the transfer that an operator asks for.
+package enum TransferRefusal: Error, Equatable {
+    /// The node does not lead, has only just been elected, or is transferring or has just failed to.
+    case notNow
+    case noFollower
+    /// The wanted node is the leader or no member.
+    case notFollower
+    case silent
+    case shortOfDisk
+    case behind
+}
+
 /// Leadership transfer (dissertation, section 3.10). It begins when the leader's disk is short of headroom and another node's
-/// is not, or when the leader's process is shutting down.
+/// is not, when the leader's process is shutting down, or when an operator asks for it.
 ///
 /// The leader proposes nothing more until the transferee's log equals its own on disk, and then sends it TimeoutNow. The
 /// transferee's RequestVote says that the leader asked for the election, so voters answer although they still hear the leader.
 /// Otherwise the same rules apply as in any election. A transfer that does not succeed within an election timeout is given up.
 extension Replica {
+    /// Writes wait while the transferee catches up, so an operator can't choose one that lacks more committed entries than this.
+    private static let mostTransferLag: LogIndex = 256
+
     /// While this is true, the leader must not propose anything.
     package var isTransferringLeadership: Bool {
         guard case .leader(let leadership) = role else { return false }
@@ -32,10 +47,28 @@ extension Replica {
         } else if fitness.isLow, isTermStartCommitted, now.monotonic >= leadership.nextLeadershipTransfer,
             let transferee = transferee(leadership)
         {
-            leadership.leadershipTransfer = LeadershipTransfer(transferee: transferee, since: now.monotonic)
-            role = .leader(leadership)
-            finishLeadershipTransfer(&outputs)
+            beginLeadershipTransfer(to: transferee, &outputs)
         }
+    }
+
+    mutating func beginLeadershipTransfer(to transferee: NodeID, _ outputs: inout [ReplicaOutput]) {
+        guard case .leader(var leadership) = role else { return }
+        leadership.leadershipTransfer = LeadershipTransfer(transferee: transferee, since: now.monotonic)
+        role = .leader(leadership)
+        finishLeadershipTransfer(&outputs)
+    }
+
+    /// The follower that an operator's transfer would go to now. `wanted`: nil for the best one.
+    package func transferee(wanted: NodeID?) throws(TransferRefusal) -> NodeID {
+        guard case .leader(let leadership) = role, isTermStartCommitted, leadership.leadershipTransfer == nil,
+            now.monotonic >= leadership.nextLeadershipTransfer
+        else { throw .notNow }
+        guard let node = wanted ?? transferee(leadership) else { throw .noFollower }
+        guard node != id, let voterIndex = configuration.voterIndex(of: node) else { throw .notFollower }
+        let follower = leadership.followers[voterIndex]
+        guard isEligibleTransferee(follower) else { throw follower.headroom?.isShort == true ? .shortOfDisk : .silent }
+        guard follower.match >= leadership.termStart, follower.match + Self.mostTransferLag >= commit else { throw .behind }
+        return node
     }
 
     /// The follower that should lead next: one with disk headroom if possible, and of these the one with the longest matching

@@ -120,6 +120,8 @@ package struct Replica: Sendable {
         case .shutdown:
             fitness.isShuttingDown = true
             considerLeadershipTransfer(&outputs)
+        case .transferLeadership(let wanted):
+            if let transferee = try? transferee(wanted: wanted) { beginLeadershipTransfer(to: transferee, &outputs) }
         }
     }
 

@@ -29,6 +29,8 @@ package enum ReplicaInput: Sendable {
     case headroom(DiskHeadroom)
     /// The process is shutting down. If this node leads, another should take over.
     case shutdown
+    /// An operator wants this follower to lead. Ignored unless `transferee(wanted:)` accepts it.
+    case transferLeadership(to: NodeID)
 }
 
 /// The actions that a replica asks for.

@@ -24,6 +24,7 @@ extension ClientCodec {
         case explainClaim = 51
         case bulkOperations = 60
         case bulkPreview = 61
+        case transferLeadership = 70
     }
 
     /// Appends a request's whole frame.
@@ -61,6 +62,10 @@ extension ClientCodec {
             if let cursor { writer.string(cursor.text) }
             if !filter.isEmpty { writer.filter(filter) }
         case .heartbeat(let token): writer.pair(high: token.high, low: token.low)
+        case .transferLeadership(let term, let node):
+            writer.varint(flag(node != nil, 0))
+            writer.varint(term)
+            if let node { writer.varint(node) }
         case .cancel(let other):
             writer.varint(other)
         }
@@ -127,6 +132,7 @@ extension ClientCodec {
         case .waitForEnd: .waitForEnd
         case .watch: .watch
         case .heartbeat: .heartbeat
+        case .transferLeadership: .transferLeadership
         case .cancel: .cancel
         }
     }
@@ -162,6 +168,9 @@ extension ClientCodec {
         case .heartbeat:
             let (high, low) = try reader.pair()
             return .heartbeat(SessionToken(high: high, low: low))
+        case .transferLeadership:
+            let flags = try reader.flags(known: 0b1)
+            return .transferLeadership(term: try reader.varint(), to: try flags.has(0) ? reader.varint() : nil)
         case .cancel:
             return .cancel(try reader.varint())
         }
@@ -242,7 +251,7 @@ extension ClientCodec {
             return .status
         case .digest:
             return .digest
-        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .cancel:
+        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .cancel:
             fatalError("request tag \(tag) is not a query")
         }
     }

@@ -25,6 +25,10 @@ package enum Request: Sendable, Equatable {
     /// A sign of life of a session that owns claims. Only the leader hears it, and answers with `.alive` once it has confirmed
     /// that it leads, or with `session_expired`. Nothing is logged.
     case heartbeat(SessionToken)
+    /// Asks the leader of this term to transfer its leadership to a node (nil: to the best follower). Answered with
+    /// `.ready(true)` when the transfer has begun, and with `.ready(false)` by the leader of another term, so that a repeated
+    /// request does not move the leadership twice.
+    case transferLeadership(term: Term, to: UInt64?)
     /// Ends the watch or wait with this request number. There is no response.
     case cancel(UInt64)
 }

@@ -55,6 +55,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case watchesMoved = "watches_moved"
     case hostileRequests = "hostile_requests"
     case smallBudgets = "small_budgets"
+    case transferRequests = "transfer_requests"
 
     // Observed states and events.
     case starts

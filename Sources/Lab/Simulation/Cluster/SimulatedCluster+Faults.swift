@@ -60,6 +60,7 @@ extension SimulatedCluster {
         case .emptying: try empty(node)
         case .oldCopy: try putOldCopy(at: node)
         case .clientDeath: killClient()
+        case .transferRequest: try requestTransfer(to: node)
         case .clockJump:
             report.coverage.add(.clockJumps)
             nodes[node].clock.skew += Int64(random.below(10_000)) - 5000

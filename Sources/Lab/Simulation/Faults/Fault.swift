@@ -21,13 +21,16 @@ enum Fault: String, CaseIterable {
     case clientDeath = "client death"
     case clockJump = "clock jump"
     case oldCopy = "old copy"
+    case transferRequest = "transfer request"
 
     var strikesNode: Bool {
         switch self {
         case .powerLoss, .kill, .pause, .diskStall, .diskError, .fullDisk, .scarcity, .corruption, .emptying, .oldCopy,
             .clockJump:
             true
-        case .blackout, .cut, .datagramCut, .streamCut, .deadStream, .replay, .clientDeath, .sharedCorruption: false
+        case .blackout, .cut, .datagramCut, .streamCut, .deadStream, .replay, .clientDeath, .sharedCorruption,
+            .transferRequest:
+            false
         }
     }
 
@@ -52,6 +55,7 @@ enum Fault: String, CaseIterable {
         case .oldCopy: plan.oldCopyEvery
         case .clientDeath: plan.deathEvery
         case .clockJump: plan.clockJumpEvery
+        case .transferRequest: plan.transferEvery
         }
     }
 }

@@ -61,6 +61,9 @@ package struct FaultPlan: Sendable, Equatable {
     /// By how much a node's clocks may run faster or slower than the others, in thousandths.
     package var clockDrift: UInt64 = 0
 
+    /// An operator asks for a leadership transfer.
+    package var transferEvery: UInt64 = 0
+
     /// The time between actions of hostile clients, which ask for much and read nothing, in milliseconds.
     package var hostility: UInt64 = 0
     /// Not 0: nodes have small budgets, drawn from this seed.
@@ -117,6 +120,10 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(4) == 0 { sharedCorruptionEvery = 500 + random.below(4000) }
         if random.below(8) == 0 { unreadableSnapshots = 100 + random.below(800) }
         if random.below(8) == 0 { clocksAhead = 60_000 << random.below(8) }
+        // From a stream of its own, so that it does not change the runs without transfers.
+        var copy = random
+        var own = SplitMix64(seed: copy.next())
+        if own.below(5) == 0 { transferEvery = 100 + own.below(1500) }
     }
 
     /// All faults with their names, so that `Shrinking` can leave out one after another.
@@ -139,7 +146,7 @@ package struct FaultPlan: Sendable, Equatable {
             ("repeated requests", \.requestRepeat),
             ("hostile clients", \.hostility), ("small budgets", \.smallBudgets),
             ("client deaths", \.deathEvery), ("clock jumps", \.clockJumpEvery), ("clock skew", \.clockSkew),
-            ("clock drift", \.clockDrift), ("clocks ahead", \.clocksAhead),
+            ("clock drift", \.clockDrift), ("clocks ahead", \.clocksAhead), ("transfer requests", \.transferEvery),
         ]
     }
 
