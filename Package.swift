@@ -120,7 +120,7 @@ package.targets += layer(
     "Programs",
     .target(name: "CProcess"),
     module("CommandSupport", node + ["CProcess", "Jobboard", "NodeServer", logging, signals, argumentParser, histogram] + nio),
-    module("ProcessHarness", ["CommandSupport", "Jobboard", "WireFormat"] + nio),
+    module("ProcessHarness", ["CommandSupport", "Jobboard", "NodeServer", "WireFormat"] + nio),
     program(
         "JobboardCLI",
         node + ["CProcess", "CommandSupport", "HTTPGateway", "Jobboard", "NodeServer", "ProcessHarness"]

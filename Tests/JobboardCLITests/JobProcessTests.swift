@@ -144,7 +144,7 @@ import Testing
     @Test func `a command that runs longer than it may is stopped, with all that it started`() async throws {
         let limit = Duration.milliseconds(500)
         let result = try await Self.run("sleep 3000 & echo $! >&2; wait", limit: limit)
-        #expect(result.ranTooLong)
+        #expect(result.stopReason == .ranTooLong)
         let left = try #require(pid_t(result.lastErrorLine))
         #expect(try Self.failure(result, limit: limit) == "ran longer than 500ms: \(left)")
         #expect(await Self.untilGone(left))
@@ -152,7 +152,7 @@ import Testing
     }
 
     @Test func `a limit is named as it would be typed`() throws {
-        let result = JobProcess.Result(end: .exited(0), lastErrorLine: "", ranTooLong: true)
+        let result = JobProcess.Result(end: .exited(0), lastErrorLine: "", stopReason: .ranTooLong)
         #expect(Self.countedFailure(try Self.handler(limit: .seconds(3600)).verdict(result)) == "ran longer than 1h")
     }
 

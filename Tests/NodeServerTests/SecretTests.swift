@@ -69,12 +69,18 @@ import Testing
         #expect(refusal(.file(folder)).contains("not a regular file"))
     }
 
-    @Test(arguments: [0o640, 0o604, 0o620, 0o644])
+    @Test(arguments: [0o660, 0o604, 0o620, 0o644])
     func `a secret file that others can read or replace is refused`(mode: Int) throws {
         let file = try write(ClusterSecret.fresh(), to: "secret", mode: mode)
         let octal = String(mode, radix: 8)
         let expected = "\(file): the \"secret_file\" is accessible to other users (mode \(octal)); run: chmod 600 \(file)"
         #expect(refusal(.file(file)) == expected)
+    }
+
+    @Test(arguments: [0o440, 0o640] as [mode_t]) func `only a secret file of root may be readable by a group`(mode: mode_t) {
+        #expect(PrivateFile.isPrivate(mode: mode, owner: 0))
+        #expect(!PrivateFile.isPrivate(mode: mode, owner: 1000))
+        #expect(!PrivateFile.isPrivate(mode: mode | 0o004, owner: 0))
     }
 
     @Test func `a symbolic link counts when its owner is trusted`() throws {

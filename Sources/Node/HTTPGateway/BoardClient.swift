@@ -23,7 +23,7 @@ struct BoardClient: Sendable {
         configuration.limits.bufferedEvents = 256
         leading = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
         configuration.followsLeader = false
-        if let own = settings.own {
+        if let own = settings.ownLocally ?? settings.own {
             configuration.endpoints = try Self.endpoints([own])
             configuration.learnsNodes = false
         }

@@ -8,6 +8,10 @@ package struct GatewaySettings: Sendable {
     package var nodes: [String]
     /// The client address of the node beside which it runs; nil when it runs alone.
     package var own: String?
+    /// Where to connect to that node, if not at `own`.
+    package var ownLocally: String?
+    /// False while that node's ports are closed on purpose, such as while it reads its data folder.
+    package var isOwnListening: @Sendable () -> Bool = { true }
     /// The cluster's name; empty for any.
     package var cluster = ""
     /// Names under which clients may address it, beside IP addresses and localhost.

@@ -1,5 +1,5 @@
 import Consensus
-import Foundation
+import Glibc
 import Logging
 import NIOCore
 import NIOPosix
@@ -97,7 +97,6 @@ extension NodeServer {
                     LogKey.peers: "\(network.otherFamily.map { "\($0)" }.joined(separator: ","))",
                 ])
         }
-        // A peer whose host can't be resolved now is reached by TCP alone, until this node starts again.
         let seal = DatagramSeal(
             secret: context.secret, cluster: context.cluster, own: context.own, epoch: context.epoch)
         let known = network.datagramAddresses
@@ -127,10 +126,11 @@ extension NodeServer {
         do {
             _ = try await start().get()
         } catch let error as IOError where error.errnoCode == EADDRINUSE {
-            throw NodeError(.usage, "port \(port) on \(own.host) is already in use (\(key) of node \(own.id))")
+            throw NodeError(.usage, "port \(port) on \(own.listenHost) is already in use (\(key) of node \(own.id))")
         } catch {
             throw NodeError(
-                .usage, "can't listen on \(own.host):\(port) (\(key) of node \(own.id)): \(ConnectionTrouble.text(error))")
+                .usage,
+                "can't listen on \(own.listenHost):\(port) (\(key) of node \(own.id)): \(ConnectionTrouble.text(error))")
         }
     }
 }

@@ -1,6 +1,7 @@
 import Consensus
+import Dispatch
 import EventLog
-import Foundation
+import Glibc
 package import Logging
 import NIOCore
 import NIOPosix
@@ -24,13 +25,14 @@ package final class NodeServer: Service {
     let logger: Logger
     private let logs: LogQueue?
     private let others: OtherConnections
+    private let entered: @Sendable (NodePhase) -> Void
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
-    /// use the node's status shows. Throws if the node is not in the configuration, or is to rejoin a cluster without other
-    /// nodes.
+    /// use the node's status shows. `entered`: told each phase, on any thread, maybe repeatedly. Throws if the node is not in the
+    /// configuration, or is to rejoin a cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
-        logs: LogQueue? = nil, others: OtherConnections = .absent
+        logs: LogQueue? = nil, others: OtherConnections = .absent, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
     ) throws(ConfigurationError) {
         let own = try configuration.node(node)
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
@@ -43,6 +45,7 @@ package final class NodeServer: Service {
         self.emptyLog = emptyLog
         self.logs = logs
         self.others = others
+        self.entered = entered
         self.dataFolder = dataFolder
         var logger = logger
         logger[metadataKey: LogKey.node] = "\(node)"
@@ -100,6 +103,7 @@ package final class NodeServer: Service {
                 node.connections.countDescriptors()
                 node.start()
             }.get()
+            entered(.serving)
             logger.info(
                 "node ready", metadata: [LogKey.cluster: "\(configuration.cluster)", LogKey.address: "\(own.clientAddress)"])
             result = await withGracefulShutdownHandler {
@@ -111,7 +115,10 @@ package final class NodeServer: Service {
             _ = try? await stop(node, storage, group)
             throw error
         }
-        if case .asked? = result { try await loop.flatSubmit { node.transferLeadership() }.get() }
+        if case .asked? = result {
+            entered(.stopping)
+            try await loop.flatSubmit { node.transferLeadership() }.get()
+        }
         let isFinished = try await stop(node, storage, group)
         if !isFinished { logger.warning("the disk is still busy: exiting without waiting for it") }
         switch result {
@@ -149,6 +156,7 @@ package final class NodeServer: Service {
             let found = try await BlockingWork.run { [self] () throws -> NodeRecovery.Found? in
                 try NodeOpening.lock(dataFolder, &disk)
                 guard let disk else { return nil }
+                entered(.reading)
                 return try NodeOpening.open(
                     configuration, node: NodeID(own.id), on: disk, folder: dataFolder, emptyLog: now, lacking: lacked,
                     logger: logger)
@@ -186,7 +194,7 @@ package final class NodeServer: Service {
             repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
             logger: logger,
-            logs: logs, openings: context.openings)
+            logs: logs, openings: context.openings, entered: entered)
         let result: Result<Void, any Error>
         do {
             try await listenForClients(node, group)

@@ -1,6 +1,8 @@
 package import ArgumentParser
 import Dispatch
-import Foundation
+import Logging
+import FoundationEssentials
+import Glibc
 
 /// The main function of a program with subcommands: parses the command line, runs the command, and exits with one of the
 /// documented exit codes.
@@ -52,9 +54,17 @@ package enum CommandMain<Root: AsyncParsableCommand> {
             if !text.isEmpty { try? Console.write(text + "\n") }
             exit(ExitStatus.ok.rawValue)
         }
-        let failure = CommandFailure(error)
-        if failure.isWorthALine { Console.note("\(Root.configuration.commandName ?? "jobboard"): \(failure.line)") }
+        var failure = CommandFailure(error)
+        let command = CommandWords(Array(CommandLine.arguments.dropFirst()), of: Root.self).command
+        if failure.isWorthALine, let command = command as? any FailureReporting.Type { failure = command.report(failure) }
+        if failure.isWorthALine { Console.report(failure.line, .error, program: Root._commandName) }
         Console.flushNotes()
         exit(failure.status.rawValue)
     }
+}
+
+/// A command whose callers expect other exit codes than the documented ones, also for a wrong command line.
+package protocol FailureReporting {
+    /// Reports the failure, and returns what the process ends with instead.
+    static func report(_ failure: CommandFailure) -> CommandFailure
 }

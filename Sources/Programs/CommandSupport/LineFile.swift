@@ -1,5 +1,5 @@
 import Dispatch
-import Foundation
+import Glibc
 
 /// Reads a file or standard input line by line, without blocking the threads that run tasks.
 package struct LineFile: ~Copyable {
@@ -73,8 +73,8 @@ package struct LineFile: ~Copyable {
         let result: Result<[UInt8], CommandFailure> = await withCheckedContinuation { continuation in
             DispatchQueue.global().async {
                 var chunk = [UInt8](repeating: 0, count: chunkBytes)
-                var count = Foundation.read(file, &chunk, chunkBytes)
-                while count < 0, errno == EINTR { count = Foundation.read(file, &chunk, chunkBytes) }
+                var count = Glibc.read(file, &chunk, chunkBytes)
+                while count < 0, errno == EINTR { count = Glibc.read(file, &chunk, chunkBytes) }
                 guard count >= 0 else {
                     return continuation.resume(returning: .failure(.failed("can't read: \(String(cString: strerror(errno)))")))
                 }

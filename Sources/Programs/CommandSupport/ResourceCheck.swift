@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 import Synchronization
 
 /// Checks, before a command begins, that enough threads and descriptors are available. Otherwise the libraries in use would wait

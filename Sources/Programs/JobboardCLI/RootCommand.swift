@@ -43,8 +43,9 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Nodes",
                 subcommands: [
-                    ServeCommand.self, GatewayCommand.self, StatusCommand.self, SecretCommand.self, LogCommand.self,
-                    BenchCommand.self,
+                    ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
+                    SecretCommand.self, LogCommand.self, BenchCommand.self,
                 ]),
+            CommandGroup(name: "Shell", subcommands: [CompletionCommand.self]),
         ])
 }

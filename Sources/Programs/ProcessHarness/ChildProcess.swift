@@ -1,6 +1,8 @@
 package import CommandSupport
 import Dispatch
-import Foundation
+import FoundationEssentials
+import Glibc
+import NodeServer
 import Synchronization
 
 /// A process that was started for a test, a measurement or a demonstration. It is killed when this process ends, however it
@@ -43,19 +45,19 @@ package final class ChildProcess: Sendable {
         let environment = SystemText.environment.filter { !$0.starts(with: Array("JOBBOARD_".utf8)) }
         let command = Spawn.Command(words: words.map { Array($0.utf8) }, environment: environment, diesWithThread: true)
         let start = ProcessStart()
-        Thread.detachNewThread {
-            do throws(StartFailure) {
-                let process = RunningProcess(pid: try Spawn.start(command, streams: streams))
-                start.finish(.success(process))
-                exit.finish(process.wait())
-            } catch {
-                start.finish(.failure(error))
-            }
-        }
         do {
+            try SystemThread.start("child") {
+                do throws(StartFailure) {
+                    let process = RunningProcess(pid: try Spawn.start(command, streams: streams))
+                    start.finish(.success(process))
+                    exit.finish(process.wait())
+                } catch {
+                    start.finish(.failure(error))
+                }
+            }
             return try start.result.get()
         } catch {
-            throw .failed(error.description)
+            throw .failed("\(error)")
         }
     }
 

@@ -1,5 +1,6 @@
 package import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// A command that was run to its end, and its output.
 package struct FinishedCommand: Sendable {
@@ -48,8 +49,6 @@ package struct FinishedCommand: Sendable {
     }
 
     private static func text(_ file: Int32) -> String {
-        lseek(file, 0, SEEK_SET)
-        let data = try? FileHandle(fileDescriptor: file, closeOnDealloc: false).readToEnd()
-        return String(decoding: data ?? Data(), as: UTF8.self)
+        String(decoding: FileManager.default.contents(atPath: "/proc/self/fd/\(file)") ?? Data(), as: UTF8.self)
     }
 }

@@ -1,5 +1,6 @@
 package import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// Finds unused ports on loopback.
 package enum FreePorts {

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// The paths of this package's executables.
 package enum ProgramFile {

@@ -1,5 +1,6 @@
 package import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 package import Jobboard
 package import NIOCore
 import NIOPosix

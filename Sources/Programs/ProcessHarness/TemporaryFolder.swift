@@ -1,5 +1,6 @@
 package import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// A folder for one run, which is removed at the end unless it is to be kept.
 ///
@@ -27,7 +28,7 @@ package final class TemporaryFolder: Sendable {
     }
 
     deinit {
-        _ = Foundation.close(lock)
+        _ = Glibc.close(lock)
     }
 
     private static func adopt(_ path: String) throws(CommandFailure) -> String {
@@ -55,7 +56,7 @@ package final class TemporaryFolder: Sendable {
             let file = open("\(parent)/\(name)/lock", O_RDWR | O_CLOEXEC)
             guard file >= 0 else { continue }
             if flock(file, LOCK_EX | LOCK_NB) == 0 { try? FileManager.default.removeItem(atPath: "\(parent)/\(name)") }
-            _ = Foundation.close(file)
+            _ = Glibc.close(file)
         }
     }
 

@@ -37,8 +37,9 @@ extension JobLoop {
                 case .threw(let error) where lost == nil:
                     isDeciding = true
                     trouble = error as? JobboardWorker.CannotRun
-                    // A handler that was cancelled has not failed, nor has one that could not begin.
-                    let isFailure = trouble == nil && !(Task.isCancelled && error is CancellationError)
+                    // A handler that could not begin has not failed, nor has one that was cancelled, whatever it throws:
+                    // libraries report a cancellation with errors of their own.
+                    let isFailure = trouble == nil && !Task.isCancelled
                     group.addTask { .decided(await carryOut(.abandon(failure: isFailure ? "\(error)" : nil), claim)) }
                 case .answered, .threw: reportLost(claim, lost)
                 case .decided(let isDone):

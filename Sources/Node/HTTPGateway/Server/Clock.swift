@@ -1,5 +1,5 @@
 import BoardRules
-import Foundation
+import FoundationEssentials
 import WireFormat
 
 /// The time of day, for answers.

@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 import Logging
 import WireFormat
 
@@ -76,6 +76,7 @@ extension ClusterConfiguration {
                 Node(
                     id: try node.number("id", in: 1...UInt64(Int64.max)), host: try node.name("host"),
                     peerPort: try node.port("peer_port")!, clientPort: try node.port("client_port")!, httpPort: httpPort))
+            nodes[offset].listen = try node.optionalText("listen")
             try node.refuseOthers()
         }
         return nodes

@@ -8,7 +8,10 @@ import Primitives
 package struct ClusterConfiguration: Sendable, Equatable {
     package struct Node: Sendable, Equatable {
         package var id: UInt64
+        /// The name or address by which other nodes and clients reach it.
         package var host: String
+        /// The address to listen on, if that is not `host`.
+        package var listen: String?
         /// Used for both TCP and UDP.
         package var peerPort: Int
         package var clientPort: Int
@@ -23,8 +26,18 @@ package struct ClusterConfiguration: Sendable, Equatable {
         }
 
         /// The address for clients, "host:port".
-        package var clientAddress: String {
-            host.contains(":") ? "[\(host)]:\(clientPort)" : "\(host):\(clientPort)"
+        package var clientAddress: String { Self.address(host, clientPort) }
+
+        package var listenHost: String { listen ?? host }
+
+        /// Where programs on its own machine reach one of its ports, "host:port". `host` may be an address that only others can
+        /// use, such as that of a port mapping.
+        package func localAddress(port: Int) -> String {
+            Self.address(["0.0.0.0": "127.0.0.1", "::": "::1"][listenHost] ?? listenHost, port)
+        }
+
+        private static func address(_ host: String, _ port: Int) -> String {
+            host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)"
         }
     }
 
@@ -71,7 +84,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     }
 
     /// Throws when the node is not in the file.
-    func node(_ id: UInt64) throws(ConfigurationError) -> Node {
+    package func node(_ id: UInt64) throws(ConfigurationError) -> Node {
         if let node = nodes.first(where: { $0.id == id }) { return node }
         let ids = nodes.map { "\($0.id)" }.joined(separator: ", ")
         throw ConfigurationError("node \(id) is not in cluster \"\(cluster)\", which has \(ids)")
@@ -113,8 +126,11 @@ package struct ClusterConfiguration: Sendable, Equatable {
 /// A cluster file that can't be used: one line that names the file and the key.
 package struct ConfigurationError: UsageError {
     package var description: String
+    /// The file may be right, and the machine's network not ready yet.
+    package var mayPass: Bool
 
-    package init(_ description: String) {
+    package init(_ description: String, mayPass: Bool = false) {
         self.description = description
+        self.mayPass = mayPass
     }
 }

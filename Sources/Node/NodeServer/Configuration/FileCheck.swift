@@ -1,6 +1,6 @@
 import Consensus
 import EventLog
-import Foundation
+import Glibc
 package import NIOCore
 import NIOPosix
 import PeerProtocol

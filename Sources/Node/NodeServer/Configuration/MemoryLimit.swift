@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 
 /// The memory that the process may use: that of the machine, or less if its control groups (version 1 or 2) limit it.
 enum MemoryLimit {
@@ -44,9 +44,7 @@ enum MemoryLimit {
 
     /// Nil if there is no limit: "max", or the huge number that version 1 uses for it.
     private static func limit(at file: String) -> UInt64? {
-        guard let text = text(of: file), let bytes = UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines)) else {
-            return nil
-        }
+        guard let text = text(of: file), let bytes = UInt64(text.filter { !$0.isWhitespace }) else { return nil }
         return bytes > 0 && bytes < 1 << 60 ? bytes : nil
     }
 

@@ -27,12 +27,12 @@ package enum SecretSource: Sendable, Equatable {
     }
 }
 
-/// Files that only their owner may read.
+/// Files that only their owner may read, or root and a group.
 enum PrivateFile {
     private static let mostBytes = 1 << 20
 
-    /// Reads the file. Throws when group or others may read or write it, when another user owns it, or when the path is a
-    /// symbolic link of another user, who could redirect it. `role`: what the file is, for the message.
+    /// Reads the file. Throws when other users may read or write it, when another user owns it, or when the path is a symbolic
+    /// link of another user, who could redirect it. `role`: what the file is, for the message.
     static func read(_ path: String, as role: String) throws(ConfigurationError) -> [UInt8] {
         var status = stat()
         guard lstat(path, &status) == 0 else { throw failure(path) }
@@ -48,13 +48,17 @@ enum PrivateFile {
         guard isTrusted(status.st_uid) else {
             throw ConfigurationError("\(path): \(role) belongs to another user (uid \(status.st_uid))")
         }
-        guard status.st_mode & 0o077 == 0 else {
+        guard isPrivate(mode: status.st_mode, owner: status.st_uid) else {
             let mode = String(status.st_mode & 0o777, radix: 8)
             throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: chmod 600 \(path)")
         }
         guard status.st_size <= mostBytes else { throw ConfigurationError("\(path): larger than \(mostBytes) bytes") }
         return try read(file, path)
     }
+
+    /// Root may let a group read the file. That is how Kubernetes and systemd give a secret to a service: the permissions of an
+    /// access control list show as those of the group.
+    static func isPrivate(mode: mode_t, owner: uid_t) -> Bool { mode & (owner == 0 ? 0o037 : 0o077) == 0 }
 
     /// Root can read and replace everything anyway.
     private static func isTrusted(_ user: uid_t) -> Bool { user == geteuid() || user == 0 }

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 
 /// Output to a file descriptor that may be a pipe or a terminal.
 package enum BlockingOutput {
@@ -8,7 +8,7 @@ package enum BlockingOutput {
             var rest = all[...]
             while !rest.isEmpty {
                 let part = UnsafeRawBufferPointer(rebasing: rest)
-                let count = Foundation.write(file, part.baseAddress, part.count)
+                let count = Glibc.write(file, part.baseAddress, part.count)
                 if count < 0, errno == EAGAIN {
                     // Another process that shares the file has made it non-blocking.
                     var ready = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)

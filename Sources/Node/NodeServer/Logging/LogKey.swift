@@ -1,5 +1,4 @@
 import Consensus
-import Foundation
 import BoardRules
 import Logging
 import NIOCore

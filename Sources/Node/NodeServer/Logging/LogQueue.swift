@@ -1,4 +1,3 @@
-import Foundation
 package import NodeEngine
 package import WireFormat
 
@@ -26,7 +25,7 @@ package final class LogQueue: @unchecked Sendable {
     private let lineLimit: Int
     private let byteLimit: Int
     private let mark: @Sendable (UInt64) -> String
-    private let condition = NSCondition()
+    private let condition = Condition()
     private var state = State()
 
     /// `file`: a descriptor that stays open until the process ends. `mark`: makes the line that reports how many lines were
@@ -39,9 +38,8 @@ package final class LogQueue: @unchecked Sendable {
         lineLimit = budgets[.logLines]
         byteLimit = budgets[.logBytes]
         self.mark = mark
-        let thread = Thread { [self] in write() }
-        thread.name = "log"
-        thread.start()
+        // Without the thread, lines are dropped and counted once the queue is full.
+        try? SystemThread.start("log") { self.write() }
     }
 
     /// Adds a line, which is given without a newline.
@@ -64,11 +62,8 @@ package final class LogQueue: @unchecked Sendable {
     /// Waits until everything has been written, at most this long: a reader that has stopped must not keep the process from
     /// ending.
     package func flush(within seconds: Double) {
-        let deadline = Date(timeIntervalSinceNow: seconds)
         condition.withLock {
-            while !state.lines.isEmpty || state.writing > 0 || state.untold > 0 {
-                guard condition.wait(until: deadline) else { return }
-            }
+            condition.wait(atMost: seconds) { state.lines.isEmpty && state.writing == 0 && state.untold == 0 }
         }
     }
 
@@ -101,10 +96,8 @@ package final class LogQueue: @unchecked Sendable {
             state.writing = 0
             state.writingBytes = 0
             condition.broadcast()
-            while state.lines.isEmpty, state.untold == 0 {
-                if state.isEnding { return nil }
-                condition.wait()
-            }
+            condition.wait { !state.lines.isEmpty || state.untold > 0 || state.isEnding }
+            guard !state.lines.isEmpty || state.untold > 0 else { return nil }
             var bytes: [UInt8] = []
             bytes.reserveCapacity(state.byteCount)
             for line in state.lines { bytes += line }

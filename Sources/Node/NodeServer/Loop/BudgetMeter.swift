@@ -1,4 +1,4 @@
-import Foundation
+import NIOConcurrencyHelpers
 import NodeEngine
 import WireFormat
 
@@ -8,7 +8,7 @@ import WireFormat
 final class BudgetMeter: @unchecked Sendable {
     private let budget: Budget
     private let limit: Int
-    private let lock = NSLock()
+    private let lock = NIOLock()
     private var used = 0
     private var refused: UInt64 = 0
 

@@ -1,6 +1,6 @@
 import Consensus
-import Foundation
 import BoardRules
+import Glibc
 import Logging
 import NIOCore
 import NodeEngine

@@ -51,8 +51,11 @@ final class DatagramPort: ChannelInboundHandler {
         node.logger.debug("datagram socket", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
     }
 
-    func send(_ frame: PeerFrame, to peer: NodeID) {
-        guard let context, let address = addresses[peer], let bytes = seal.close(frame, to: peer) else { return }
+    /// `dialled`: where the peer was last reached by TCP. Its name may have had another address, or none, when this node started.
+    func send(_ frame: PeerFrame, to peer: NodeID, dialled: SocketAddress?) {
+        guard let context else { return }
+        let reachable = dialled?.protocol == context.localAddress?.protocol ? dialled : nil
+        guard let address = reachable ?? addresses[peer], let bytes = seal.close(frame, to: peer) else { return }
         let envelope = AddressedEnvelope(remoteAddress: address, data: context.channel.allocator.buffer(bytes: bytes))
         context.write(wrapOutboundOut(envelope), promise: nil)
         hasUnflushed = true

@@ -34,6 +34,8 @@ final class PeerDialHandler: ChannelInboundHandler {
         state = .greeting(DialingHandshake(context: context, peer: peer, nonce: PeerContext.nonce()))
     }
 
+    var remoteAddress: SocketAddress? { channel?.remoteAddress }
+
     func channelActive(context channel: ChannelHandlerContext) {
         self.channel = channel
         let bound = NIOLoopBound(self, eventLoop: channel.eventLoop)

@@ -33,6 +33,8 @@ final class PeerLink {
     private(set) var overflows: UInt64 = 0
     /// The stream that the peer has dialled. There is at most one.
     private var incoming: PeerAcceptHandler?
+    /// Where the peer last proved its identity on a stream that this node dialled.
+    private(set) var address: SocketAddress?
 
     init(peer: NodeID, host: String, port: Int, context: PeerContext, node: any PeerListener) {
         self.peer = peer
@@ -87,6 +89,7 @@ final class PeerLink {
     func opened(_ stream: PeerDialHandler) {
         guard case .dialling = state else { return stream.close() }
         state = .open(stream, since: .now())
+        address = stream.remoteAddress
         node.logger.debug("peer connected", metadata: [LogKey.peer: "\(peer)"])
     }
 

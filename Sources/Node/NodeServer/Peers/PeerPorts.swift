@@ -21,7 +21,7 @@ final class PeerPorts {
         case .stream: links[peer]?.send(frame)
         case .datagram:
             // Send nothing before the peer's hello, which may show that this node's folder is an old copy.
-            if meetings.epochs[peer] != nil { datagrams?.send(frame, to: peer) }
+            if meetings.epochs[peer] != nil { datagrams?.send(frame, to: peer, dialled: links[peer]?.address) }
         }
     }
 

@@ -1,6 +1,6 @@
 import Consensus
 import EventLog
-import Foundation
+import Glibc
 import Logging
 import NIOCore
 import NodeEngine
@@ -27,6 +27,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     private let messages: BudgetMeter
     private let logs: LogQueue?
     private let openings: KnownOpenings
+    private let entered: (NodePhase) -> Void
     private let done: EventLoopPromise<Void>
     private var isOver = false
     private(set) var links: [NodeID: PeerLink] = [:]
@@ -42,8 +43,9 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     init(
         loop: any EventLoop, own: NodeID, cluster: String, members: [String], repair: FolderRepair,
         connections: ConnectionRegistry, logger: Logger,
-        logs: LogQueue? = nil, openings: KnownOpenings
+        logs: LogQueue? = nil, openings: KnownOpenings, entered: @escaping (NodePhase) -> Void
     ) {
+        self.entered = entered
         self.loop = loop
         self.logs = logs
         self.openings = openings
@@ -178,6 +180,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     private func take(_ step: RepairWorker.Step) {
         guard !isOver else { return }
         latest = (step.status, step.headroom)
+        entered(.repairing(waitsFor: step.status.waitsFor))
         for (peer, transfer) in step.transfers {
             links[peer]?.send(transfer, from: NodeID(hello.node))
             links[peer]?.flush()

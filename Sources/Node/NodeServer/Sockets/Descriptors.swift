@@ -1,4 +1,4 @@
-import Foundation
+import FoundationEssentials
 import Glibc
 
 /// The process's limit of open descriptors, and how many of them client connections may use.

@@ -49,6 +49,8 @@ package struct HostAddresses: Sendable {
     /// Whether all addresses are loopback addresses.
     package var areLoopback: Bool { isKnown && addresses.allSatisfy(Self.isLoopback) }
 
+    var ipAddresses: [String] { addresses.compactMap(\.ipAddress) }
+
     /// The address to bind.
     var first: SocketAddress? { addresses.first }
 

@@ -1,11 +1,10 @@
 import DequeModule
-import Foundation
 
 /// The work for the disk's thread, which sleeps while there is none.
 ///
 /// `@unchecked`: all state is guarded by `condition`.
 final class DiskInbox: @unchecked Sendable {
-    private let condition = NSCondition()
+    private let condition = Condition()
     private var work: Deque<DiskWorker.Work> = []
     /// The thread sleeps until it is signalled.
     private var isWaiting = false
@@ -25,44 +24,44 @@ final class DiskInbox: @unchecked Sendable {
     }
 
     func add(_ new: [DiskWorker.Work]) {
-        condition.lock()
-        work.append(contentsOf: new)
-        let wasWaiting = isWaiting
-        isWaiting = false
-        condition.unlock()
+        let wasWaiting = condition.withLock {
+            work.append(contentsOf: new)
+            defer { isWaiting = false }
+            return isWaiting
+        }
         // Signal after unlocking: otherwise the thread would wake up only to wait for the lock.
         if wasWaiting { condition.broadcast() }
     }
 
     /// Takes all queued work, and blocks while there is none. Returns nil once the thread is to end and its work is done.
     func next() -> Deque<DiskWorker.Work>? {
-        condition.lock()
-        defer { condition.unlock() }
-        while work.isEmpty {
-            if isStopped { return nil }
-            isWaiting = true
-            condition.wait()
+        condition.withLock {
+            condition.wait {
+                isWaiting = work.isEmpty && !isStopped
+                return !isWaiting
+            }
+            guard !work.isEmpty else { return nil }
+            hasChecks = false
+            var taken: Deque<DiskWorker.Work> = []
+            swap(&taken, &work)
+            return taken
         }
-        (isWaiting, hasChecks) = (false, false)
-        var taken: Deque<DiskWorker.Work> = []
-        swap(&taken, &work)
-        return taken
     }
 
     /// Blocks until the thread has done its work and ended.
     func stop() {
-        condition.lock()
-        isStopped = true
-        condition.broadcast()
-        while !hasEnded { condition.wait() }
-        condition.unlock()
+        condition.withLock {
+            isStopped = true
+            condition.broadcast()
+            condition.wait { hasEnded }
+        }
     }
 
     /// The thread has ended.
     func end() {
-        condition.lock()
-        (isStopped, hasEnded) = (true, true)
-        condition.broadcast()
-        condition.unlock()
+        condition.withLock {
+            (isStopped, hasEnded) = (true, true)
+            condition.broadcast()
+        }
     }
 }

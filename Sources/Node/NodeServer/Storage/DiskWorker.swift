@@ -2,7 +2,7 @@ import Consensus
 import DequeModule
 import Dispatch
 import EventLog
-import Foundation
+import Glibc
 import Logging
 import NIOCore
 import NodeEngine
@@ -75,9 +75,12 @@ final class DiskWorker: @unchecked Sendable {
 
     /// Starts the thread.
     func start() {
-        let thread = Thread { self.run() }
-        thread.name = "jobboard.disk"
-        thread.start()
+        do {
+            try SystemThread.start("jobboard.disk") { self.run() }
+        } catch {
+            inbox.end()
+            listener.failed(NodeError(.failed, error.description))
+        }
     }
 
     /// Queues work. Writes that are queued while the disk is busy share the next sync.

@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// The processor time and memory that a process of this machine has used so far, from `/proc`.
 package struct ProcessUsage: Sendable, Equatable {

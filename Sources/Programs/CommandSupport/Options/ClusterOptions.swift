@@ -13,7 +13,8 @@ package struct ClusterOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Client addresses of the nodes; one is enough to discover the rest. Default: \(defaultNode).",
+            "Client addresses of the nodes; one is enough to discover the rest. Default: \(defaultNode), or if nothing listens "
+                + "there, those in \(InstalledCluster.file).",
             valueName: "host:port,…",
             variable: "JOBBOARD_NODES"))
     package var nodes: String?
@@ -35,8 +36,8 @@ package struct ClusterOptions: ParsableArguments {
 
     /// The nodes' client addresses, and the cluster's name; that is empty if unknown.
     package func addresses() throws -> (addresses: [String], cluster: String) {
-        if let config {
-            let configuration = try ClusterConfiguration.load(file: config)
+        let named = try config.map(ClusterConfiguration.load)
+        if let configuration = try named ?? (nodes == nil ? InstalledCluster.loadUnlessShadowed() : nil) {
             return (configuration.clientAddresses, configuration.cluster)
         }
         let addresses = Self.split(nodes ?? Self.defaultNode)

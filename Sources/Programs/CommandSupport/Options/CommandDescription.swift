@@ -1,5 +1,5 @@
 package import ArgumentParser
-import Foundation
+import FoundationEssentials
 
 /// What the parser tells of a command: its subcommands, and its arguments with their names and help.
 package struct CommandDescription: Decodable {

@@ -9,6 +9,7 @@ enum ValueForm {
         "duration": "a number and a unit, such as 500ms, 5s, 1.5m, 1h or 7d", "time": "a time such as \(time)",
         "id": uuid, "uuid": uuid, "UUID:NAME": "a uuid, a colon and a name",
         "number": number, "index": number, "bytes": number, "port": "a number up to 65535",
+        "id|auto": "a node's id, or auto", "node": "a node's id, such as 2",
         "numbers": "whole numbers, such as 1,16,64",
         "when": "claimed, ended, a duration such as 1h, or a time such as \(time)",
     ]

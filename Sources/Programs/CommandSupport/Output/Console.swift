@@ -1,5 +1,5 @@
-import Foundation
-import Logging
+import Glibc
+package import Logging
 package import NodeServer
 import Synchronization
 
@@ -47,6 +47,11 @@ package enum Console {
     package static func note(_ line: String) {
         if let queue = queue.withLock({ $0 }) { return queue.add(line) }
         _ = write(Array((line + "\n").utf8), to: STDERR_FILENO)
+    }
+
+    /// Writes a warning or an error after the program's name, or as a log line if those are JSON.
+    package static func report(_ text: String, _ level: Logger.Level, program: String = "jobboard") {
+        note(LogFormat.current == .text ? "\(program): \(text)" : LineLogHandler.line(.now, level, text, [:]))
     }
 
     /// Writes text to standard error without a newline.

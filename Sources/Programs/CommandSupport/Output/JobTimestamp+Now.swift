@@ -1,5 +1,5 @@
 package import BoardRules
-import Foundation
+import FoundationEssentials
 
 extension JobTimestamp {
     /// The time of this machine's clock, for output to users.

@@ -1,10 +1,10 @@
-import Foundation
 package import BoardRules
 package import Logging
 package import NIOConcurrencyHelpers
 import WireFormat
 
 /// Writes each log message as one line on standard error: time, level, message, then the metadata as `key=value`, sorted by key.
+/// In JSON the metadata follows the members `time`, `level` and `message`, as strings.
 package struct LineLogHandler: LogHandler {
     package var metadata: Logger.Metadata = [:]
     /// All copies of a handler share one level, so that it can be changed while a node runs.
@@ -32,12 +32,29 @@ package struct LineLogHandler: LogHandler {
     /// In bytes of UTF-8; longer lines are truncated.
     private static let longestLine = 8 << 10
 
-    package static func line(_ time: JobTimestamp, _ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata)
-        -> String
-    {
+    package static func line(
+        _ time: JobTimestamp, _ level: Logger.Level, _ message: String, _ metadata: Logger.Metadata,
+        as format: LogFormat = .current
+    ) -> String {
+        let fields = metadata.sorted { $0.key < $1.key }.map { ($0.key, "\($0.value)") }
+        guard format == .text else {
+            return json([("time", RFC3339.text(time)), ("level", level.rawValue), ("message", message)] + fields)
+        }
         var line = "\(RFC3339.text(time)) \(level.rawValue) \(oneLine(message))"
-        for (key, value) in metadata.sorted(by: { $0.key < $1.key }) { line += " \(key)=\(quoted("\(value)"))" }
-        return withoutControls(line)
+        for (key, value) in fields { line += " \(key)=\(quoted(value))" }
+        return withoutControls(line, atMost: longestLine)
+    }
+
+    /// Truncates each value, since a truncated line would not be JSON.
+    private static func json(_ fields: [(String, String)]) -> String {
+        var writer = JSONWriter()
+        writer.beginObject()
+        for (key, value) in fields {
+            let kept = String(String.UnicodeScalarView(value.unicodeScalars.prefix(longestLine / 8)))
+            writer.field(key, kept.utf8.count < value.utf8.count ? kept + "…" : value)
+        }
+        writer.endObject()
+        return withoutControls(writer.text, atMost: .max)
     }
 
     private static func oneLine(_ text: String) -> String {
@@ -45,10 +62,10 @@ package struct LineLogHandler: LogHandler {
     }
 
     /// Replaces control and invisible characters by JSON escapes, since log lines contain text from unknown clients.
-    private static func withoutControls(_ line: String) -> String {
+    private static func withoutControls(_ line: String, atMost limit: Int) -> String {
         var safe = ""
         for scalar in line.unicodeScalars {
-            guard safe.utf8.count < longestLine else { return safe + "…" }
+            guard safe.utf8.count < limit else { return safe + "…" }
             guard scalar.isUnseen else {
                 safe.unicodeScalars.append(scalar)
                 continue

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 import Synchronization
 
 /// A child process. Signals are sent only until it was waited for, so that they can't reach another process that got the same id

@@ -1,5 +1,5 @@
 import CProcess
-import Foundation
+import Glibc
 
 /// Starts processes. The only code that uses `vfork` and `execve`.
 package enum Spawn {

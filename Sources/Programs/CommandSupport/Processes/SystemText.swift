@@ -1,5 +1,5 @@
 import CProcess
-import Foundation
+import Glibc
 
 /// The arguments and the environment as bytes, which need not be UTF-8. `CommandLine.arguments` and `ProcessInfo` replace invalid
 /// bytes.

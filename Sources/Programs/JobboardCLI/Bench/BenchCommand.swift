@@ -18,7 +18,8 @@ struct BenchCommand: AsyncParsableCommand {
             and memory of the nodes on this machine.
 
             --failover measures availability instead: it repeatedly kills the leader with SIGKILL while jobs are in flight, and \
-            reports the longest time without an acknowledgement. The killed node is restarted each time.
+            reports the longest time without an acknowledgement. The killed node is restarted each time. With \
+            --graceful the leader transfers its leadership instead, and a failed call is an error.
 
             Examples:
               jobboard bench --config cluster.json --concurrency 1,64 --seconds 10
@@ -66,6 +67,9 @@ struct BenchCommand: AsyncParsableCommand {
     )
     var failover: Int?
 
+    @Flag(help: "With --failover: transfer the leadership instead of killing the leader.")
+    var graceful = false
+
     @Flag(help: "Print the results as JSON.")
     var json = false
 
@@ -89,6 +93,7 @@ struct BenchCommand: AsyncParsableCommand {
         if !(1...1000).contains(batch) { throw ValidationError("--batch must be from 1 to 1000") }
         if !(1...256).contains(watchers) { throw ValidationError("--watchers must be from 1 to 256") }
         if !(0...10_000_000).contains(held) { throw ValidationError("--held must be from 0 to 10000000") }
+        if graceful, failover == nil { throw ValidationError("--graceful requires --failover") }
         if let failover {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
             if localNodes ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --local-nodes 3 or 5") }
@@ -148,13 +153,16 @@ struct BenchCommand: AsyncParsableCommand {
             var series: [(inFlight: Int, falls: [FailoverBench.Fall])] = []
             let steal = Machine.stolen()
             for inFlight in concurrency.numbers {
-                Console.note("killing the leader \(Figures.grouped(kills)) times, \(inFlight) in flight")
-                let bench = FailoverBench(kills: kills, inFlight: inFlight, details: BenchDetails.make(detailsBytes))
+                let action = graceful ? "transferring the leadership" : "killing the leader"
+                Console.note("\(action) \(Figures.grouped(kills)) times, \(inFlight) in flight")
+                let bench = FailoverBench(
+                    kills: kills, inFlight: inFlight, details: BenchDetails.make(detailsBytes), isGraceful: graceful)
                 series.append((inFlight, try await bench.run(on: measured, own)))
             }
             await measured.shutdown()
             let stolen = Machine.stolen().share(since: steal)
-            let report = FailoverReport(machine: machine, nodes: own.nodeCount, series: series, stolen: stolen)
+            let report = FailoverReport(
+                machine: machine, nodes: own.nodeCount, series: series, stolen: stolen, isGraceful: graceful)
             return json ? report.json : report.table
         } catch {
             await measured.shutdown()

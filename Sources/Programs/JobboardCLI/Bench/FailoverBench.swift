@@ -5,7 +5,8 @@ import Jobboard
 import ProcessHarness
 import WireFormat
 
-/// Measures the effect of a leader's failure: kills the leader repeatedly while jobs are in flight.
+/// Measures the effect of a leader's failure: kills the leader repeatedly while jobs are in flight, or has it
+/// transfer its leadership.
 struct FailoverBench {
     /// The measurements for one killed leader.
     struct Fall: Sendable, Equatable {
@@ -21,6 +22,8 @@ struct FailoverBench {
     let kills: Int
     let inFlight: Int
     let details: [UInt8]
+    /// Transfers instead of kills. Then a failed call ends the measurement.
+    let isGraceful: Bool
 
     func run(on measured: MeasuredCluster, _ cluster: TemporaryCluster) async throws -> [Fall] {
         let watch = LeaderMonitor(client: measured.clients[0], addresses: cluster.addresses)
@@ -33,6 +36,10 @@ struct FailoverBench {
             let before = clock.acknowledged
             try await wait("jobs are processed") { clock.acknowledged > before + inFlight }
             clock.begin()
+            guard !isGraceful else {
+                falls.append(Fall(gap: try await transfer(measured, clock), back: .zero))
+                continue
+            }
             await cluster.kill([leader.node])
             try await wait("another node is the leader") {
                 await watch.look().contains { $0.role == .leader && $0.term > leader.term }
@@ -46,6 +53,15 @@ struct FailoverBench {
         load.cancel()
         await load.value
         return falls
+    }
+
+    /// Returns the longest time without an acknowledgement.
+    private func transfer(_ measured: MeasuredCluster, _ clock: FailoverClock) async throws -> Duration {
+        _ = try await LeaderTransfer(to: nil, through: measured.clients[0], timeout: Self.maxWait)
+        let after = clock.acknowledged
+        try await wait("jobs are processed") { clock.acknowledged > after + 3 * inFlight }
+        if let failure = clock.failure { throw CommandFailure.failed("a call failed during a leadership transfer: \(failure)") }
+        return clock.longest()
     }
 
     /// Waits until all nodes follow one leader and have applied an entry. Returns the leader and its term.
@@ -77,7 +93,7 @@ struct FailoverBench {
                 let client = measured.clients[offset % measured.clients.count]
                 group.addTask(executorPreference: measured.executors[offset % measured.clients.count]) {
                     while !Task.isCancelled {
-                        guard (try? await live("bench-\(offset)", client, clock)) != nil else { continue }
+                        do { try await live("bench-\(offset)", client, clock) } catch { clock.failed(error) }
                     }
                 }
             }

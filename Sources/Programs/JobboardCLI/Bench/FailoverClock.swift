@@ -6,6 +6,7 @@ final class FailoverClock: Sendable {
         var last: ContinuousClock.Instant
         var longest: Duration = .zero
         var acknowledged = 0
+        var failure: (any Error)?
     }
 
     private let state: Mutex<State>
@@ -24,6 +25,11 @@ final class FailoverClock: Sendable {
     }
 
     var acknowledged: Int { state.withLock { $0.acknowledged } }
+
+    func failed(_ error: any Error) { state.withLock { $0.failure = error } }
+
+    /// The error of the last call that failed.
+    var failure: (any Error)? { state.withLock { $0.failure } }
 
     /// Starts a new measurement. It includes the time since the last acknowledgement.
     func begin() {

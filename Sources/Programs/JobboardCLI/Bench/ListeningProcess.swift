@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 import NodeServer
 
 /// Finds the process on this machine that listens on an address, from `/proc`.

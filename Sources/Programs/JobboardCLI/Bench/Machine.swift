@@ -1,5 +1,6 @@
 import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// The machine on which the measurement runs, and its other load.
 struct Machine: Sendable, Equatable {
@@ -26,7 +27,7 @@ struct Machine: Sendable, Equatable {
     static func look(syncsIn folder: String) -> Machine {
         Machine(
             cores: ProcessInfo.processInfo.activeProcessorCount, processor: processor(in: text("/proc/cpuinfo")),
-            kernel: text("/proc/sys/kernel/osrelease").trimmingCharacters(in: .whitespacesAndNewlines),
+            kernel: text("/proc/sys/kernel/osrelease").filter { !$0.isWhitespace },
             syncMicroseconds: measureSyncs(in: folder), load: load(in: text("/proc/loadavg")))
     }
 
@@ -36,7 +37,7 @@ struct Machine: Sendable, Equatable {
 
     static func processor(in cpuinfo: String) -> String {
         let line = cpuinfo.split(separator: "\n").first { $0.hasPrefix("model name") || $0.hasPrefix("Model") }
-        return line?.split(separator: ":").last.map { $0.trimmingCharacters(in: .whitespaces) } ?? "unknown"
+        return line?.split(separator: ":").last.map { String($0.trimmingPrefix(while: \.isWhitespace)) } ?? "unknown"
     }
 
     static func load(in loadavg: String) -> Double {

@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 import BoardRules
 import HTTPGateway
 import Jobboard

@@ -19,6 +19,8 @@ enum ClusterStatus {
         /// Deprecated: see `LegacyDigest`.
         var legacyDigest: UInt64?
 
+        var name: String { node.map { "node \($0)" } ?? address }
+
         /// Nil when it has answered.
         var trouble: NodeTrouble? { status == nil ? error.map { NodeTrouble($0) } ?? .unreachable : nil }
     }
@@ -40,6 +42,11 @@ enum ClusterStatus {
             return CommandFailure(.unavailable, code: "no_leader", "the cluster has no leader")
         }
         return nil
+    }
+
+    static func ask(_ cluster: ClusterOptions) async throws -> [Report] {
+        let addresses = try cluster.addresses().addresses
+        return try await cluster.withClient { await ask(addresses, through: $0, timeout: min(cluster.timeout, .seconds(3))) }
     }
 
     /// Asks the nodes at these addresses, all at once, and then any other nodes that the answers mention. Returns the reports in

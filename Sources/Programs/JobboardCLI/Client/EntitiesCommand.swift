@@ -1,7 +1,6 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
-import Foundation
 import Jobboard
 import WireFormat
 

@@ -2,7 +2,8 @@ import WireFormat
 import ArgumentParser
 import BoardRules
 import CommandSupport
-import Foundation
+import FoundationEssentials
+import Glibc
 import Jobboard
 
 /// `jobboard post`.

@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 
 /// A new file for refused lines. They are written unchanged, so that they can be corrected and posted.
 final class RefusedLines: Sendable {

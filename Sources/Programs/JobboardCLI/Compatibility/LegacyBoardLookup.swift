@@ -1,6 +1,6 @@
 import BoardRules
 import CommandSupport
-import Foundation
+import FoundationEssentials
 import Jobboard
 
 /// Deprecated: finding a job by its id alone, as in 8e58e42, where ids were unique across boards. Use `--board`.

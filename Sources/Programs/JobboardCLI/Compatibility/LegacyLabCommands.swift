@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 import ProcessHarness
 
 /// Deprecated: the commands that 8e58e42 had in `jobboard` and that are now in `jobboard-lab`. The argument parser does not know

@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 import BoardRules
 import WireFormat
 
@@ -51,7 +51,7 @@ struct RecordReader {
 
     mutating func close() {
         for offset in sources.indices where sources[offset].file >= 0 {
-            _ = Foundation.close(sources[offset].file)
+            _ = Glibc.close(sources[offset].file)
             sources[offset].file = -1
         }
     }

@@ -1,4 +1,5 @@
-import Foundation
+import FoundationEssentials
+import Glibc
 
 /// Makes glibc's allocator cache more of the memory that a thread frees.
 ///

@@ -49,7 +49,10 @@ struct GatewayCommand: AsyncParsableCommand {
     @Flag(help: "Allow listening on non-loopback addresses. Any client that can reach the port has full access.")
     var insecure = false
 
+    @OptionGroup var log: LogOptions
+
     func run() async throws {
+        LogFormat.current = log.logFormat
         guard insecure || HostAddresses(of: host, port: Int(port)).areLoopback else {
             throw CommandFailure.usage("refusing to listen on \(host) without TLS; use a loopback address, or pass --insecure")
         }

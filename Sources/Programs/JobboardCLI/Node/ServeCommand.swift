@@ -2,7 +2,7 @@ import WireFormat
 import ArgumentParser
 import CProcess
 import CommandSupport
-import Foundation
+import Glibc
 import HTTPGateway
 import Logging
 import NIOConcurrencyHelpers
@@ -21,9 +21,13 @@ struct ServeCommand: AsyncParsableCommand {
             --config, runs the node that --node selects from the cluster file. SIGTERM and SIGINT shut it down gracefully; \
             SIGHUP reloads "log_level" from the cluster file.
 
+            --node auto selects the node whose "host" is this machine, by name or by address, so that all machines can run the \
+            same command.
+
             Examples:
               jobboard serve
               jobboard serve --config cluster.json --node 2 --data /var/lib/jobboard
+              jobboard serve --config cluster.json --node auto --log-format json
               jobboard serve --config cluster.json --node 2 --check
               jobboard serve --config cluster.json --node 2 --data /mnt/new-disk --rejoin
             """)
@@ -34,8 +38,8 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
     var config: String?
 
-    @Option(help: ArgumentHelp("The id of the node to run.", valueName: "number", variable: "JOBBOARD_NODE"))
-    var node: UInt64?
+    @Option(help: ArgumentHelp("The node to run.", valueName: "id|auto", variable: "JOBBOARD_NODE"))
+    var node: NodeChoice?
 
     @Option(
         help: ArgumentHelp(
@@ -74,6 +78,8 @@ struct ServeCommand: AsyncParsableCommand {
     )
     var logLevel: LogLevel?
 
+    @OptionGroup var log: LogOptions
+
     func validate() throws {
         if (config == nil) != (node == nil) { throw ValidationError("--config and --node must be used together") }
         if check, config == nil || rejoin || bootstrap {
@@ -84,23 +90,27 @@ struct ServeCommand: AsyncParsableCommand {
 
     func run() async throws {
         if check, let config, let node { return try await checkFiles(config, node) }
+        LogFormat.current = log.logFormat
         let logs = Console.queueNotes()
         let configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
-        let number = node ?? 1
-        try LegacyDataFolder.refuse(folder(configuration, number))
         let level = NIOLockedValueBox(logLevel?.level ?? configuration.logLevel ?? Self.defaultLogLevel)
         var logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: level) })
+        let own = try await (node ?? .id(1)).waitForNode(in: configuration, logger: logger)
+        let number = own.id
+        try LegacyDataFolder.refuse(folder(configuration, number))
         logger[metadataKey: "node"] = "\(number)"
         for weakness in configuration.secret?.weaknesses ?? [] {
             logger.warning("the cluster secret is not safe", metadata: ["error.reason": "\(weakness)"])
         }
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
-        let gateway = gateway(configuration, number, connections, logger)
+        let phases = PhaseReporter()
+        let gateway = gateway(configuration, own, phases, connections, logger)
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
             emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
             logger: logger, logs: logs,
-            others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent)
+            others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
+            entered: phases.enter)
         jobboard_close_sockets_on_crash()
         let signals = await listenToSignals(level, logger)
         defer { signals.cancel() }
@@ -113,16 +123,19 @@ struct ServeCommand: AsyncParsableCommand {
 
     /// The node's HTTP interface; nil when the cluster file names no port for it.
     private func gateway(
-        _ configuration: ClusterConfiguration, _ number: UInt64, _ connections: Int, _ logger: Logger
+        _ configuration: ClusterConfiguration, _ own: ClusterConfiguration.Node, _ phases: PhaseReporter, _ connections: Int,
+        _ logger: Logger
     ) -> Gateway? {
-        guard let own = configuration.nodes.first(where: { $0.id == number }), let port = own.httpPort else { return nil }
+        guard let port = own.httpPort else { return nil }
         var settings = GatewaySettings(
-            host: own.host, port: port, nodes: configuration.clientAddresses, own: own.clientAddress)
+            host: own.listenHost, port: port, nodes: configuration.clientAddresses, own: own.clientAddress)
+        settings.ownLocally = own.localAddress(port: own.clientPort)
+        settings.isOwnListening = { phases.isListening }
         settings.cluster = configuration.cluster
-        settings.hosts = configuration.httpHosts
+        settings.hosts = configuration.httpHosts + [own.host]
         settings.origins = configuration.httpOrigins
         settings.others = configuration.nodes.reduce(into: [:]) { others, node in
-            if node.id != number, let port = node.httpPort { others[node.id] = "\(node.host):\(port)" }
+            if node.id != own.id, let port = node.httpPort { others[node.id] = "\(node.host):\(port)" }
         }
         settings.version = RootCommand.number
         settings.limits.connections = connections
@@ -156,8 +169,9 @@ struct ServeCommand: AsyncParsableCommand {
         }
     }
 
-    private func checkFiles(_ config: String, _ node: UInt64) async throws {
+    private func checkFiles(_ config: String, _ choice: NodeChoice) async throws {
         let configuration = try ClusterConfiguration.load(file: config)
+        let node = try choice.node(in: configuration).id
         try LegacyDataFolder.refuse(folder(configuration, node))
         for weakness in configuration.secret?.weaknesses ?? [] { Console.note("jobboard: warning: \(weakness)") }
         let check = try FileCheck(configuration: configuration, node: node)

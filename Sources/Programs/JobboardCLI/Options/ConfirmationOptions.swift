@@ -1,6 +1,6 @@
 import ArgumentParser
 import CommandSupport
-import Foundation
+import Glibc
 
 /// The options `--dry-run` and `--yes` of commands that destroy something.
 struct ConfirmationOptions: ParsableArguments {

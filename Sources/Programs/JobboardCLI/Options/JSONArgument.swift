@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 import WireFormat
 
 /// JSON given on the command line: the text itself, `@FILE`, or `-` for standard input.
@@ -35,7 +35,7 @@ enum JSONArgument {
         var all: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: 64 << 10)
         while true {
-            let count = Foundation.read(file, &piece, piece.count)
+            let count = Glibc.read(file, &piece, piece.count)
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw unreadable(name, option) }
             guard count > 0 else { return all }

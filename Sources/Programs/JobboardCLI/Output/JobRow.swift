@@ -1,5 +1,4 @@
 import CommandSupport
-import Foundation
 import BoardRules
 
 /// A job as a row of a table.

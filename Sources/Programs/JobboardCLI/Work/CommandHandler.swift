@@ -2,6 +2,7 @@ import BoardRules
 import CommandSupport
 import Jobboard
 import Logging
+import ServiceLifecycle
 
 /// Runs the user's command for each job that a worker has claimed.
 struct CommandHandler: Sendable {
@@ -10,6 +11,11 @@ struct CommandHandler: Sendable {
     /// A command that runs longer is stopped, and counts as failed.
     let limit: Duration?
     let thread: CommandThread
+    /// Commands may finish after the worker has been told to end.
+    var drains = false
+
+    /// How much later than a command the worker may get a signal that is sent to both.
+    private static let signalDelay = Duration.milliseconds(500)
 
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
@@ -21,11 +27,23 @@ struct CommandHandler: Sendable {
         } catch {
             throw JobboardWorker.CannotRun(error.description, isPassing: error.isPassing)
         }
-        // The worker has stopped the command: the job is given back, and has not failed.
-        if Task.isCancelled, result.end != .exited(0) { throw CancellationError() }
+        if await wasInterrupted(result) {
+            // Until it is shutting down, the worker would claim the job again.
+            try? await gracefulShutdown()
+            return .abandon()
+        }
         let verdict = verdict(result)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
+    }
+
+    /// Whether the command was ended together with the worker or its claim. The job has then neither failed nor succeeded: a
+    /// command that cleans up may well exit with 0.
+    private func wasInterrupted(_ result: JobProcess.Result) async -> Bool {
+        if let reason = result.stopReason { return reason == .interrupted }
+        guard StopSignals.hasEnded(result.end) else { return !drains && StopSignals.hasArrived }
+        try? await cancelWhenGracefulShutdown { try await Task.sleep(for: Self.signalDelay) }
+        return StopSignals.hasArrived
     }
 
     /// Tells the people who run the worker what the board is told.
@@ -50,25 +68,26 @@ struct CommandHandler: Sendable {
         ].map { Array($0.utf8) }
     }
 
-    /// The environment of this process, without the variables that are set for each job, and with the addresses of the cluster.
+    /// The environment of this process, with the addresses of the cluster, and without the variables that are set for each job
+    /// or meant for the worker alone.
     static func environment(nodes: String) -> [[UInt8]] {
         let own =
             ["JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS"]
-            .map { Array("\($0)=".utf8) } + [Array("TRACEPARENT=".utf8)]
+            .map { Array("\($0)=".utf8) } + ["TRACEPARENT", ServiceManager.variable].map { Array("\($0)=".utf8) }
         return SystemText.environment(with: ["JOBBOARD_NODES": nodes]).filter { entry in
             !own.contains { entry.starts(with: $0) }
         }
     }
 
     func verdict(_ result: JobProcess.Result) -> JobboardWorker.Verdict {
-        if result.end == .exited(0), !result.ranTooLong { return .consume() }
+        if result.end == .exited(0), result.stopReason == nil { return .consume() }
         return .abandon(failure: failure(result))
     }
 
     /// `exit 3` or `signal 9`, and the last line that the command wrote to standard error.
     func failure(_ result: JobProcess.Result) -> String {
         let reason =
-            if result.ranTooLong, let limit {
+            if result.stopReason == .ranTooLong, let limit {
                 "ran longer than \(limit.defaultValueDescription)"
             } else {
                 switch result.end {

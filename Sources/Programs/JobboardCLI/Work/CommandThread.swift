@@ -1,5 +1,6 @@
 import CommandSupport
-import Foundation
+import Glibc
+import NodeServer
 import Synchronization
 
 /// Runs commands on one thread, which starts them, passes on their input and output, and waits for their ends.
@@ -24,18 +25,12 @@ final class CommandThread: Sendable {
     }
 
     private let mail = Mutex(Mail())
+    private let stopOfAll = StopButton()
     private let bell: Bell
 
     init() throws(CommandFailure) {
         bell = try Bell()
-        var thread = pthread_t()
-        let this = Unmanaged.passRetained(self)
-        let code = pthread_create(&thread, nil, Self.begin, this.toOpaque())
-        guard code == 0 else {
-            this.release()
-            throw .failed("can't start a thread: \(String(cString: strerror(code)))")
-        }
-        pthread_detach(thread)
+        do { try SystemThread.start("commands") { self.run() } } catch { throw .failed(error.description) }
     }
 
     func run(_ order: Order) {
@@ -48,17 +43,18 @@ final class CommandThread: Sendable {
         bell.ring()
     }
 
+    /// Stops all commands, also those that start later.
+    func stopAll() {
+        stopOfAll.press()
+        bell.ring()
+    }
+
     /// Waits until all commands, and the processes that they have left in their process groups, have ended.
     func untilNoneIsLeft() async {
         await withCheckedContinuation { continuation in
             mail.withLock { $0.waiting.append(continuation) }
             bell.ring()
         }
-    }
-
-    private static let begin: @convention(c) (UnsafeMutableRawPointer?) -> UnsafeMutableRawPointer? = { argument in
-        guard let argument else { return nil }
-        Unmanaged<CommandThread>.fromOpaque(argument).takeRetainedValue().run()
     }
 
     private func run() -> Never {
@@ -73,7 +69,7 @@ final class CommandThread: Sendable {
             }
             var round = PollRound(bell: bell)
             let now = ContinuousClock.now
-            for index in commands.indices { commands[index].prepare(&round, now) }
+            for index in commands.indices { commands[index].prepare(&round, now, isStopped: stopOfAll.isPressed) }
             round.wait()
             let later = ContinuousClock.now
             for index in commands.indices { commands[index].advance(round, later) }
@@ -90,38 +86,6 @@ final class CommandThread: Sendable {
     private func take<Item>(_ items: inout [Item]) -> [Item] {
         defer { items = [] }
         return items
-    }
-}
-
-/// Wakes a thread that waits in `poll`.
-final class Bell: Sendable {
-    private let pipe: Spawn.Pipe
-
-    init() throws(CommandFailure) {
-        do {
-            pipe = try Spawn.pipe()
-        } catch {
-            throw .failed("can't create a pipe: \(String(cString: strerror(error.code)))")
-        }
-        // Non-blocking: when the pipe is full, the thread is going to wake up anyway.
-        for file in [pipe.read, pipe.write] { _ = fcntl(file, F_SETFL, O_NONBLOCK) }
-    }
-
-    deinit {
-        pipe.closeBoth()
-    }
-
-    /// Readable once the bell has been rung.
-    var file: Int32 { pipe.read }
-
-    func ring() {
-        var byte: UInt8 = 1
-        _ = write(pipe.write, &byte, 1)
-    }
-
-    func silence() {
-        var bytes = [UInt8](repeating: 0, count: 64)
-        while read(pipe.read, &bytes, bytes.count) == bytes.count {}
     }
 }
 

@@ -1,4 +1,4 @@
-import Foundation
+import Glibc
 
 /// Whether this process was started with SIGHUP ignored.
 enum Hangup {

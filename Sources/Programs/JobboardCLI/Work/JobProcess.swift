@@ -3,11 +3,17 @@ import CommandSupport
 /// Runs a command for one job. The job's details go to its standard input; its standard error is passed on, and the last line of
 /// that is kept.
 struct JobProcess: Sendable {
+    /// Why the worker sent SIGTERM to a command. Its exit code then says nothing about the job.
+    enum StopReason: Sendable {
+        case ranTooLong
+        /// The worker is ending, or has lost the claim.
+        case interrupted
+    }
+
     struct Result: Sendable, Equatable {
         var end: RunningProcess.End
         var lastErrorLine: String
-        /// The command was stopped at its time limit.
-        var ranTooLong = false
+        var stopReason: StopReason?
     }
 
     let command: Spawn.Command

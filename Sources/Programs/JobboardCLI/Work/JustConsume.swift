@@ -1,6 +1,7 @@
 import BoardRules
 import CommandSupport
 import Jobboard
+import Logging
 import ServiceLifecycle
 
 /// Consumes jobs as soon as they are claimed, like `work` with a command that succeeds at once.
@@ -37,7 +38,7 @@ struct JustConsume: Service {
             } catch let error as JobboardError where error.code == .cancelled {
                 return
             } catch let error as JobboardError where error.isRetriable {
-                Console.note("jobboard: claim failed, retrying: \(error)")
+                Console.report("claim failed, retrying: \(error)", .warning)
                 do { try await Task.sleep(for: Self.pause) } catch { return }
             }
         }
@@ -51,9 +52,9 @@ struct JustConsume: Service {
                 break
             } catch {
                 guard error.isRetriable || error.outcome == .unknown else {
-                    return Console.note("jobboard: \(job.id) was not consumed: \(error)")
+                    return Console.report("\(job.id) was not consumed: \(error)", .warning)
                 }
-                Console.note("jobboard: consume of \(job.id) failed, retrying: \(error)")
+                Console.report("consume of \(job.id) failed, retrying: \(error)", .warning)
                 do { try await Task.sleep(for: Self.pause) } catch { return }
             }
         }

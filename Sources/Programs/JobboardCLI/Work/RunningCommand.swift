@@ -1,5 +1,5 @@
 import CommandSupport
-import Foundation
+import Glibc
 
 /// A command that was started for a job, until all processes of its group have ended. Used on the `CommandThread` only.
 ///
@@ -28,7 +28,7 @@ struct RunningCommand {
 
     private var stopAt: ContinuousClock.Instant?
     private var killAt: ContinuousClock.Instant?
-    private var ranTooLong = false
+    private var stopReason: JobProcess.StopReason?
     /// The command's process was reaped, and the order is answered.
     private var hasEnded = false
     private(set) var isOver = false
@@ -71,8 +71,8 @@ struct RunningCommand {
     }
 
     /// Adds the descriptors and deadlines that this command waits for.
-    mutating func prepare(_ round: inout PollRound, _ now: ContinuousClock.Instant) {
-        if order.stop.isPressed { stop(now) }
+    mutating func prepare(_ round: inout PollRound, _ now: ContinuousClock.Instant, isStopped: Bool) {
+        if isStopped || order.stop.isPressed { stop(because: .interrupted, now) }
         slots = Slots()
         if !hasEnded {
             if let ending { slots.ending = round.add(ending, POLLIN) } else { round.add(deadline: now + Self.pollInterval) }
@@ -97,10 +97,7 @@ struct RunningCommand {
         if round.isReady(slots.error) { sayMore() }
         if round.isReady(slots.output) { listen(atMost: Self.pieceBytes) }
         if !hasEnded {
-            if let stopAt, now >= stopAt, killAt == nil {
-                ranTooLong = true
-                stop(now)
-            }
+            if let stopAt, now >= stopAt { stop(because: .ranTooLong, now) }
             if round.isReady(slots.ending) || (ending == nil && isZombie) { end(now) }
         }
         if let killAt, now >= killAt {
@@ -113,8 +110,10 @@ struct RunningCommand {
         }
     }
 
-    private mutating func stop(_ now: ContinuousClock.Instant) {
+    private mutating func stop(because reason: JobProcess.StopReason, _ now: ContinuousClock.Instant) {
         guard killAt == nil else { return }
+        // A command that has just ended by itself keeps its result.
+        if !isZombie { stopReason = reason }
         _ = kill(-pid, SIGTERM)
         killAt = now + Self.grace
     }
@@ -130,7 +129,7 @@ struct RunningCommand {
         if let ending { close(ending) }
         ending = nil
         if killAt == nil { killAt = now + Self.grace }
-        order.answer(.success(.init(end: end, lastErrorLine: tail.line, ranTooLong: ranTooLong)))
+        order.answer(.success(.init(end: end, lastErrorLine: tail.line, stopReason: stopReason)))
     }
 
     /// Reads only what is in the pipe now: a process in the background may continue to write forever.

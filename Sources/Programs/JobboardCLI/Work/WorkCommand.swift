@@ -1,11 +1,10 @@
 import ArgumentParser
 import CommandSupport
-import Foundation
+import Glibc
 import BoardRules
 import Jobboard
 import Logging
 import ServiceLifecycle
-import UnixSignals
 
 /// `jobboard work`.
 struct WorkCommand: AsyncParsableCommand {
@@ -28,8 +27,9 @@ struct WorkCommand: AsyncParsableCommand {
             processes, descriptors or memory), the worker claims nothing for a while; otherwise it exits with 1.
 
             SIGTERM, SIGINT and, unless it is ignored as under nohup, SIGHUP end the worker: running commands are stopped in \
-            the same way, and their jobs are abandoned at once without a failure; the exit code is 0. With --until-idle, \
-            exit code 5 means that no node answered whether any job is claimable.
+            the same way, and their jobs are abandoned without a failure, however the commands exit; the worker's exit code is 0. \
+            With --drain, the worker claims no more jobs and first lets its commands finish; a second signal ends that. With \
+            --until-idle, exit code 5 means that no node answered whether any job is claimable.
 
             Examples:
               jobboard work --who worker-1 -- ./resize.sh
@@ -67,6 +67,12 @@ struct WorkCommand: AsyncParsableCommand {
             variable: "JOBBOARD_WORK_MAX_RUN"))
     var maxRun: Duration?
 
+    @Option(
+        help: ArgumentHelp(
+            "After a signal, let running commands finish for this long. Send the signal to the worker only.",
+            valueName: "duration", variable: "JOBBOARD_WORK_DRAIN"))
+    var drain: Duration?
+
     @Flag(help: "Run nothing: consume each job as soon as it is claimed. For trying things out.")
     var justConsume = false
 
@@ -79,6 +85,9 @@ struct WorkCommand: AsyncParsableCommand {
 
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var log: LogOptions
+
+    private var drains: Bool { drain ?? .zero > .zero }
 
     func validate() throws {
         if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
@@ -89,6 +98,7 @@ struct WorkCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
+        LogFormat.current = log.logFormat
         // If SIGCHLD is ignored, the system does not keep exit statuses. The parent process may have left it ignored.
         signal(SIGCHLD, SIG_DFL)
         let ignoresHangup = Hangup.isIgnored
@@ -110,17 +120,19 @@ struct WorkCommand: AsyncParsableCommand {
             command: Spawn.Command(
                 words: words, environment: CommandHandler.environment(nodes: nodes), diesWithThread: true,
                 ignoresHangup: ignoresHangup),
-            limit: maxRun, thread: thread)
-        var services = [try service(client, handler, idle, logger)]
+            limit: maxRun, thread: thread, drains: drains)
+        let signals = try StopSignals(ignoringHangup: ignoresHangup, again: thread.stopAll)
+        defer { withExtendedLifetime(signals) {} }
+        var services = [
+            try service(client, handler, idle, logger),
+            .init(service: signals, successTerminationBehavior: .gracefullyShutdownGroup),
+        ]
         if let idle {
             services.append(.init(service: idle, successTerminationBehavior: .gracefullyShutdownGroup))
         }
         let failure: (any Error)?
         do {
-            let signals: [UnixSignal] = [.sigint, .sigterm] + (ignoresHangup ? [] : [.sighup])
-            try await ServiceGroup(
-                configuration: .init(services: services, gracefulShutdownSignals: signals, logger: logger)
-            ).run()
+            try await ServiceGroup(configuration: .init(services: services, logger: logger)).run()
             failure = nil
         } catch {
             failure = error
@@ -148,7 +160,7 @@ struct WorkCommand: AsyncParsableCommand {
         var configuration = JobboardWorker.Configuration()
         configuration.concurrency = min(concurrency, 1000)
         configuration.lease = Self.sessionTime(forLease: lease)
-        configuration.shutdown = .cancel
+        configuration.shutdown = drains ? .finish(within: drain ?? .zero) : .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
         worker.register(name, handler: handler.handle)

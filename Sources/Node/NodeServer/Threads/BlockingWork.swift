@@ -1,5 +1,4 @@
 import Dispatch
-import Foundation
 import NIOConcurrencyHelpers
 
 /// Runs work that may block for minutes on a thread of its own. Swift's threads for tasks are only as many as there are
@@ -13,7 +12,7 @@ enum BlockingWork {
     static func run<Value>(_ work: @escaping () throws -> Value) async throws -> Value {
         let work = Parcel(value: work)
         let result: Parcel<Result<Value, any Error>> = await withCheckedContinuation { continuation in
-            Thread.detachNewThread { continuation.resume(returning: Parcel(value: Result { try work.value() })) }
+            start { continuation.resume(returning: Parcel(value: Result { try work.value() })) }
         }
         return try result.value.get()
     }
@@ -29,11 +28,16 @@ enum BlockingWork {
                 }
                 if !isLate { continuation.resume(returning: hasEnded) }
             }
-            Thread.detachNewThread {
+            start {
                 work()
                 answer(true)
             }
             DispatchQueue.global().asyncAfter(deadline: .now() + time) { answer(false) }
         }
+    }
+
+    /// If the system has no thread to spare, the work waits for one of Dispatch's.
+    private static func start(_ work: @escaping @Sendable () -> Void) {
+        do { try SystemThread.start("jobboard.block", work) } catch { DispatchQueue.global().async(execute: work) }
     }
 }

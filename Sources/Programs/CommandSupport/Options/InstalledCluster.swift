@@ -1,0 +1,31 @@
+import Glibc
+import NIOCore
+import NIOPosix
+package import NodeServer
+
+/// The cluster file of this machine's service, which commands use if no option says where the cluster is.
+package enum InstalledCluster {
+    package static let file = "/etc/jobboard/cluster.json"
+
+    /// Nil if there is no such file.
+    package static func load() throws(ConfigurationError) -> ClusterConfiguration? {
+        access(file, F_OK) == 0 ? try ClusterConfiguration.load(file: file) : nil
+    }
+
+    /// The same, but nil if a node of another cluster listens at the default address, such as a plain `jobboard serve`.
+    static func loadUnlessShadowed() throws(ConfigurationError) -> ClusterConfiguration? {
+        guard access(file, F_OK) == 0 else { return nil }
+        guard isListening(port: ClusterConfiguration.singleNode().nodes[0].clientPort) else { return try load() }
+        let installed = try? load()
+        let isOwn = installed?.nodes.contains { $0.localAddress(port: $0.clientPort) == ClusterOptions.defaultNode }
+        return isOwn == true ? installed : nil
+    }
+
+    /// Whether something accepts connections at this port of 127.0.0.1.
+    private static func isListening(port: Int) -> Bool {
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton).connectTimeout(.milliseconds(200))
+        let channel = try? bootstrap.connect(to: SocketAddress(ipAddress: "127.0.0.1", port: port)).wait()
+        channel?.close(promise: nil)
+        return channel != nil
+    }
+}

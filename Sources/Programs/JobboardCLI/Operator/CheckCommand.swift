@@ -1,0 +1,52 @@
+import ArgumentParser
+import CommandSupport
+
+/// `jobboard check`.
+struct CheckCommand: ParsableCommand, FailureReporting {
+    static let configuration = CommandConfiguration(
+        commandName: "check",
+        abstract: "Check a node or the cluster, for Nagios and health probes.",
+        discussion: """
+            Prints one line, and exits as Nagios plugins do: 0 OK, 1 WARNING, 2 CRITICAL, or 3 UNKNOWN if the check could not \
+            be made or the command line is wrong.
+
+            Examples:
+              jobboard check readyz
+              jobboard check backlog --board mail --warning 1000 --critical-age 1h
+              jobboard check disk --format json
+            """,
+        subcommands: [LiveCheck.self, ReadyCheck.self, BacklogCheck.self, LagCheck.self, DiskCheck.self])
+
+    /// Printing the help would exit with 0, which means OK.
+    func run() throws { throw CommandFailure.usage("specify a check: livez, readyz, backlog, lag or disk") }
+
+    static func report(_ failure: CommandFailure) -> CommandFailure {
+        try? Console.write(CheckResult(.unknown, failure.line).text(of: "check", as: .nagios))
+        return CommandFailure(ExitCode(CheckResult.State.unknown.rawValue))
+    }
+}
+
+/// A subcommand of `check`.
+protocol Check: AsyncParsableCommand, FailureReporting {
+    var output: CheckOutput { get }
+
+    /// An error makes the result UNKNOWN.
+    func result() async throws -> CheckResult
+}
+
+extension Check {
+    func run() async throws {
+        let found: CheckResult
+        do { found = try await result() } catch { found = CheckResult(.unknown, CommandFailure(error).line) }
+        try Console.write(found.text(of: Self._commandName, as: output.format))
+        if found.state != .ok { throw ExitCode(found.state.rawValue) }
+    }
+
+    static func report(_ failure: CommandFailure) -> CommandFailure { CheckCommand.report(failure) }
+}
+
+/// The option `--format`.
+struct CheckOutput: ParsableArguments {
+    @Option(help: "The format of the line.")
+    var format = CheckResult.Format.nagios
+}

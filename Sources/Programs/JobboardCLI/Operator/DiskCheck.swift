@@ -1,0 +1,30 @@
+import ArgumentParser
+import CommandSupport
+import Jobboard
+import Primitives
+import WireFormat
+
+/// `jobboard check disk`.
+struct DiskCheck: Check {
+    static let configuration = CommandConfiguration(
+        commandName: "disk", abstract: "Check the disk headroom of all nodes.",
+        discussion: """
+            A node whose headroom is low is a WARNING, and so is one that does not answer. A node that is using up its reserve \
+            is CRITICAL.
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: CheckOutput
+
+    func result() async throws -> CheckResult { Self.result(for: try await ClusterStatus.ask(cluster)) }
+
+    static func result(for reports: [ClusterStatus.Report]) -> CheckResult {
+        let answers = reports.compactMap(\.status)
+        guard let least = answers.map(\.headroom).min() else { return CheckResult(.unknown, "no node answered") }
+        var parts = reports.map { "\($0.name): \($0.trouble?.rawValue ?? $0.status?.headroom.description ?? "")" }
+        if answers.contains(where: \.clusterHeadroom.isShort) { parts.append("posts are refused") }
+        return CheckResult(
+            least.isShort ? .critical : least == .low || answers.count < reports.count ? .warning : .ok,
+            parts.joined(separator: ", "), answers.map { .init(name: "log_\($0.node)", value: $0.diskBytes, unit: "B") })
+    }
+}

@@ -1,0 +1,41 @@
+import ArgumentParser
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// `jobboard check lag`.
+struct LagCheck: Check {
+    static let configuration = CommandConfiguration(
+        commandName: "lag", abstract: "Check that all nodes serve, and how far the slowest is behind.",
+        discussion: """
+            The lag is the number of committed log entries that a node has not applied. A node that is down or repairing is a \
+            WARNING; no leader or no majority is CRITICAL.
+            """)
+
+    @Option(help: ArgumentHelp("WARNING if a node is more entries behind than this.", valueName: "number"))
+    var warning: UInt64 = 10_000
+
+    @Option(help: ArgumentHelp("CRITICAL if a node is more entries behind than this.", valueName: "number"))
+    var critical: UInt64?
+
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: CheckOutput
+
+    func result() async throws -> CheckResult { result(for: try await ClusterStatus.ask(cluster)) }
+
+    func result(for reports: [ClusterStatus.Report]) -> CheckResult {
+        if let failure = ClusterStatus.failure(reports) { return CheckResult(.critical, failure.message) }
+        let serving = reports.compactMap(\.status).filter { $0.role != .repairing }
+        let commit = serving.map(\.commit).max() ?? 0
+        let lag = serving.map { commit - min(commit, $0.applied) }.max() ?? 0
+        let absent = reports.compactMap { report in
+            (report.status?.role == .repairing ? "repairing" : report.trouble?.rawValue).map { "; \(report.name): \($0)" }
+        }
+        return CheckResult(
+            absent.isEmpty ? .ok : .warning, "\(serving.count) of \(reports.count) nodes serve, lag \(lag)" + absent.joined(),
+            [
+                .init(name: "lag", value: lag, warning: warning, critical: critical),
+                .init(name: "serving", value: UInt64(serving.count)),
+            ])
+    }
+}

@@ -1,0 +1,58 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// A completed leadership transfer.
+struct LeaderTransfer {
+    let old: UInt64
+    private(set) var new: UInt64
+    private(set) var term: UInt64
+    /// From the start of the transfer until the new leader had confirmed a read.
+    private(set) var gap = Duration.zero
+
+    /// Transfers the leadership and waits for the result. `wanted`: nil for the best follower.
+    init(to wanted: UInt64?, through client: JobboardClient, timeout: Duration) async throws {
+        let deadline = ContinuousClock.now + timeout
+        guard let (status, leader) = try await Self.leader(after: 0, client, until: deadline) else {
+            throw Self.unavailable("the cluster has no leader")
+        }
+        (old, new, term) = (leader, leader, status.term)
+        guard wanted != leader else { return }
+        try Self.check(wanted, in: status)
+        try await client.beginLeadershipTransfer(of: term, to: wanted)
+        let start = ContinuousClock.now
+        guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
+            throw Self.unavailable("no other node became the leader in time; see 'jobboard status'")
+        }
+        (new, term, gap) = (next, after.term, .now - start)
+        guard new != old, new == wanted ?? new else { throw Self.unavailable("node \(new) won the election instead") }
+    }
+
+    private static func check(_ wanted: UInt64?, in status: NodeStatus) throws(CommandFailure) {
+        let ids = status.members.map(\.node)
+        if let wanted, !ids.contains(wanted) {
+            let known = ids.map { "\($0)" }.joined(separator: ", ")
+            throw .usage("node \(wanted) is not in cluster \"\(status.cluster)\", which has \(known)")
+        }
+        guard ids.count > 1 else { throw .usage("cluster \"\(status.cluster)\" has only one node") }
+    }
+
+    /// Waits for a working leader of a term after this one. Nil if there is none in time.
+    private static func leader(
+        after term: UInt64, _ client: JobboardClient, until deadline: ContinuousClock.Instant
+    ) async throws -> (NodeStatus, UInt64)? {
+        repeat {
+            // Any linearizable read shows that a leader has its quorum.
+            _ = try await client.count()
+            let status = try await client.status()
+            if status.term > term, let leader = status.leader { return (status, leader) }
+            try await Task.sleep(for: .milliseconds(1))
+        } while .now < deadline
+        return nil
+    }
+
+    private static func unavailable(_ message: String) -> CommandFailure {
+        CommandFailure(.unavailable, code: "unavailable", message)
+    }
+}

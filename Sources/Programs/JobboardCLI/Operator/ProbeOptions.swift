@@ -1,0 +1,77 @@
+import ArgumentParser
+import CommandSupport
+import HTTPGateway
+import Jobboard
+import NodeServer
+
+/// Which node's health routes to ask.
+struct ProbeOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The HTTP address of a node or gateway. Default: that of --node.", valueName: "host:port"))
+    var http: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "The cluster file. Default: \(InstalledCluster.file) if it exists, else the settings of a plain 'jobboard serve'.",
+            valueName: "file", variable: "JOBBOARD_CONFIG"))
+    var config: String?
+
+    @Option(help: ArgumentHelp("The node to check.", valueName: "id|auto", variable: "JOBBOARD_NODE"))
+    var node = NodeChoice.auto
+
+    @Option(help: ArgumentHelp("How long to wait for the answer.", valueName: "duration", variable: "JOBBOARD_TIMEOUT"))
+    var timeout: Duration = .seconds(10)
+
+    func validate() throws {
+        if timeout <= .zero { throw ValidationError("--timeout must be greater than 0") }
+    }
+
+    /// `state`: what the node is if the route answers with 200.
+    func ask(_ path: String, state: String) async throws -> CheckResult {
+        let endpoint = try JobboardClient.Endpoint(parsing: try address())
+        do {
+            let answer = try await HealthProbe.ask(path, host: endpoint.host, port: endpoint.port, timeout: timeout)
+            guard answer.status != 200 else { return CheckResult(.ok, "\(endpoint) is \(state)") }
+            let reason =
+                answer.failed.isEmpty ? "HTTP status \(answer.status)" : "failed: " + answer.failed.joined(separator: ", ")
+            return CheckResult(.critical, "\(endpoint) is not \(state) (\(reason))")
+        } catch {
+            return CheckResult(.critical, "no HTTP answer from \(endpoint)")
+        }
+    }
+
+    private func address() throws -> String {
+        if let http { return String(http.trimmingPrefix("http://").prefix { $0 != "/" }) }
+        let configuration = try config.map(ClusterConfiguration.load) ?? InstalledCluster.load() ?? .singleNode()
+        var chosen = try node.node(in: configuration)
+        guard let port = chosen.httpPort else {
+            throw CommandFailure.usage("node \(chosen.id) has no \"http_port\", which this check needs")
+        }
+        // The address that another machine's node listens on, such as 0.0.0.0, does not lead there.
+        if (try? NodeChoice.auto.node(in: configuration))?.id != chosen.id { chosen.listen = nil }
+        return chosen.localAddress(port: port)
+    }
+}
+
+/// `jobboard check livez`.
+struct LiveCheck: Check {
+    static let configuration = CommandConfiguration(
+        commandName: "livez", abstract: "CRITICAL if a node's process is not responsive.",
+        discussion: "A node that is starting, repairing itself or without a leader is live: restarting it would not help.")
+
+    @OptionGroup var probe: ProbeOptions
+    @OptionGroup var output: CheckOutput
+
+    func result() async throws -> CheckResult { try await probe.ask("/livez", state: "live") }
+}
+
+/// `jobboard check readyz`.
+struct ReadyCheck: Check {
+    static let configuration = CommandConfiguration(
+        commandName: "readyz", abstract: "CRITICAL if a node can't serve clients.",
+        discussion: "A node is ready when it hears the leader and has applied the log that it knows to be committed.")
+
+    @OptionGroup var probe: ProbeOptions
+    @OptionGroup var output: CheckOutput
+
+    func result() async throws -> CheckResult { try await probe.ask("/readyz", state: "ready") }
+}

@@ -1,0 +1,70 @@
+import CommandSupport
+import Dispatch
+import Glibc
+import ServiceLifecycle
+import Synchronization
+
+/// The signals that end a worker. As a service, it ends at the first of them.
+///
+/// A service manager may signal the worker and its commands together. `hasArrived` is true before such a command ends; a stream of
+/// signals would tell it later.
+final class StopSignals: Service {
+    private static let received = Atomic(0)
+    /// The descriptor by which the handler rings the bell.
+    private static let bellFile = Atomic<Int32>(-1)
+    private static let all = [SIGINT, SIGTERM, SIGHUP]
+
+    private let bell: Bell
+    private let arrivals: AsyncStream<Void>
+    nonisolated(unsafe) private let source: any DispatchSourceRead
+
+    /// Traps the signals for the rest of the process, which the instance must last for. `again`: called at each but the first.
+    init(ignoringHangup: Bool, again: @escaping @Sendable () -> Void) throws(CommandFailure) {
+        let bell = try Bell()
+        let (arrivals, arrived) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        (self.bell, self.arrivals) = (bell, arrivals)
+        source = DispatchSource.makeReadSource(fileDescriptor: bell.file)
+        source.setEventHandler { @Sendable in
+            bell.silence()
+            arrived.yield()
+            if Self.received.load(ordering: .acquiring) > 1 { again() }
+        }
+        source.activate()
+        // Static properties are initialised at their first use, which must not be in the handler.
+        Self.received.store(0, ordering: .releasing)
+        Self.bellFile.store(bell.ringingFile, ordering: .releasing)
+        var action = sigaction()
+        action.sa_flags = SA_RESTART
+        action.__sigaction_handler.sa_handler = { _ in
+            let before = errno
+            var byte: UInt8 = 1
+            StopSignals.received.add(1, ordering: .releasing)
+            _ = write(StopSignals.bellFile.load(ordering: .acquiring), &byte, 1)
+            errno = before
+        }
+        for number in Self.all where number != SIGHUP || !ignoringHangup { sigaction(number, &action, nil) }
+    }
+
+    /// Whether a signal was sent, even if its handler has not run yet.
+    static var hasArrived: Bool {
+        var (wanted, before, pending) = (sigset_t(), sigset_t(), sigset_t())
+        for number in all { sigaddset(&wanted, number) }
+        // `sigpending` reports only the signals that this thread blocks.
+        pthread_sigmask(SIG_BLOCK, &wanted, &before)
+        sigpending(&pending)
+        pthread_sigmask(SIG_SETMASK, &before, nil)
+        let isPending = all.contains { sigismember(&pending, $0) == 1 && ($0 != SIGHUP || !Hangup.isIgnored) }
+        return isPending || received.load(ordering: .acquiring) > 0
+    }
+
+    /// Whether a process was ended by one of the signals, or says so in its exit code as shells do.
+    static func hasEnded(_ end: RunningProcess.End) -> Bool { all.contains { end == .signalled($0) || end == .exited(128 + $0) } }
+
+    func run() async throws {
+        ServiceManager.notify("READY=1")
+        await cancelWhenGracefulShutdown { [arrivals] in
+            for await _ in arrivals { break }
+        }
+        ServiceManager.notify("STOPPING=1")
+    }
+}
