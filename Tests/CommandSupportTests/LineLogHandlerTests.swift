@@ -1,6 +1,7 @@
 import BoardRules
 import Logging
 import Testing
+import WireFormat
 
 @testable import CommandSupport
 
@@ -18,6 +19,16 @@ import Testing
     func `what moves a cursor, turns text around or is not seen comes as an escape`(sent: String, shown: String) {
         #expect(Self.line(sent).hasSuffix(" warning " + shown))
         #expect(Self.line("m", ["reason": "\(sent)"]).unicodeScalars.allSatisfy { $0.value >= 0x20 && $0.value < 0x7f })
+    }
+
+    @Test func `a line of JSON has the same fields, and stays JSON whatever they hold`() throws {
+        let time = JobTimestamp(milliseconds: 0)
+        #expect(
+            LineLogHandler.line(time, .info, "a\n\"b\"", ["node": "1", "by": "\u{202e}"], as: .json)
+                == #"{"time":"1970-01-01T00:00:00.000Z","level":"info","message":"a\n\"b\"","by":"\u202e","node":"1"}"#)
+        let long = LineLogHandler.line(time, .info, String(repeating: "\u{7f}", count: 100_000), ["z": "end"], as: .json)
+        #expect(long.utf8.count < 8 << 10)
+        #expect(try JSONReader.read(Array(long.utf8)).members?.last?.value.string == "end")
     }
 
     @Test func `a message stays one line, and a field stays one word or is quoted`() {

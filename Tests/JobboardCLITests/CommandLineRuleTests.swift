@@ -6,8 +6,11 @@ import Testing
 
 /// What holds for all commands. A new command has to be named in one of these lists, or gets its options from a shared group.
 @Suite struct CommandLineRuleTests {
-    /// What they print has one form: the course of a run, a node's log lines, or a secret.
-    private static let withoutOutput: Set = ["bench", "demo", "gateway", "secret new", "serve", "work"]
+    /// What they print has its own form: the course of a run, a node's log lines, a secret, a script, or a line for Nagios.
+    private static let withoutOutput: Set = [
+        "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
+        "secret new", "serve", "work",
+    ]
 
     /// They destroy something, take it away from others, or change very many jobs.
     private static let destructive: Set = [
@@ -19,7 +22,7 @@ import Testing
         "abandon", "bench", "board list", "board pause", "board resume", "board set", "board show", "bulk cancel", "bulk list",
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
-        "work",
+        "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
     ]
 
     /// The options that say where and how, by the names of their variables.

@@ -49,6 +49,7 @@ import Testing
         let memory = "\(MemoryLimit.part(100)) % of the memory of the machine or control group"
         return [
             "nodes[].http_port": read.nodes[0].httpPort?.description ?? "none",
+            "nodes[].listen": read.nodes[0].listen ?? "`host`",
             "http_hosts": list(read.httpHosts),
             "http_origins": list(read.httpOrigins),
             "secret_file": read.secret == nil ? "a fixed secret for development" : "set",

@@ -166,14 +166,15 @@ extension FakeNode.Received {
         try await running.end()
     }
 
-    @Test func `a shutdown that cancels gives unfinished jobs back and claims no more`() async throws {
+    @Test(arguments: [CancellationError(), JobboardError(.cancelled, "by another library")] as [any Error])
+    func `a shutdown that cancels gives unfinished jobs back and claims no more`(error: any Error) async throws {
         var options = JobboardWorker.Configuration()
         options.shutdown = .cancel
         let (begun, begin) = AsyncStream.makeStream(of: Void.self)
         var running = try await start(options) { _ in
             begin.finish()
             await Self.untilCancelled()
-            throw CancellationError()
+            throw error
         }
         for await _ in begun {}
         await running.services.triggerGracefulShutdown()

@@ -44,10 +44,53 @@ import Testing
     }
 
     @Test func `more than loopback needs a secret besides`() {
-        #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true)).contains(#""secret_file" or "secret" is required"#))
-        #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true, secret: "s")) == "none")
+        let hosts = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
+        #expect(refusal(Self.cluster(hosts, insecure: true)).contains(#""secret_file" or "secret" is required"#))
+        #expect(refusal(Self.cluster(hosts, insecure: true, secret: "s")) == "none")
+        #expect(refusal(Self.cluster(["10.0.0.1"], insecure: true)) == "none", "a single node has no peers")
         #expect(refusal(Self.cluster(["127.0.0.1", "10.0.0.1", "10.0.0.2"], insecure: true)).contains("is required"))
         #expect(refusal(Self.cluster(["no-such-host.invalid"], insecure: true, secret: "s")).contains("can't resolve"))
+    }
+
+    @Test func `a node listens where the file says, and the rule for loopback covers both addresses`() throws {
+        var configuration = Self.cluster(["127.0.0.1", "127.0.0.2", "127.0.0.3"], secret: "s")
+        configuration.nodes[0].listen = "0.0.0.0"
+        #expect(refusal(configuration).contains("node 1 would listen on 0.0.0.0 without TLS"))
+        configuration.insecure = true
+        let own = configuration.nodes[0]
+        let network = try NodeNetwork(configuration, own: own)
+        #expect(network.clientAddress.ipAddress == "0.0.0.0" && network.peerAddress.ipAddress == "0.0.0.0")
+        #expect(own.clientAddress == "127.0.0.1:7201" && own.localAddress(port: 1) == "127.0.0.1:1")
+        configuration = Self.cluster(["10.0.0.1"])
+        configuration.nodes[0].listen = "::1"
+        #expect(refusal(configuration).contains("10.0.0.1 without TLS"))
+        #expect(configuration.nodes[0].localAddress(port: 1) == "[::1]:1")
+    }
+
+    @Test(arguments: [
+        ("n1", ["n10.invalid", "n1.invalid", "n11.invalid"], 2), ("N3.a.invalid", ["n1", "n2", "n3"], 3),
+        ("db.b.invalid", ["db.a.invalid", "db.b.invalid", "db.c.invalid"], 2), ("10", ["10.0.0.1", "10.0.0.7", "10.0.0.3"], 2),
+        ("other", ["127.0.0.1"], 1),
+    ])
+    func `a machine finds its node by name or address`(name: String, hosts: [String], id: UInt64) throws {
+        #expect(try ThisMachine(name: name, addresses: ["10.0.0.7"]).node(in: Self.cluster(hosts)).id == id)
+    }
+
+    @Test func `a machine with no node or with several is told so`() {
+        let machine = ThisMachine(name: "m", addresses: ["127.0.0.1"])
+        let none = #expect(throws: ConfigurationError.self) { try machine.node(in: Self.cluster(["10.0.0.1", "10.0.0.2"])) }
+        #expect(none?.description.contains("is none of the hosts 10.0.0.1, 10.0.0.2") == true && none?.mayPass == true)
+        let both = #expect(throws: ConfigurationError.self) { try machine.node(in: Self.cluster(["127.0.0.1", "127.0.0.1"])) }
+        #expect(both?.description.contains("nodes 1, 2 all match") == true && both?.mayPass == false)
+    }
+
+    @Test func `an address that the machine lacks may still come`() throws {
+        try ThisMachine.checkAddress(of: Self.cluster(["127.0.0.1"]).nodes[0])
+        // Reserved for documentation, and only bound here.
+        let error = #expect(throws: ConfigurationError.self) {
+            try ThisMachine.checkAddress(of: Self.cluster(["192.0.2.1"]).nodes[0])
+        }
+        #expect(error?.mayPass == true)
     }
 
     @Test func `datagrams go to peers of the own family alone`() throws {

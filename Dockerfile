@@ -1,0 +1,20 @@
+FROM docker.io/library/swift:6.3-bookworm AS build
+WORKDIR /source
+COPY . .
+RUN Scripts/package tarball && mkdir /tree && tar -C /tree --strip-components=1 -xzf dist/*.tar.gz
+
+FROM docker.io/library/debian:bookworm-slim
+RUN useradd --uid 10001 --user-group --no-create-home --home-dir /var/lib/jobboard --shell /usr/sbin/nologin jobboard \
+    && install -d -o jobboard -g jobboard -m 700 /var/lib/jobboard /var/lib/jobboard-secret
+COPY --from=build /tree/bin /usr/local/bin
+COPY --from=build /tree/share/doc /usr/local/share/doc
+# One node. Mount another cluster file here to run a node of a cluster.
+COPY Deploy/docker/single-node.json /etc/jobboard/cluster.json
+ENV JOBBOARD_CONFIG=/etc/jobboard/cluster.json JOBBOARD_NODE=auto JOBBOARD_DATA=/var/lib/jobboard
+# A number, so that Kubernetes can verify runAsNonRoot.
+USER 10001:10001
+VOLUME /var/lib/jobboard
+EXPOSE 7101 7101/udp 7201 7301
+HEALTHCHECK --interval=10s --timeout=10s --start-period=10s CMD ["jobboard", "check", "livez", "--timeout", "8s"]
+ENTRYPOINT ["jobboard"]
+CMD ["serve"]

@@ -1,0 +1,88 @@
+"""The Dockerfile, the compose file and the manifests are valid, and agree with their cluster files."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import kubernetes_validate
+import yaml
+
+ROOT = Path(__file__).resolve().parents[2]
+DOCKERFILE = (ROOT / "Dockerfile").read_text()
+COMPOSE = ROOT / "Deploy/docker/compose.yaml"
+MANIFESTS = list(yaml.safe_load_all((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text()))
+
+
+def manifest(kind, name="jobboard"):
+    return next(each for each in MANIFESTS if (each["kind"], each["metadata"]["name"]) == (kind, name))
+
+
+def node_of(cluster, hostname):
+    """The node that `serve` would run on a machine of this name. There is no network, so no name resolves."""
+    with tempfile.TemporaryDirectory() as folder:
+        program, file = os.environ["JOBBOARD"], Path(folder, "cluster.json")
+        subprocess.run([program, "secret", "new", "--file", f"{folder}/secret"], check=True)
+        file.write_text(json.dumps({**cluster, "secret_file": "secret"} if "secret_file" in cluster else cluster))
+        output = subprocess.check_output(
+            ["unshare", "--map-root-user", "--net", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', hostname,
+             program, "serve", "--check", "--config", file, "--node", "auto", "--data", f"{folder}/data"], text=True)
+    number = int(re.search(r"valid for node (\d+)", output)[1])
+    return next(node for node in cluster["nodes"] if node["id"] == number)
+
+
+class DockerTests(unittest.TestCase):
+    def test_image_runs_one_node_on_its_exposed_ports(self):
+        source = re.search(r"^COPY (\S+) /etc/jobboard/cluster.json$", DOCKERFILE, re.M)[1]
+        node = node_of(json.loads((ROOT / source).read_text()), "0123456789ab")
+        self.assertEqual(node["listen"], "0.0.0.0")
+        self.assertIn(f"EXPOSE {node['peer_port']} {node['peer_port']}/udp {node['client_port']} {node['http_port']}", DOCKERFILE)
+
+    def test_compose_file_has_its_schema(self):
+        subprocess.run([sys.executable, "-m", "check_jsonschema", "-q", "--builtin-schema", "compose-spec", COMPOSE], check=True)
+
+    def test_each_service_runs_its_own_node(self):
+        cluster = json.loads((COMPOSE.parent / "cluster.json").read_text())
+        services = yaml.safe_load(COMPOSE.read_text())["services"]
+        self.assertIn(f"--file {cluster['secret_file']}", services.pop("secret")["entrypoint"][-1])
+        self.assertEqual(len(services), len(cluster["nodes"]))
+        for name, service in services.items():
+            node = node_of(cluster, service["hostname"])
+            self.assertEqual(node["host"], name)
+            self.assertEqual([int(port.split(":")[2]) for port in service["ports"]], [node["client_port"], node["http_port"]])
+            self.assertIn(f"secret:{Path(cluster['secret_file']).parent}:ro", service["volumes"])
+            self.assertIn(f"{name}:/var/lib/jobboard", service["volumes"])
+
+
+class KubernetesTests(unittest.TestCase):
+    cluster = json.loads(manifest("ConfigMap")["data"]["cluster.json"])
+    nodes = manifest("StatefulSet")["spec"]
+    pod = nodes["template"]["spec"]
+
+    def test_manifests_have_their_schemas(self):
+        for each in MANIFESTS:
+            kubernetes_validate.validate(each, kubernetes_validate.utils.latest_version(), strict=True)
+
+    def test_each_pod_runs_its_own_node(self):
+        service = manifest("Service", self.nodes["serviceName"])
+        self.assertEqual(self.nodes["replicas"], len(self.cluster["nodes"]))
+        for ordinal in range(self.nodes["replicas"]):
+            node = node_of(self.cluster, f"jobboard-{ordinal}")
+            self.assertEqual(node["host"], "jobboard-{}.{name}.{namespace}.svc".format(ordinal, **service["metadata"]))
+            ports = [node[key] for key in ("peer_port", "peer_port", "client_port", "http_port")]
+            self.assertEqual([port["port"] for port in service["spec"]["ports"]], ports)
+            self.assertEqual([port["containerPort"] for port in self.pod["containers"][0]["ports"]], ports)
+
+    def test_a_pod_can_read_its_files(self):
+        container = self.pod["containers"][0]
+        mounts = {mount["name"]: Path(mount["mountPath"]) for mount in container["volumeMounts"]}
+        variables = {variable["name"]: variable["value"] for variable in container["env"]}
+        self.assertEqual(Path(variables["JOBBOARD_CONFIG"]), mounts["config"] / "cluster.json")
+        self.assertEqual(Path(variables["JOBBOARD_DATA"]).parent, mounts["data"])
+        self.assertEqual(Path(self.cluster["secret_file"]), mounts["secret"] / "secret")
+        self.assertEqual(self.pod["volumes"][1]["secret"]["defaultMode"], 0o440)
+        self.assertIn("USER {runAsUser}:{fsGroup}".format(**self.pod["securityContext"]), DOCKERFILE)

@@ -1,0 +1,60 @@
+import ArgumentParser
+import BoardRules
+import Jobboard
+import Primitives
+import Testing
+import WireFormat
+
+@testable import JobboardCLI
+
+@Suite struct CheckTests {
+    private static func reports(_ change: (inout [NodeStatus?]) -> Void = { _ in }) -> [ClusterStatus.Report] {
+        var nodes: [NodeStatus?] = (1...3).map { (node: UInt64) in
+            var status = NodeStatus(cluster: "c", node: node, role: node == 1 ? .leader : .follower, term: 1)
+            status.members = [1, 2, 3].map {
+                .init(node: $0, clientAddress: "h:\($0)", reachable: true, datagrams: true, durable: 0)
+            }
+            (status.commit, status.applied) = (100, 100)
+            return status
+        }
+        change(&nodes)
+        return ClusterStatus.inOrder(nodes.enumerated().map { .init(address: "h:\($0 + 1)", status: $1) })
+    }
+
+    @Test func `a result is one line for Nagios, or one object`() {
+        let result = CheckResult(.ok, "a|b\nc", [.init(name: "n", value: 5, warning: 4), .init(name: "t", value: 1, unit: "s")])
+        #expect(result.text(of: "x", as: .nagios) == "JOBBOARD X WARNING - a/b c | n=5;4;;0 t=1s;;;0\n")
+        #expect(
+            result.text(of: "x", as: .json) == #"{"check":"x","state":"warning","summary":"a|b\nc","figures":{"n":5,"t":1}}"#
+                + "\n")
+    }
+
+    @Test(arguments: [(10, 60, 0), (11, 0, 1), (21, 0, 2), (1, 61, 1), (11, 3601, 2)] as [(UInt64, Int64, Int32)])
+    func `a backlog is a problem above its limits`(ready: UInt64, seconds: Int64, code: Int32) throws {
+        let check = try BacklogCheck.parse(["--warning", "10", "--critical", "20", "--warning-age", "1m", "--critical-age", "1h"])
+        var board = BoardsPage.Board(name: "b")
+        (board.ready, board.readySince) = (ready, JobTimestamp(milliseconds: 0))
+        let status = BoardStatus(summary: board, pauses: [], settings: BoardSettings())
+        #expect(check.result(for: status, at: JobTimestamp(milliseconds: 1000 * seconds)).state.rawValue == code)
+    }
+
+    @Test func `lag warns of a slow or absent node, and a lost majority is critical`() throws {
+        let check = try LagCheck.parse(["--warning", "10", "--critical", "50"])
+        #expect(check.result(for: Self.reports()).state == .ok)
+        #expect(check.result(for: Self.reports { $0[2]?.applied = 89 }).state == .warning)
+        #expect(check.result(for: Self.reports { $0[2]?.applied = 49 }).state == .critical)
+        #expect(check.result(for: Self.reports { $0[1]?.role = .repairing }).state == .warning)
+        let one = check.result(for: Self.reports { $0[2] = nil })
+        #expect(one.state == .warning && one.summary == "2 of 3 nodes serve, lag 0; node 3: unreachable")
+        #expect(check.result(for: Self.reports { ($0[1], $0[2]) = (nil, nil) }).state == .critical)
+    }
+
+    @Test func `the fullest disk decides`() {
+        let states = DiskHeadroom.allCases.map { headroom in
+            DiskCheck.result(for: Self.reports { $0[1]?.headroom = headroom }).state
+        }
+        #expect(states == [.critical, .critical, .warning, .ok])
+        #expect(DiskCheck.result(for: Self.reports { $0[0] = nil }).state == .warning)
+        #expect(DiskCheck.result(for: Self.reports { $0 = [nil] }).state == .unknown)
+    }
+}

@@ -1,0 +1,55 @@
+"""The cluster files of the compose file and the manifests, run as their containers would run them, without an engine."""
+
+import json
+import unittest
+
+import yaml
+from machines import ROOT, Network, blocks, ip
+
+START = """
+systemd-run --unit jobboard --uid jobboard -p ProtectSystem=strict -p StateDirectory=jobboard \
+    -E JOBBOARD_CONFIG=/etc/jobboard/cluster.json -E JOBBOARD_NODE=auto -E JOBBOARD_DATA=/var/lib/jobboard jobboard serve
+"""
+DATAGRAMS = "jobboard transfer-leader 1 && ! jobboard status --metrics | grep '^jobboard_peer_datagrams{.*node=\"1\".* 0$'"
+
+
+class ContainerTests(unittest.TestCase):
+    def run_cluster(self, text):
+        """As with a container's name server, no name resolves when the nodes start."""
+        cluster = json.loads(text)
+        hosts = [node["host"] for node in cluster["nodes"]]
+        network = Network(self)
+        machines = [network.machine(number, host.split(".")[0]) for number, host in enumerate(hosts, 1)]
+        for machine in machines:
+            machine.write("/etc/hosts", "127.0.0.1 localhost\n")
+            machine.write("/etc/jobboard/cluster.json", text)
+            machine.write(cluster["secret_file"], "0123456789abcdefghijklmnopqrstuvwxyzABCDEF\n")
+            machine.run(blocks("Tarball")[0].replace("jobboard demo", "systemd-sysusers"))
+            machine.run(f"chown root:jobboard {cluster['secret_file']}; chmod 440 {cluster['secret_file']}" + START)
+            machine.wait("jobboard check livez")
+
+        def resolve(addresses):
+            for machine in machines:
+                machine.write("/etc/hosts", "".join(f"10.0.0.{a} {host}\n" for a, host in zip(addresses, hosts, strict=True)))
+
+        resolve([1, 2, 3])
+        for machine in machines:
+            machine.wait("jobboard check readyz")
+        machines[0].wait(DATAGRAMS)
+        machines[1].run("jobboard post before")
+
+        # Node 3 comes back at another address.
+        machines[2].run("systemctl stop jobboard")
+        ip("-n", machines[2].namespace, "address", "flush", "dev", "eth0")
+        ip("-n", machines[2].namespace, "address", "add", "10.0.0.9/24", "dev", "eth0")
+        resolve([1, 2, 9])
+        machines[2].run(START)
+        machines[2].wait("jobboard check readyz && jobboard check lag")
+        machines[2].wait("jobboard status -o jsonl | tail -n 1 | grep '{\"node\":1,[^}]*\"datagrams\":true'")
+        self.assertEqual(machines[2].run("jobboard count"), "1\n")
+
+    def test_compose(self):
+        self.run_cluster((ROOT / "Deploy/docker/cluster.json").read_text())
+
+    def test_kubernetes(self):
+        self.run_cluster(next(yaml.safe_load_all((ROOT / "Deploy/kubernetes/jobboard.yaml").read_text()))["data"]["cluster.json"])
