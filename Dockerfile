@@ -15,6 +15,6 @@ ENV JOBBOARD_CONFIG=/etc/jobboard/cluster.json JOBBOARD_NODE=auto JOBBOARD_DATA=
 USER 10001:10001
 VOLUME /var/lib/jobboard
 EXPOSE 7101 7101/udp 7201 7301
-HEALTHCHECK --interval=10s --timeout=10s --start-period=10s CMD ["jobboard", "check", "livez", "--timeout", "8s"]
+HEALTHCHECK --interval=10s --timeout=10s --start-period=10s CMD jobboard check livez --timeout 8s || exit 1
 ENTRYPOINT ["jobboard"]
 CMD ["serve"]

@@ -89,7 +89,11 @@ import WireFormat
     @Test func `a second signal ends the drain`() async throws {
         let (worker, _) = try await start(["--drain", "1h", "-n", "2"], "trap 'exit 0' TERM")
         try await signalAndAwaitDrain(worker)
-        worker.signal(SIGTERM)
+        // Repeated, since signals right after the first don't count.
+        try await eventually("the worker ends") {
+            worker.signal(SIGTERM)
+            return worker.ended != nil
+        }
         try await expectAbandoned(by: worker)
     }
 

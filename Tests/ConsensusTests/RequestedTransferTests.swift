@@ -46,8 +46,8 @@ import Testing
 
     @Test mutating func `a silent follower is refused, and writes don't wait for it`() {
         harness.setCut(NodeID(3), true)
-        pass(1000, only: NodeID(1))
-        #expect(refusal(of: 3) == .silent && refusal(of: nil) == nil)
+        pass(200, only: NodeID(1))
+        #expect(refusal(of: 3) == .silent && refusal(of: 2) == nil)
         harness.step(NodeID(1), .transferLeadership(to: NodeID(3)))
         #expect(harness.nodes[NodeID(1)]?.isTransferringLeadership == false)
     }

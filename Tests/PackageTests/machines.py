@@ -58,7 +58,7 @@ class Network:
         """Starts a machine with the address 10.0.0.NUMBER."""
         name = f"{self.name}-{number}"
         self.namespace(name)
-        ip("-n", self.name, "link", "add", f"port{number}", "up", "master", "switch", "type", "veth", "peer", "eth0", "netns", name)
+        ip(*f"-n {self.name} link add port{number} up master switch type veth peer eth0 netns {name}".split())
         ip("-n", name, "address", "add", f"10.0.0.{number}/24", "dev", "eth0")
         for device in ("lo", "eth0"):
             ip("-n", name, "link", "set", device, "up")
@@ -82,13 +82,13 @@ class Machine:
         test.addCleanup(self.shut_down)
 
     def boot(self):
-        options = ["--boot", "--quiet", "--register=no", "--keep-unit", "--console=passive", "--resolv-conf=off", "--link-journal=no"]
+        options = ["--boot", "--register=no", "--keep-unit", "--console=passive", "--resolv-conf=off", "--link-journal=no"]
         self.container = subprocess.Popen(
             ["systemd-nspawn", *options, f"--machine={self.namespace}", f"--directory={self.root}",
              f"--network-namespace-path=/run/netns/{self.namespace}"],
-            stdin=subprocess.DEVNULL)
+            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.init = eventually("systemd starts", self.find_init)
-        eventually("the machine is up", lambda: self.attempt("systemctl is-system-running").stdout.strip() in ("running", "degraded"))
+        self.wait("[[ $(systemctl is-system-running) =~ running|degraded ]]")
 
     def find_init(self):
         assert self.container.poll() is None, "systemd-nspawn has failed"

@@ -7,10 +7,9 @@ import yaml
 from machines import ROOT, Network, blocks, ip
 
 START = """
-systemd-run --unit jobboard --uid jobboard -p ProtectSystem=strict -p StateDirectory=jobboard \
+systemd-run --unit container --uid jobboard -p ProtectSystem=strict -p StateDirectory=jobboard \
     -E JOBBOARD_CONFIG=/etc/jobboard/cluster.json -E JOBBOARD_NODE=auto -E JOBBOARD_DATA=/var/lib/jobboard jobboard serve
 """
-DATAGRAMS = "jobboard transfer-leader 1 && ! jobboard status --metrics | grep '^jobboard_peer_datagrams{.*node=\"1\".* 0$'"
 
 
 class ContainerTests(unittest.TestCase):
@@ -35,18 +34,24 @@ class ContainerTests(unittest.TestCase):
         resolve([1, 2, 3])
         for machine in machines:
             machine.wait("jobboard check readyz")
-        machines[0].wait(DATAGRAMS)
+        self.check_datagrams(machines[0])
         machines[1].run("jobboard post before")
 
         # Node 3 comes back at another address.
-        machines[2].run("systemctl stop jobboard")
+        machines[2].run("systemctl stop container")
         ip("-n", machines[2].namespace, "address", "flush", "dev", "eth0")
         ip("-n", machines[2].namespace, "address", "add", "10.0.0.9/24", "dev", "eth0")
         resolve([1, 2, 9])
         machines[2].run(START)
         machines[2].wait("jobboard check readyz && jobboard check lag")
-        machines[2].wait("jobboard status -o jsonl | tail -n 1 | grep '{\"node\":1,[^}]*\"datagrams\":true'")
         self.assertEqual(machines[2].run("jobboard count"), "1\n")
+        self.check_datagrams(machines[0])
+
+    def check_datagrams(self, machine):
+        # Each read causes a heartbeat. After 20 that come by TCP alone, datagrams count as lost.
+        machine.run("jobboard transfer-leader 1; for _ in {1..50}; do jobboard count; done")
+        statuses = [json.loads(line)["status"] for line in machine.run("jobboard status").splitlines()]
+        self.assertEqual([member["datagrams"] for status in statuses for member in status["members"]], [True] * 9)
 
     def test_compose(self):
         self.run_cluster((ROOT / "Deploy/docker/cluster.json").read_text())

@@ -18,7 +18,7 @@ class FileTests(unittest.TestCase):
         self.assertEqual(checked.count(": OK"), 3)
 
     def test_lintian_finds_nothing(self):
-        result = subprocess.run(["lintian", "--allow-root", "--fail-on", "warning", dist("*.deb")], capture_output=True, text=True)
+        result = subprocess.run(["lintian", "--allow-root", dist("*.deb")], capture_output=True, text=True)
         self.assertEqual((result.returncode, result.stdout), (0, ""))
 
     def test_wheel_metadata_is_valid(self):
@@ -51,6 +51,8 @@ class InstallationTests(unittest.TestCase):
         run(start)
         self.assertIn('{"width":640}', run(FIRST_JOB))
         run("jobboard post kept; test -f /usr/share/man/man1/jobboard-board-pause.1.gz")
+        self.machine.wait("systemctl reload jobboard; journalctl --unit jobboard | grep 'reloaded the log level'")
+        self.assertNotIn("thread priority", run("journalctl"))
         process = self.machine.unit("jobboard", "MainPID")
         run("apt-get install --reinstall ./*.deb")
         self.assertEqual(self.machine.unit("jobboard", "MainPID"), process, "an upgrade must not restart the node")
@@ -72,6 +74,18 @@ class InstallationTests(unittest.TestCase):
         self.assertNotEqual(self.machine.attempt("systemctl start jobboard").returncode, 0)
         self.assertEqual([self.machine.unit("jobboard", key) for key in ("SubState", "ExecMainStatus")], ["failed", "2"])
 
+    def test_commands_prefer_a_node_at_the_default_address_to_the_installed_cluster(self):
+        run = self.machine.run
+        run("""
+            apt-get install ./*.deb
+            sed 's/single/installed/; s/": 7/": 8/g' /usr/share/jobboard/single-node.json >/etc/jobboard/cluster.json
+            systemctl start jobboard
+            jobboard post one""")
+        self.assertIn('"cluster":"installed"', run("jobboard status"))
+        run("systemd-run --working-directory /srv jobboard serve")
+        self.machine.wait("jobboard check readyz --http 127.0.0.1:7301")
+        self.assertEqual(run("jobboard count"), "0\n")
+
     def test_three_instances_share_a_machine(self):
         self.machine.run("""
             apt-get install ./*.deb
@@ -83,8 +97,7 @@ class InstallationTests(unittest.TestCase):
     def test_tarball_runs_the_demo_and_the_service(self):
         install, service = blocks("Tarball")
         self.assertIn("GOOD", self.machine.run(install).splitlines()[-1])
-        self.machine.run(service + "sudo install -D /usr/local/share/jobboard/single-node.json /etc/jobboard/cluster.json")
-        self.assertIn('{"width":640}', self.machine.run("systemctl start jobboard" + FIRST_JOB))
+        self.assertIn('{"width":640}', self.machine.run(service + FIRST_JOB))
 
     def test_wheel_runs_the_demo(self):
         (install,) = blocks("Python wheel")

@@ -53,7 +53,7 @@ class WalkTests(unittest.TestCase):
         self.assertEqual(first.run("jobboard count --state UNCLAIMED"), first.run("wc -l <posted"))
 
         # A node comes back after a crash, and with its machine.
-        first.run("systemctl kill --signal KILL jobboard")
+        first.run("systemctl kill --kill-whom main --signal KILL jobboard")
         eventually("systemd restarts the node", lambda: first.unit("jobboard", "NRestarts") == "1")
         machines[1].shut_down()
         machines[1].boot()

@@ -203,7 +203,6 @@ enum GoldenSamples {
         request(
             "heartbeat", .heartbeat(SessionToken(high: 0x0102, low: 0x0304)), "1400000014c8010000000000000001020000000000000304"),
         request("transfer leadership", .transferLeadership(term: 300, to: 2), "0800000046c8010001ac0202"),
-        request("transfer leadership to any", .transferLeadership(term: 300, to: nil), "0700000046c8010000ac02"),
         request("read sessions", .read(.sessions(after: 300, limit: 100), fresh: true), "0800000015c8010001ac0264"),
         request(
             "read entities", .read(.entities(board: "d", after: 300, limit: 100), fresh: true), "0b00000016c8010001010164ac0264"),

@@ -17,7 +17,7 @@ extension Engine {
 
     /// Clients retry after `unavailable`, which covers a follower that is about to catch up.
     private static func refusal(_ refusal: TransferRefusal, of wanted: NodeID?) -> JobboardError {
-        let node = wanted.map { "node \($0)" } ?? "every follower"
+        let node = wanted.map { "node \($0)" } ?? "the most up-to-date follower"
         return switch refusal {
         case .notNow: JobboardError(.unavailable, "the leadership has just changed, or a transfer was just attempted")
         case .noFollower: JobboardError(.unavailable, "no follower is reachable, up to date and has disk space")

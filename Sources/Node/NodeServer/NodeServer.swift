@@ -194,12 +194,12 @@ package final class NodeServer: Service {
             repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
             logger: logger,
-            logs: logs, openings: context.openings, entered: entered)
+            logs: logs, openings: context.openings)
         let result: Result<Void, any Error>
         do {
             try await listenForClients(node, group)
             // Create the links before any peer can dial: an accepted stream is handed to its peer's link.
-            try await node.loop.submit { [self] in node.start(peerLinks(node)) }.get()
+            try await node.loop.submit { [self] in node.start(peerLinks(node), report: entered) }.get()
             try await listenForPeers(node, node.connections, group, context)
             try await node.loop.submit { node.connections.countDescriptors() }.get()
             result = await withGracefulShutdownHandler {

@@ -10,6 +10,8 @@ package enum CommandMain<Root: AsyncParsableCommand> {
     package static func run() -> Never {
         // A closed pipe makes a write fail; with the default action it would kill a worker in the middle of a job.
         signal(SIGPIPE, SIG_IGN)
+        // Unless the user is root, Dispatch tells the system log about each thread whose priority it can't raise.
+        setlogmask(1 << LOG_NOTICE - 1)
         do {
             // Before the first task, which needs a thread.
             try ResourceCheck.run()

@@ -4,6 +4,8 @@ import Glibc
 package enum ServiceManager {
     package static let variable = "NOTIFY_SOCKET"
 
+    package static var isPresent: Bool { SystemText.variable(variable) != nil }
+
     /// Sends assignments such as `READY=1`, without waiting. Errors are ignored: the service works all the same.
     package static func notify(_ assignments: String...) {
         guard var path = SystemText.variable(variable), !path.isEmpty else { return }

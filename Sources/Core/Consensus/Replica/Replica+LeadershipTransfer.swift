@@ -66,7 +66,9 @@ extension Replica {
         guard let node = wanted ?? transferee(leadership) else { throw .noFollower }
         guard node != id, let voterIndex = configuration.voterIndex(of: node) else { throw .notFollower }
         let follower = leadership.followers[voterIndex]
-        guard isEligibleTransferee(follower) else { throw follower.headroom?.isShort == true ? .shortOfDisk : .silent }
+        // Stricter than for other transfers: writes would wait a whole election timeout for a node that has just died.
+        guard now.monotonic - follower.lastContact <= 3 * settings.heartbeat else { throw .silent }
+        guard isEligibleTransferee(follower) else { throw follower.headroom == nil ? .silent : .shortOfDisk }
         guard follower.match >= leadership.termStart, follower.match + Self.mostTransferLag >= commit else { throw .behind }
         return node
     }

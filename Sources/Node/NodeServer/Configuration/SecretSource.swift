@@ -50,7 +50,9 @@ enum PrivateFile {
         }
         guard isPrivate(mode: status.st_mode, owner: status.st_uid) else {
             let mode = String(status.st_mode & 0o777, radix: 8)
-            throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: chmod 600 \(path)")
+            // With mode 600, this process could not read a file of root.
+            let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : "chgrp \(getegid()) \(path) && chmod 640 \(path)"
+            throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: \(remedy)")
         }
         guard status.st_size <= mostBytes else { throw ConfigurationError("\(path): larger than \(mostBytes) bytes") }
         return try read(file, path)

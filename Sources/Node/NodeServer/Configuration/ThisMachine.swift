@@ -16,16 +16,24 @@ package struct ThisMachine: Sendable {
             addresses: Set(devices.compactMap(\.address?.ipAddress)))
     }
 
-    /// The only node of the file, or the one whose host is this machine: by its whole name, by its name up to the first dot, or
-    /// by address. Only the last asks the resolver.
-    package func node(in configuration: ClusterConfiguration) throws(ConfigurationError) -> ClusterConfiguration.Node {
-        let rules: [(ClusterConfiguration.Node) -> Bool] = [
-            { _ in configuration.nodes.count == 1 },
-            { $0.host.lowercased() == name.lowercased() },
-            { (try? SocketAddress(ipAddress: $0.host, port: 0)) == nil && Self.label($0.host) == Self.label(name) },
-            { !addresses.isDisjoint(with: HostAddresses(of: $0.host, port: 0).ipAddresses) },
+    /// The nodes whose host is this machine: by its whole name, else by its name up to the first dot, else by address. Only the
+    /// last asks the resolver.
+    package func nodes(in configuration: ClusterConfiguration) -> [ClusterConfiguration.Node] {
+        let rules: [(String) -> Bool] = [
+            { $0.lowercased() == name.lowercased() },
+            { (try? SocketAddress(ipAddress: $0, port: 0)) == nil && Self.label($0) == Self.label(name) },
+            { !addresses.isDisjoint(with: HostAddresses(of: $0, port: 0).ipAddresses) },
         ]
-        let candidates = rules.lazy.map { configuration.nodes.filter($0) }.first { !$0.isEmpty } ?? []
+        for rule in rules {
+            let found = configuration.nodes.filter { rule($0.host) }
+            if !found.isEmpty { return found }
+        }
+        return []
+    }
+
+    /// The only node of the file, or the only one on this machine.
+    package func node(in configuration: ClusterConfiguration) throws(ConfigurationError) -> ClusterConfiguration.Node {
+        let candidates = configuration.nodes.count == 1 ? configuration.nodes : nodes(in: configuration)
         guard let node = candidates.first else {
             let hosts = configuration.nodes.map(\.host).joined(separator: ", ")
             throw ConfigurationError(

@@ -27,7 +27,6 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     private let messages: BudgetMeter
     private let logs: LogQueue?
     private let openings: KnownOpenings
-    private let entered: (NodePhase) -> Void
     private let done: EventLoopPromise<Void>
     private var isOver = false
     private(set) var links: [NodeID: PeerLink] = [:]
@@ -36,6 +35,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     private struct Ticks {
         var timer: RepeatedTask
+        let report: (NodePhase) -> Void
         var count = 0
     }
 
@@ -43,9 +43,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     init(
         loop: any EventLoop, own: NodeID, cluster: String, members: [String], repair: FolderRepair,
         connections: ConnectionRegistry, logger: Logger,
-        logs: LogQueue? = nil, openings: KnownOpenings, entered: @escaping (NodePhase) -> Void
+        logs: LogQueue? = nil, openings: KnownOpenings
     ) {
-        self.entered = entered
         self.loop = loop
         self.logs = logs
         self.openings = openings
@@ -63,18 +62,20 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     /// closed then, unless the disk hangs while the node stops.
     var whenDone: EventLoopFuture<Void> { done.futureResult }
 
-    func start(_ links: [NodeID: PeerLink]) {
+    /// `report`: told at each tick what the repair waits for.
+    func start(_ links: [NodeID: PeerLink], report: @escaping (NodePhase) -> Void) {
         loop.preconditionInEventLoop()
         self.links = links
         let timer = loop.scheduleRepeatedTask(initialDelay: .milliseconds(1), delay: .milliseconds(50)) { [weak self] _ in
             self?.tick()
         }
-        ticks = Ticks(timer: timer)
+        ticks = Ticks(timer: timer, report: report)
     }
 
     private func tick() {
         links.values.forEach { $0.tick() }
         ticks?.count += 1
+        ticks?.report(.repairing(waitsFor: latest.status.waitsFor))
         if let ticks, ticks.count % 20 == 0 { connections.sweep() }
         if !isOver { repair.tick { step in self.loop.execute { self.take(step) } } }
     }
@@ -180,7 +181,6 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     private func take(_ step: RepairWorker.Step) {
         guard !isOver else { return }
         latest = (step.status, step.headroom)
-        entered(.repairing(waitsFor: step.status.waitsFor))
         for (peer, transfer) in step.transfers {
             links[peer]?.send(transfer, from: NodeID(hello.node))
             links[peer]?.flush()

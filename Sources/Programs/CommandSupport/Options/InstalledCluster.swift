@@ -12,13 +12,13 @@ package enum InstalledCluster {
         access(file, F_OK) == 0 ? try ClusterConfiguration.load(file: file) : nil
     }
 
-    /// The same, but nil if a node of another cluster listens at the default address, such as a plain `jobboard serve`.
+    /// The same, but nil if something listens at the default address. That may be a plain `jobboard serve`, whose jobs must not
+    /// go to the installed cluster; a node of that cluster names the others itself.
     static func loadUnlessShadowed() throws(ConfigurationError) -> ClusterConfiguration? {
-        guard access(file, F_OK) == 0 else { return nil }
-        guard isListening(port: ClusterConfiguration.singleNode().nodes[0].clientPort) else { return try load() }
-        let installed = try? load()
-        let isOwn = installed?.nodes.contains { $0.localAddress(port: $0.clientPort) == ClusterOptions.defaultNode }
-        return isOwn == true ? installed : nil
+        guard access(file, F_OK) == 0, !isListening(port: ClusterConfiguration.singleNode().nodes[0].clientPort) else {
+            return nil
+        }
+        return try load()
     }
 
     /// Whether something accepts connections at this port of 127.0.0.1.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 import Logging
 import NodeServer
 
@@ -34,7 +35,11 @@ enum NodeChoice: ExpressibleByArgument, Equatable {
                 try ThisMachine.checkAddress(of: node)
                 return node
             } catch {
-                guard error.mayPass, .now < deadline else { throw error }
+                guard error.mayPass else { throw error }
+                guard .now < deadline else {
+                    // systemd starts a node again after a failure, but not after a usage error.
+                    throw ServiceManager.isPresent ? CommandFailure.failed(error.description) : .usage(error.description)
+                }
                 if !hasWarned { logger.warning("waiting up to a minute for the network", metadata: ["error.reason": "\(error)"]) }
                 hasWarned = true
             }

@@ -47,7 +47,7 @@ struct ProbeOptions: ParsableArguments {
             throw CommandFailure.usage("node \(chosen.id) has no \"http_port\", which this check needs")
         }
         // The address that another machine's node listens on, such as 0.0.0.0, does not lead there.
-        if (try? NodeChoice.auto.node(in: configuration))?.id != chosen.id { chosen.listen = nil }
+        if chosen.listen != nil, !ThisMachine.current.nodes(in: configuration).contains(chosen) { chosen.listen = nil }
         return chosen.localAddress(port: port)
     }
 }

@@ -6,10 +6,12 @@ import Synchronization
 
 /// The signals that end a worker. As a service, it ends at the first of them.
 ///
-/// A service manager may signal the worker and its commands together. `hasArrived` is true before such a command ends; a stream of
-/// signals would tell it later.
+/// A service manager may signal the worker and then its commands. `hasArrived` asks the kernel, so that it does not lose the race
+/// with such a command's end as a stream of signals would. Only the instant before the handler runs is not covered.
 final class StopSignals: Service {
-    private static let received = Atomic(0)
+    /// Signals within this time of the first count as one: `timeout` signals its command, and then its process group.
+    private static let echo = Duration.milliseconds(200)
+    private static let received = Atomic(false)
     /// The descriptor by which the handler rings the bell.
     private static let bellFile = Atomic<Int32>(-1)
     private static let all = [SIGINT, SIGTERM, SIGHUP]
@@ -24,21 +26,25 @@ final class StopSignals: Service {
         let (arrivals, arrived) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         (self.bell, self.arrivals) = (bell, arrivals)
         source = DispatchSource.makeReadSource(fileDescriptor: bell.file)
+        let first = Mutex<ContinuousClock.Instant?>(nil)
         source.setEventHandler { @Sendable in
             bell.silence()
             arrived.yield()
-            if Self.received.load(ordering: .acquiring) > 1 { again() }
+            first.withLock { first in
+                if let first, .now - first > Self.echo { again() }
+                first = first ?? .now
+            }
         }
         source.activate()
         // Static properties are initialised at their first use, which must not be in the handler.
-        Self.received.store(0, ordering: .releasing)
+        Self.received.store(false, ordering: .releasing)
         Self.bellFile.store(bell.ringingFile, ordering: .releasing)
         var action = sigaction()
         action.sa_flags = SA_RESTART
         action.__sigaction_handler.sa_handler = { _ in
             let before = errno
             var byte: UInt8 = 1
-            StopSignals.received.add(1, ordering: .releasing)
+            StopSignals.received.store(true, ordering: .releasing)
             _ = write(StopSignals.bellFile.load(ordering: .acquiring), &byte, 1)
             errno = before
         }
@@ -54,7 +60,7 @@ final class StopSignals: Service {
         sigpending(&pending)
         pthread_sigmask(SIG_SETMASK, &before, nil)
         let isPending = all.contains { sigismember(&pending, $0) == 1 && ($0 != SIGHUP || !Hangup.isIgnored) }
-        return isPending || received.load(ordering: .acquiring) > 0
+        return isPending || received.load(ordering: .acquiring)
     }
 
     /// Whether a process was ended by one of the signals, or says so in its exit code as shells do.

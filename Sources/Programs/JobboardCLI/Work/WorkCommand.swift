@@ -27,7 +27,7 @@ struct WorkCommand: AsyncParsableCommand {
             processes, descriptors or memory), the worker claims nothing for a while; otherwise it exits with 1.
 
             SIGTERM, SIGINT and, unless it is ignored as under nohup, SIGHUP end the worker: running commands are stopped in \
-            the same way, and their jobs are abandoned without a failure, however the commands exit; the worker's exit code is 0. \
+            the same way, and their jobs are abandoned without a failure, however the commands exit; the worker exits with 0. \
             With --drain, the worker claims no more jobs and first lets its commands finish; a second signal ends that. With \
             --until-idle, exit code 5 means that no node answered whether any job is claimable.
 
