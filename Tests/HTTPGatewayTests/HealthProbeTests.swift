@@ -10,9 +10,9 @@ import Testing
             settings.isOwnListening = { isListening }
         } _: { gateway in
             let live = try await HealthProbe.ask("/livez", host: "127.0.0.1", port: gateway.port, timeout: .seconds(60))
-            #expect(live.status == status && live.failed == (isListening ? ["node answers"] : []))
+            #expect(live.status == status && live.problem == (isListening ? "the node does not answer" : nil))
             let ready = try await HealthProbe.ask("/readyz", host: "127.0.0.1", port: gateway.port, timeout: .seconds(60))
-            #expect(ready.status == 503 && ready.failed.contains("leader heard"))
+            #expect(ready.status == 503 && ready.problem == "the node does not answer")
         }
     }
 }

@@ -76,12 +76,18 @@ import Testing
         #expect(try ThisMachine(name: name, addresses: ["10.0.0.7"]).node(in: Self.cluster(hosts)).id == id)
     }
 
+    @Test(arguments: ["*", "[::]", "0.0.0.0:7201", ":7201"]) func `listen takes an address alone`(listen: String) {
+        let file = #"{"cluster":"c","nodes":[{"id":1,"host":"h","listen":"\#(listen)","peer_port":1,"client_port":2}]}"#
+        let error = #expect(throws: ConfigurationError.self) { try ClusterConfiguration.read(Array(file.utf8)) }
+        #expect(error?.description.contains("without port or brackets") == true)
+    }
+
     @Test func `a machine with no node or with several is told so`() {
         let machine = ThisMachine(name: "m", addresses: ["127.0.0.1"])
         let none = #expect(throws: ConfigurationError.self) { try machine.node(in: Self.cluster(["10.0.0.1", "10.0.0.2"])) }
-        #expect(none?.description.contains("is none of the hosts 10.0.0.1, 10.0.0.2") == true && none?.mayPass == true)
+        #expect(none?.description.contains("(10.0.0.1, 10.0.0.2) is this machine, m") == true && none?.mayPass == true)
         let both = #expect(throws: ConfigurationError.self) { try machine.node(in: Self.cluster(["127.0.0.1", "127.0.0.1"])) }
-        #expect(both?.description.contains("nodes 1, 2 all match") == true && both?.mayPass == false)
+        #expect(both?.description.contains("several nodes (1, 2)") == true && both?.mayPass == false)
     }
 
     @Test func `an address that the machine lacks may still come`() throws {

@@ -30,6 +30,8 @@ class FileTests(unittest.TestCase):
 
         fish = script("jobboard.fish") + "\ncomplete --do-complete 'jobboard transfer-'"
         self.assertIn("transfer-leader", subprocess.check_output(["fish", "--no-config"], input=fish, text=True))
+        fish = script("jobboard.fish") + "\ncomplete --do-complete 'jobboard serve --config SHA'"
+        self.assertIn("SHA256SUMS", subprocess.check_output(["fish", "--no-config"], input=fish, text=True, cwd=DIST))
         bash = script("completions/jobboard") + """
             COMP_WORDS=(jobboard check re) COMP_CWORD=2 COMP_LINE='jobboard check re'
             _jobboard jobboard re check 2>/dev/null; echo "${COMPREPLY[@]}"

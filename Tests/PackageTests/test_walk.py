@@ -23,6 +23,7 @@ class WalkTests(unittest.TestCase):
         eventually("the status names the missing node", lambda: first.unit("jobboard", "StatusText") == "Waiting for node 3")
         first.run("jobboard check livez")
         self.assertEqual(first.attempt("jobboard check readyz").returncode, 2)
+        self.assertIn("node 3: unreachable", first.attempt("jobboard check disk --nodes 10.0.0.1:7201 --timeout 1s").stdout)
         machines[2].run(start)
         self.assertIn('{"width":640}', machines[2].run(use))
         self.assertEqual(first.unit("jobboard", "StatusText"), "Serving")

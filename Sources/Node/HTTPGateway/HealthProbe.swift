@@ -6,8 +6,8 @@ import NIOPosix
 package enum HealthProbe {
     package struct Answer: Sendable, Equatable {
         package var status: Int
-        /// The checks that failed, by name.
-        package var failed: [String]
+        /// What is wrong, if the answer says so. Later checks fail as a consequence of the first.
+        package var problem: String?
     }
 
     /// Throws if there is no answer in time.
@@ -51,8 +51,8 @@ package enum HealthProbe {
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             let response = unwrapInboundIn(data)
             let lines = response.body.map { String(buffer: $0) }?.split(separator: "\n") ?? []
-            let failed = lines.filter { $0.hasPrefix("FAILED ") }.map { String($0.trimmingPrefix("FAILED ")) }
-            answer.succeed(Answer(status: Int(response.head.status.code), failed: failed))
+            let failed = lines.first { $0.hasPrefix("FAILED ") }.map { String($0.trimmingPrefix("FAILED ")) }
+            answer.succeed(Answer(status: Int(response.head.status.code), problem: failed.map { HealthCheck.problems[$0] ?? $0 }))
         }
 
         func channelInactive(context: ChannelHandlerContext) { answer.fail(ChannelError.eof) }

@@ -14,7 +14,8 @@ package enum NodePhase: Sendable, Equatable, CustomStringConvertible {
         switch self {
         case .reading: "Reading the data folder"
         case .repairing([]): "Fetching data from the other nodes"
-        case .repairing(let nodes): "Waiting for node " + nodes.map { "\($0)" }.joined(separator: " and ")
+        case .repairing(let nodes):
+            "Waiting for node\(nodes.count > 1 ? "s" : "") " + nodes.map { "\($0)" }.joined(separator: ", ")
         case .serving: "Serving"
         case .stopping: "Stopping"
         }

@@ -190,7 +190,7 @@ package final class NodeServer: Service {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
         let node = RepairLoop(
-            loop: loop, own: NodeID(own.id), cluster: configuration.cluster, members: configuration.clientAddresses,
+            loop: loop, own: NodeID(own.id), cluster: configuration.cluster, members: configuration.nodes,
             repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
             logger: logger,

@@ -31,6 +31,13 @@ struct HealthCheck: Sendable, Equatable {
         ]
     }
 
+    /// What it means if the check of this name fails.
+    static let problems = [
+        "not shutting down": "shutting down", "node answers": "the node does not answer",
+        "not repairing": "waiting for the other nodes, or for data from them", "log applied": "applying the log",
+        "leader heard": "no leader",
+    ]
+
     static func response(_ checks: [HealthCheck], _ request: RouteRequest) throws(Problem) -> RouteResponse {
         if let failed = checks.first(where: { !$0.isPassed }), request.text("verbose") == nil {
             throw Problem("unavailable", "health check failed: \(failed.name)")

@@ -77,6 +77,13 @@ extension ClusterConfiguration {
                     id: try node.number("id", in: 1...UInt64(Int64.max)), host: try node.name("host"),
                     peerPort: try node.port("peer_port")!, clientPort: try node.port("client_port")!, httpPort: httpPort))
             nodes[offset].listen = try node.optionalText("listen")
+            // The resolver would take "*" for loopback.
+            if let listen = nodes[offset].listen,
+                listen == "*" || listen.hasPrefix("[") || listen.count(where: { $0 == ":" }) == 1
+            {
+                throw ConfigurationError(
+                    "\"listen\" in nodes[\(offset)] must be an address without port or brackets, such as 0.0.0.0 or ::")
+            }
             try node.refuseOthers()
         }
         return nodes

@@ -51,7 +51,7 @@ enum PrivateFile {
         guard isPrivate(mode: status.st_mode, owner: status.st_uid) else {
             let mode = String(status.st_mode & 0o777, radix: 8)
             // With mode 600, this process could not read a file of root.
-            let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : "chgrp \(getegid()) \(path) && chmod 640 \(path)"
+            let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : sharing(path)
             throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: \(remedy)")
         }
         guard status.st_size <= mostBytes else { throw ConfigurationError("\(path): larger than \(mostBytes) bytes") }
@@ -78,7 +78,12 @@ enum PrivateFile {
         return bytes
     }
 
+    /// The commands by which root lets this process read a file.
+    private static func sharing(_ path: String) -> String { "chown 0:\(getegid()) \(path) && chmod 640 \(path)" }
+
     private static func failure(_ path: String) -> ConfigurationError {
-        ConfigurationError("\(path): \(String(cString: strerror(errno)))")
+        let code = errno
+        let hints = [EACCES: "; run: \(sharing(path))", ENOENT: "; copy the other nodes' secret, or see 'jobboard secret new'"]
+        return ConfigurationError("\(path): \(String(cString: strerror(code)))\(hints[code] ?? "")")
     }
 }

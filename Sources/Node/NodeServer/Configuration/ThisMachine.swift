@@ -37,11 +37,12 @@ package struct ThisMachine: Sendable {
         guard let node = candidates.first else {
             let hosts = configuration.nodes.map(\.host).joined(separator: ", ")
             throw ConfigurationError(
-                "--node auto: this machine, \(name), is none of the hosts \(hosts); specify the node's id", mayPass: true)
+                "--node auto: no host in the cluster file (\(hosts)) is this machine, \(name); specify the node's id",
+                mayPass: true)
         }
         guard candidates.count == 1 else {
             let ids = candidates.map { "\($0.id)" }.joined(separator: ", ")
-            throw ConfigurationError("--node auto: nodes \(ids) all match this machine, \(name); specify the node's id")
+            throw ConfigurationError("--node auto: several nodes (\(ids)) are on this machine; specify the node's id")
         }
         return node
     }
@@ -56,8 +57,8 @@ package struct ThisMachine: Sendable {
         guard file >= 0 else { return }
         defer { close(file) }
         if address.withSockAddr({ bind(file, $0, socklen_t($1)) != 0 && errno == EADDRNOTAVAIL }) {
-            throw ConfigurationError(
-                "\(what), is not an address of this machine; behind a port mapping, set \"listen\"", mayPass: true)
+            let hint = node.listen == nil ? "; behind a port mapping, set \"listen\"" : ""
+            throw ConfigurationError("\(what), is not an address of this machine\(hint)", mayPass: true)
         }
     }
 

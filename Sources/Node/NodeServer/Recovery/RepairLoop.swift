@@ -21,8 +21,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     /// The node's side of the handshake with a client.
     let hello: ClientHello
     private let repair: RepairWorker
-    /// What the last step of the repair has left.
-    private var latest: (status: RepairStatus, headroom: DiskHeadroom)
+    /// The node's status as the last step of the repair has left it.
+    private var latest: NodeStatus
     /// Messages of peers that wait for the disk.
     private let messages: BudgetMeter
     private let logs: LogQueue?
@@ -39,9 +39,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         var count = 0
     }
 
-    /// - Parameter members: the client addresses of all nodes.
     init(
-        loop: any EventLoop, own: NodeID, cluster: String, members: [String], repair: FolderRepair,
+        loop: any EventLoop, own: NodeID, cluster: String, members: [ClusterConfiguration.Node], repair: FolderRepair,
         connections: ConnectionRegistry, logger: Logger,
         logs: LogQueue? = nil, openings: KnownOpenings
     ) {
@@ -49,8 +48,12 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         self.logs = logs
         self.openings = openings
         self.connections = connections
-        hello = ClientHello(cluster: cluster, node: own.rawValue, leader: nil, members: members)
-        latest = (repair.state.status, repair.headroom)
+        hello = ClientHello(cluster: cluster, node: own.rawValue, leader: nil, members: members.map(\.clientAddress))
+        latest = NodeStatus(cluster: cluster, node: own.rawValue, role: .repairing, term: 0)
+        latest.members = members.map {
+            NodeStatus.Member(node: $0.id, clientAddress: $0.clientAddress, reachable: true, datagrams: true, durable: 0)
+        }
+        (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)
         self.logger = logger
@@ -75,7 +78,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     private func tick() {
         links.values.forEach { $0.tick() }
         ticks?.count += 1
-        ticks?.report(.repairing(waitsFor: latest.status.waitsFor))
+        ticks?.report(.repairing(waitsFor: latest.repair.waitsFor))
         if let ticks, ticks.count % 20 == 0 { connections.sweep() }
         if !isOver { repair.tick { step in self.loop.execute { self.take(step) } } }
     }
@@ -157,8 +160,10 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     }
 
     private var status: NodeStatus {
-        var status = NodeStatus(cluster: hello.cluster, node: hello.node, role: .repairing, term: 0)
-        (status.repair, status.headroom) = latest
+        var status = latest
+        for offset in status.members.indices {
+            status.members[offset].reachable = links[NodeID(status.members[offset].node)]?.isOpen ?? true
+        }
         status.budgets = connections.readings + [messages.reading]
         if !links.isEmpty { status.budgets.append(PeerLink.reading(links.values, connections.budgets)) }
         if let logs { status.budgets.append(logs.reading) }
@@ -180,7 +185,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     private func take(_ step: RepairWorker.Step) {
         guard !isOver else { return }
-        latest = (step.status, step.headroom)
+        (latest.repair, latest.headroom) = (step.status, step.headroom)
         for (peer, transfer) in step.transfers {
             links[peer]?.send(transfer, from: NodeID(hello.node))
             links[peer]?.flush()

@@ -21,7 +21,8 @@ package struct ClusterOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Read the client addresses from this cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
+            "Read the client addresses from this cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"),
+        completion: .file())
     package var config: String?
 
     @Option(

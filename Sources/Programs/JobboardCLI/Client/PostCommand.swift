@@ -84,14 +84,17 @@ struct PostCommand: AsyncParsableCommand {
             valueName: "number"))
     var maxLostClaims: Int?
 
-    @Option(help: ArgumentHelp("Post the jobs of this file, one per line (\"-\": standard input).", valueName: "file.ndjson"))
+    @Option(
+        help: ArgumentHelp("Post the jobs of this file, one per line (\"-\": standard input).", valueName: "file.ndjson"),
+        completion: .file())
     var from: String?
 
     @Option(help: ArgumentHelp("With --from: the number of jobs in each atomic batch.", valueName: "number"))
     var batch = 500
 
     @Option(
-        help: ArgumentHelp("With --from: write refused lines to this new file, and continue.", valueName: "file"))
+        help: ArgumentHelp("With --from: write refused lines to this new file, and continue.", valueName: "file"),
+        completion: .file())
     var skipBad: String?
 
     @OptionGroup var idempotency: IdempotencyOptions

@@ -39,7 +39,7 @@ struct DemoCommand: AsyncParsableCommand {
     @Flag(help: "Keep the folder with logs and data.")
     var keep = false
 
-    @Option(help: ArgumentHelp("An empty folder to use; it is kept.", valueName: "folder"))
+    @Option(help: ArgumentHelp("An empty folder to use; it is kept.", valueName: "folder"), completion: .directory)
     var data: String?
 
     func validate() throws {

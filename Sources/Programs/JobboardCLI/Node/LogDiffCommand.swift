@@ -17,10 +17,10 @@ struct LogDiffCommand: AsyncParsableCommand {
               jobboard log diff node1-data node2-data
             """)
 
-    @Argument(help: ArgumentHelp("A node's data folder.", valueName: "data-dir"))
+    @Argument(help: ArgumentHelp("A node's data folder.", valueName: "data-dir"), completion: .directory)
     var first: String
 
-    @Argument(help: ArgumentHelp("Another node's data folder.", valueName: "other-data-dir"))
+    @Argument(help: ArgumentHelp("Another node's data folder.", valueName: "other-data-dir"), completion: .directory)
     var second: String
 
     @OptionGroup var output: OutputOptions

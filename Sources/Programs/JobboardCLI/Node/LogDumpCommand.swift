@@ -22,7 +22,7 @@ struct LogDumpCommand: AsyncParsableCommand {
               jobboard log dump jobboard-data | jq -r 'select(.event == "CONSUMED") | .job'
             """)
 
-    @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"))
+    @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"), completion: .directory)
     var folder: String
 
     @Flag(help: "Also print events that may not be committed.")

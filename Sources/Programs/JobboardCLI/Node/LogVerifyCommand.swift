@@ -22,7 +22,7 @@ struct LogVerifyCommand: AsyncParsableCommand {
               jobboard log verify jobboard-data
             """)
 
-    @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"))
+    @Argument(help: ArgumentHelp("The node's data folder.", valueName: "data-dir"), completion: .directory)
     var folder: String
 
     @OptionGroup var output: OutputOptions

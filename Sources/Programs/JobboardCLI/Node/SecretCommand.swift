@@ -22,7 +22,9 @@ struct SecretCommand: AsyncParsableCommand {
                   jobboard secret new --file /etc/jobboard/secret
                 """)
 
-        @Option(help: ArgumentHelp("Write the secret to this new file instead of standard output.", valueName: "file"))
+        @Option(
+            help: ArgumentHelp("Write the secret to this new file instead of standard output.", valueName: "file"),
+            completion: .file())
         var file: String?
 
         func run() async throws {

@@ -35,7 +35,7 @@ struct ServeCommand: AsyncParsableCommand {
     static let defaultData = "jobboard-data"
     static let defaultLogLevel = Logger.Level.info
 
-    @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"))
+    @Option(help: ArgumentHelp("The cluster file.", valueName: "file", variable: "JOBBOARD_CONFIG"), completion: .file())
     var config: String?
 
     @Option(help: ArgumentHelp("The node to run.", valueName: "id|auto", variable: "JOBBOARD_NODE"))
@@ -44,7 +44,7 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "The data folder; created if missing. Default: the cluster file's setting, or ./jobboard-data.", valueName: "folder",
-            variable: "JOBBOARD_DATA"))
+            variable: "JOBBOARD_DATA"), completion: .directory)
     var data: String?
 
     @Flag(

@@ -8,10 +8,10 @@ struct BacklogCheck: Check {
         commandName: "backlog", abstract: "Check how many jobs are ready on a board, and how long the oldest has waited.",
         discussion: "Jobs that are delayed or backing off are not ready. A board that does not exist has no backlog.")
 
-    @Option(help: ArgumentHelp("WARNING with more ready jobs than this.", valueName: "number"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("WARNING with more ready jobs than this.", valueName: "number"))
     var warning: UInt64?
 
-    @Option(help: ArgumentHelp("CRITICAL with more ready jobs than this.", valueName: "number"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("CRITICAL with more ready jobs than this.", valueName: "number"))
     var critical: UInt64?
 
     @Option(help: ArgumentHelp("WARNING if the oldest ready job has waited longer.", valueName: "duration"))

@@ -12,10 +12,10 @@ struct LagCheck: Check {
             WARNING; no leader or no majority is CRITICAL.
             """)
 
-    @Option(help: ArgumentHelp("WARNING if a node is more entries behind than this.", valueName: "number"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("WARNING if a node is more entries behind than this.", valueName: "number"))
     var warning: UInt64 = 10_000
 
-    @Option(help: ArgumentHelp("CRITICAL if a node is more entries behind than this.", valueName: "number"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("CRITICAL if a node is more entries behind than this.", valueName: "number"))
     var critical: UInt64?
 
     @OptionGroup var cluster: ClusterOptions

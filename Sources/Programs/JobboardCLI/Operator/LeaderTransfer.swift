@@ -20,6 +20,13 @@ struct LeaderTransfer {
         (old, new, term) = (leader, leader, status.term)
         guard wanted != leader else { return }
         try Self.check(wanted, in: status)
+        // The leader refuses such a node too, but the client would retry until its timeout.
+        let address = status.members.first { $0.node == leader }?.clientAddress
+        if let wanted, let members = try? await client.status(of: address, timeout: .seconds(1)).members,
+            members.contains(where: { $0.node == wanted && !$0.reachable })
+        {
+            throw Self.unavailable("the leader can't reach node \(wanted)")
+        }
         try await client.beginLeadershipTransfer(of: term, to: wanted)
         let start = ContinuousClock.now
         guard let (after, next) = try await Self.leader(after: term, client, until: start + timeout) else {
@@ -31,11 +38,11 @@ struct LeaderTransfer {
 
     private static func check(_ wanted: UInt64?, in status: NodeStatus) throws(CommandFailure) {
         let ids = status.members.map(\.node)
+        guard ids.count > 1 else { throw .usage("cluster \"\(status.cluster)\" has only one node") }
         if let wanted, !ids.contains(wanted) {
             let known = ids.map { "\($0)" }.joined(separator: ", ")
-            throw .usage("node \(wanted) is not in cluster \"\(status.cluster)\", which has \(known)")
+            throw .usage("node \(wanted) is not in cluster \"\(status.cluster)\"; its ids are \(known)")
         }
-        guard ids.count > 1 else { throw .usage("cluster \"\(status.cluster)\" has only one node") }
     }
 
     /// Waits for a working leader of a term after this one. Nil if there is none in time.

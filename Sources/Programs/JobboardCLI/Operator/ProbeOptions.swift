@@ -12,7 +12,7 @@ struct ProbeOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "The cluster file. Default: \(InstalledCluster.file) if it exists, else the settings of a plain 'jobboard serve'.",
-            valueName: "file", variable: "JOBBOARD_CONFIG"))
+            valueName: "file", variable: "JOBBOARD_CONFIG"), completion: .file())
     var config: String?
 
     @Option(help: ArgumentHelp("The node to check.", valueName: "id|auto", variable: "JOBBOARD_NODE"))
@@ -31,9 +31,7 @@ struct ProbeOptions: ParsableArguments {
         do {
             let answer = try await HealthProbe.ask(path, host: endpoint.host, port: endpoint.port, timeout: timeout)
             guard answer.status != 200 else { return CheckResult(.ok, "\(endpoint) is \(state)") }
-            let reason =
-                answer.failed.isEmpty ? "HTTP status \(answer.status)" : "failed: " + answer.failed.joined(separator: ", ")
-            return CheckResult(.critical, "\(endpoint) is not \(state) (\(reason))")
+            return CheckResult(.critical, "\(endpoint) is not \(state): \(answer.problem ?? "HTTP status \(answer.status)")")
         } catch {
             return CheckResult(.critical, "no HTTP answer from \(endpoint)")
         }

@@ -25,6 +25,7 @@ struct RunningCommand {
     /// Output of the command that standard error has not accepted yet.
     private var unsaid: ArraySlice<UInt8> = []
     private var tail = LineTail()
+    private var isInLine = false
 
     private var stopAt: ContinuousClock.Instant?
     private var killAt: ContinuousClock.Instant?
@@ -122,6 +123,11 @@ struct RunningCommand {
     private mutating func end(_ now: ContinuousClock.Instant) {
         endInput()
         listenToTheRest()
+        // The worker's line about the job must begin a line to be JSON.
+        if isInLine, LogFormat.current == .json {
+            unsaid.append(UInt8(ascii: "\n"))
+            sayMore()
+        }
         // Signal the group before reaping the process: until then their ids can't be reused.
         _ = kill(-pid, SIGTERM)
         let end = RunningProcess.End.reaping(pid)
@@ -181,6 +187,7 @@ struct RunningCommand {
             }
             piece.removeSubrange(count...)
             tail.add(piece)
+            isInLine = piece.last != UInt8(ascii: "\n")
             unsaid += piece
             heard += count
         }

@@ -20,19 +20,23 @@ final class StopSignals: Service {
     private let arrivals: AsyncStream<Void>
     nonisolated(unsafe) private let source: any DispatchSourceRead
 
-    /// Traps the signals for the rest of the process, which the instance must last for. `again`: called at each but the first.
-    init(ignoringHangup: Bool, again: @escaping @Sendable () -> Void) throws(CommandFailure) {
+    /// Traps the signals for the rest of the process, which the instance must last for. `first` and `again` are called at
+    /// the first signal and at each later one.
+    init(ignoringHangup: Bool, first: @escaping @Sendable () -> Void, again: @escaping @Sendable () -> Void)
+        throws(CommandFailure)
+    {
         let bell = try Bell()
         let (arrivals, arrived) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         (self.bell, self.arrivals) = (bell, arrivals)
         source = DispatchSource.makeReadSource(fileDescriptor: bell.file)
-        let first = Mutex<ContinuousClock.Instant?>(nil)
+        let start = Mutex<ContinuousClock.Instant?>(nil)
         source.setEventHandler { @Sendable in
             bell.silence()
             arrived.yield()
-            first.withLock { first in
-                if let first, .now - first > Self.echo { again() }
-                first = first ?? .now
+            start.withLock { start in
+                if let start { return .now - start > Self.echo ? again() : () }
+                start = .now
+                first()
             }
         }
         source.activate()

@@ -80,7 +80,8 @@ struct WorkCommand: AsyncParsableCommand {
         help: ArgumentHelp("With --just-consume: append a line for each job consumed.", valueName: "file", visibility: .hidden))
     var record: String?
 
-    @Argument(parsing: .postTerminator, help: ArgumentHelp("The program and its arguments.", valueName: "command"))
+    @Argument(
+        parsing: .postTerminator, help: ArgumentHelp("The program and its arguments.", valueName: "command"), completion: .file())
     var command: [String] = []
 
     @OptionGroup var board: BoardOptions
@@ -121,7 +122,7 @@ struct WorkCommand: AsyncParsableCommand {
                 words: words, environment: CommandHandler.environment(nodes: nodes), diesWithThread: true,
                 ignoresHangup: ignoresHangup),
             limit: maxRun, thread: thread, drains: drains)
-        let signals = try StopSignals(ignoringHangup: ignoresHangup, again: thread.stopAll)
+        let signals = try StopSignals(ignoringHangup: ignoresHangup, first: announceDrain, again: thread.stopAll)
         defer { withExtendedLifetime(signals) {} }
         var services = [
             try service(client, handler, idle, logger),
@@ -145,6 +146,11 @@ struct WorkCommand: AsyncParsableCommand {
         case let trouble as JobboardWorker.CannotRun: throw CommandFailure.failed("\(trouble); the job was abandoned")
         case let error?: throw error
         }
+    }
+
+    @Sendable private func announceDrain() {
+        guard drains, let drain else { return }
+        Console.report("draining: running jobs have \(drain.defaultValueDescription) to finish; signal again to stop them", .info)
     }
 
     private func service(
