@@ -38,11 +38,10 @@ class ContainerTests(unittest.TestCase):
         machines[1].run("jobboard post before")
 
         # Node 3 comes back at another address.
-        machines[2].run("systemctl stop container")
         ip("-n", machines[2].namespace, "address", "flush", "dev", "eth0")
         ip("-n", machines[2].namespace, "address", "add", "10.0.0.9/24", "dev", "eth0")
         resolve([1, 2, 9])
-        machines[2].run(START)
+        machines[2].run("systemctl restart container; journalctl --sync; journalctl --unit container | grep 'node stopped'")
         machines[2].wait("jobboard check readyz && jobboard check lag")
         self.assertEqual(machines[2].run("jobboard count"), "1\n")
         self.check_datagrams(machines[0])
