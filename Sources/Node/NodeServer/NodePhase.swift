@@ -1,6 +1,6 @@
 /// What a node's process is doing, for service managers and probes.
 package enum NodePhase: Sendable, Equatable, CustomStringConvertible {
-    /// The data folder is locked and being read. No port is open.
+    /// The data folder is locked and being read. The client and peer ports are closed.
     case reading
     /// The node needs its peers before it can take part: its log is damaged or empty.
     case repairing(waitsFor: [UInt64])

@@ -8,10 +8,10 @@ struct LeadershipTransfer: Sendable, Equatable {
 
 /// Why a leader can't begin the transfer that an operator asks for.
 package enum TransferRefusal: Error, Equatable {
-    /// The node does not lead, has only just been elected, or is transferring or has just failed to.
+    /// The node is not an established leader, or a transfer is in progress or has just failed.
     case notNow
     case noFollower
-    /// The wanted node is the leader or no member.
+    /// The wanted node is the leader, or not in the cluster.
     case notFollower
     case silent
     case shortOfDisk

@@ -31,7 +31,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
         package var listenHost: String { listen ?? host }
 
         /// Where programs on its own machine reach one of its ports, "host:port". `host` may be an address that only others can
-        /// use, such as that of a port mapping.
+        /// use, for example behind a port mapping.
         package func localAddress(port: Int) -> String {
             Self.address(["0.0.0.0": "127.0.0.1", "::": "::1"][listenHost] ?? listenHost, port)
         }

@@ -6,7 +6,7 @@ import NodeServer
 
 /// Which node's health routes to ask.
 struct ProbeOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The HTTP address of a node or gateway. Default: that of --node.", valueName: "host:port"))
+    @Option(help: ArgumentHelp("The HTTP address of a node or gateway. Overrides --node.", valueName: "host:port"))
     var http: String?
 
     @Option(

@@ -113,7 +113,7 @@ struct RunningCommand {
 
     private mutating func stop(because reason: JobProcess.StopReason, _ now: ContinuousClock.Instant) {
         guard killAt == nil else { return }
-        // A command that has just ended by itself was not stopped.
+        // A command that has already exited does not count as stopped.
         if !isZombie { stopReason = reason }
         _ = kill(-pid, SIGTERM)
         killAt = now + Self.grace
