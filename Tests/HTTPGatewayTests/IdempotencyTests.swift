@@ -100,7 +100,7 @@ import Testing
 
     @Test func `every post route says whether it takes a key`() async throws {
         for route in RouteTable.all {
-            let takes = route.method == .post && !["claimFromBoards", "openSession"].contains(route.operation)
+            let takes = route.method == .post && !["claimFromBoards", "finishJobs", "openSession"].contains(route.operation)
             #expect(route.headers.contains { $0.name == "Idempotency-Key" } == takes, "\(route.operation)")
         }
         try await TestGateway.with { gateway in

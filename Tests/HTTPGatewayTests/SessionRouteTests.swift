@@ -27,6 +27,8 @@ import Testing
             #expect(heard.status == 200)
             let kept = try heard.json()
             #expect(kept["session"] as? UInt64 == session.number && (kept["fences"] as? [Any])?.count == 2)
+            let named = try #require((kept["claims"] as? [NSDictionary])?.first)
+            #expect(named == ["board": "b", "uuid": job["uuid"]!, "fence": job["fence"]!])
             let listed = try await gateway.get("/v1/sessions").json()["sessions"] as? [[String: Any]]
             #expect(listed?.map { $0["claims"] as? Int } == [2])
             for _ in 1...2 { #expect(try await gateway.send("DELETE", "/v1/sessions/\(session.token)").status == 204) }
@@ -48,6 +50,19 @@ import Testing
             _ = try await gateway.send("DELETE", "/v1/sessions/\(old.token)")
             #expect(try await claim(new.token).status == 422)
             #expect(try await claim(old.token).status == 410)
+        }
+    }
+
+    @Test func `closing a session answers its waiting claim`() async throws {
+        try await TestGateway.with { gateway in
+            let session = try await Self.open(gateway)
+            let claim = #"{"who":"w","session":"\#(session.token)","wait_ms":50000,"boards":[{"board":"a"},{"board":"b"}]}"#
+            async let waiting = gateway.post("/v1/claim", claim)
+            _ = try await eventually("the claim waits") {
+                try await gateway.get("/v1/boards/b/explain-claim").json()["waiting_claims"] as? Int == 1 ? true : nil
+            }
+            _ = try await gateway.send("DELETE", "/v1/sessions/\(session.token)")
+            #expect(try await waiting.status == 410)
         }
     }
 

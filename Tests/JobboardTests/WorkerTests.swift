@@ -10,7 +10,7 @@ extension FakeNode.Received {
     /// If this is a heartbeat, says that the session lives.
     fileprivate var answersHeartbeat: Bool {
         guard case .heartbeat = request else { return false }
-        answer(.alive(session: 1, milliseconds: 1000, fences: [5]))
+        answer(.alive(session: 1, milliseconds: 1000, fences: [5], jobs: []))
         return true
     }
 }
@@ -121,7 +121,7 @@ extension FakeNode.Received {
         }
         let heartbeat = try await running.next()
         guard case .heartbeat = heartbeat.request else { throw Unexpected() }
-        heartbeat.answer(.alive(session: 1, milliseconds: 1000, fences: []))
+        heartbeat.answer(.alive(session: 1, milliseconds: 1000, fences: [], jobs: []))
         var next = try #require(await running.requests.next())
         while next.answersHeartbeat { next = try #require(await running.requests.next()) }
         guard case .claimNext = next.command?.command else { throw Unexpected() }

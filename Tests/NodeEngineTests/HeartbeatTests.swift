@@ -140,13 +140,29 @@ import WireFormat
         var node = try claimed()
         func fences() throws -> [UInt64] {
             try node.turn([node.request(1, .heartbeat(Self.token))])
-            guard case .alive(_, 2000, let fences)? = node.takeReplies().last?.response else { return [0] }
+            guard case .alive(_, 2000, let fences, _)? = node.takeReplies().last?.response else { return [0] }
             return fences
         }
         #expect(try fences() == [1])
         let job = try #require(node.engine.state.machine.jobs(JobsQuery(board: "default")).jobs.first)
         try node.turn([node.write(.release(board: "default", job: job.id, reason: "stuck", toTrash: false))])
         #expect(try fences() == [])
+    }
+
+    @Test(arguments: [true, false])
+    func `the end of a session answers its waiting claims at once, and no others`(isClosed: Bool) throws {
+        var node = try claimed()
+        let owned = ClaimNext(board: "empty", who: "w", session: Self.secret)
+        let claims = [owned, owned, ClaimNext(board: "empty", who: "other")]
+        try node.turn(claims.map { node.write(.claimNext($0), wait: 50_000) })
+        #expect(node.takeReplies().isEmpty)
+        if isClosed { try node.turn([node.write(.closeOwningSession(Self.secret))]) }
+        for _ in 0..<(isClosed ? 1 : 210) { try node.tick() }
+        let codes = node.takeReplies().compactMap { reply in
+            if case .outcome(.refused(let error)) = reply.response { error.code } else { nil }
+        }
+        #expect(codes == [.sessionExpired, .sessionExpired])
+        #expect(node.engine.leader.claims.parked.count == 1)
     }
 
     @Test func `a node that does not lead sends heartbeats to the leader`() throws {

@@ -82,6 +82,10 @@ def described(body):
         reader.take(8)
     elif answer["tag"] == _ALIVE:
         answer |= {"session": reader.varint(), "hours": round(reader.varint() / 3_600_000)}
+        # Released clients skip what follows the fences.
+        fences = reader.rest
+        reader.varints(reader.varint())
+        reader.rest = fences[: len(fences) - len(reader.rest)]
     elif answer["tag"] == _SESSIONS:
         # The last field says how long the only session has been silent.
         reader.rest = re.sub(rb"[\x80-\xff]*[\x00-\x7f]\Z", b"", reader.rest)

@@ -254,7 +254,9 @@ struct Dice: RandomNumberGenerator {
             .replayed(outcomes[2 + below(5)]), .job(job()), .owner(maybe { $0.text() }), .jobs(page), .count(number()),
             .boards(boards()), .board(boardStatus()), .status(status()), .ready(coin()), .sessions(sessions()),
             .entities(entities()),
-            .alive(session: number(), milliseconds: small(), fences: list { $0.number() }),
+            .alive(
+                session: number(), milliseconds: small(), fences: [number()] + list { $0.number() },
+                jobs: [ClaimedJob(board: "b", id: JobID(high: next(), low: next()))]),
             .digest(index: number(), next()),
             .watching(after: cursor()), .events(EventBatch(after: cursor(), events: list { $0.event() }, through: cursor())),
             .history(HistoryPage(events: list { $0.event() }, isLast: coin())),

@@ -314,7 +314,10 @@ enum GoldenSamples {
             "elsewhere", .elsewhere(Elsewhere(.moved, addresses: ["h:1", "h:2"], retryMilliseconds: 5)),
             "0e00000010c80103050203683a3103683a32"),
         response("otherTerm", .otherTerm(300), "0500000012c801ac02"),
-        response("alive", .alive(session: 300, milliseconds: 10_000, fences: [5, 300]), "0b00000014c801ac02904e0205ac02"),
+        response(
+            "alive",
+            .alive(session: 300, milliseconds: 10_000, fences: [300], jobs: [ClaimedJob(board: "b", id: JobID(high: 1, low: 2))]),
+            "1d00000014c801ac02904e01ac0201016200000000000000010000000000000002"),
         response(
             "sessions", .sessions(SessionsPage(sessions: [session], next: 300)),
             "1200000015c80101ac020101ac020177904e02d00f05"),

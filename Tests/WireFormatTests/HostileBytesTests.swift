@@ -11,11 +11,25 @@ struct HostileBytesTests {
         var dice = Dice(seed: 10)
         for _ in 0..<5 {
             for sample in format.samples(&dice) {
-                for length in 0..<sample.count {
+                for length in 0..<sample.count where !Self.isWholeInLastRelease(sample.prefix(length), format) {
                     #expect(throws: WireError.self) { try format.recode(Array(sample.prefix(length))) }
                 }
             }
         }
+    }
+
+    /// 0.1.0 ends the answer to a heartbeat after the fences.
+    private static func isWholeInLastRelease(_ body: ArraySlice<UInt8>, _ format: Format) -> Bool {
+        guard format.testDescription == "responses", case .alive(_, _, _, [])? = response(body) else { return false }
+        return response(body) == response(body + [0])
+    }
+
+    private static func response(_ body: ArraySlice<UInt8>) -> Response? {
+        try? body.withUnsafeBytes { try ClientCodec.decodeResponse($0).1 }
+    }
+
+    @Test func `the answer to a heartbeat from the last release is read`() {
+        #expect(Self.response([20, 1, 7, 100, 1, 5]) == .alive(session: 7, milliseconds: 100, fences: [5], jobs: []))
     }
 
     @Test(arguments: Format.all.filter { !$0.mayGrow }) func `every byte too many is refused`(_ format: Format) throws {

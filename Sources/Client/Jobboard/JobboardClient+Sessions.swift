@@ -27,14 +27,13 @@ extension JobboardClient {
         try await sendHeartbeat(of: session.token, timeout: timeout).fences
     }
 
-    /// A heartbeat of a session of which only the token is known. Returns the session's number and its time to live, too.
+    /// A heartbeat of a session of which only the token is known. Also returns its number, time to live and jobs.
     package func sendHeartbeat(
         of token: SessionToken, timeout: Duration? = nil
-    ) async throws(JobboardError) -> (session: UInt64, ttl: Duration, fences: [UInt64]) {
-        guard
-            case .alive(let number, let milliseconds, let fences) = try await ask(.heartbeat(token), timeout: timeout).response()
-        else { throw Self.unexpectedResponse }
-        return (number, .milliseconds(milliseconds), fences)
+    ) async throws(JobboardError) -> (session: UInt64, ttl: Duration, fences: [UInt64], jobs: [ClaimedJob]) {
+        let response = try await ask(.heartbeat(token), timeout: timeout).response()
+        guard case .alive(let number, let milliseconds, let fences, let jobs) = response else { throw Self.unexpectedResponse }
+        return (number, .milliseconds(milliseconds), fences, jobs)
     }
 
     /// Ends a session and gives all its claims back at once, which does not count as a failure. Closing it again has no effect.

@@ -76,6 +76,7 @@ package struct BoardMachine: Sendable {
         spareSessions(until: time)
         now = max(now, time)
         forgetNewlyReady()
+        if !rare[0].owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
     }

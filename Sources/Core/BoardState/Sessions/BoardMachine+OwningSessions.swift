@@ -126,6 +126,14 @@ extension BoardMachine {
     /// The fences of the claims that the session in a slot owns, in order.
     package func fences(ofSessionIn slot: Int) -> [UInt64] { owningSessions[Int32(slot)].claims.map(\.fence) }
 
+    /// The jobs of those claims, in the same order.
+    package func jobs(ofSessionIn slot: Int) -> [ClaimedJob] {
+        owningSessions[Int32(slot)].claims.map { ClaimedJob(board: slots[$0.slot].job.board, id: slots[$0.slot].job.id) }
+    }
+
+    /// The keys of the sessions that ended in the current block.
+    package var endedSessions: [SessionKey] { owningSessions.ended }
+
     /// The shortest time to live of any of them; nil if there is none. Looks at all.
     package var shortestOwningTTL: UInt32? {
         (0..<owningSessionSlots).compactMap { liveSession(in: $0)?.ttlMilliseconds }.min()

@@ -12,6 +12,8 @@ struct OwningSessions: Sendable {
     private(set) var entityCount = 0
     /// The length of all entities' texts.
     private(set) var entityBytes = 0
+    /// The keys of the sessions that ended in the current block. Not part of the replicated state.
+    var ended: [SessionKey] = []
 
     var count: Int { index.count }
     /// The number of slots, in use or free.
@@ -49,6 +51,7 @@ struct OwningSessions: Sendable {
         for entity in session.entities { forget(entity) }
         slots[Int(slot)] = .vacant
         free.append(slot)
+        ended.append(session.key)
     }
 
     mutating func claimed(_ job: Int32, fence: UInt64, by slot: Int32) {

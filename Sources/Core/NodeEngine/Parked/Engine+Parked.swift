@@ -54,6 +54,7 @@ extension Engine {
             }
         }
         wakeReopened()
+        leader.claims.parked.expireClaims(ofSessionsEndedIn: state.machine)
         if state.machine.hasNewlyReady, !parked.waits.isEmpty || !leader.claims.parked.isEmpty {
             var last: String?
             for job in state.machine.newlyReady {

@@ -59,6 +59,7 @@ struct ParkedClaims: Sendable {
     private var offers: [ClientReference: Int32] = [:]
     /// The tickets of claims with an idempotency key, by its name.
     private var keyed = SplitDictionary<IdempotencyKey.Name, SortedPages<UInt64>>()
+    private var sessions = SessionIndex()
     /// Boards that may have a job for a parked claim.
     private var toServe: Deque<String> = []
     private var deadlines = SortedPages<ParkedDeadline>()
@@ -93,6 +94,7 @@ struct ParkedClaims: Sendable {
         index.insert(ticket, for: write.client)
         deadlines.insert(ParkedDeadline(deadline: write.deadline, ticket: ticket))
         if let key = write.call.key { keyed[key.name, default: SortedPages()].insert(ticket) }
+        if let session = want.session { sessions.insert(ticket, for: session) }
         byteCount += Self.bytes(of: want, hasKey: write.call.key != nil)
         Self.change(&boards[want.board, default: Board()]) { board in
             board.tickets.insert(ticket)
@@ -224,10 +226,19 @@ struct ParkedClaims: Sendable {
         }
     }
 
-    func hasExpired(at now: UInt64) -> Bool { deadlines.hasDue(at: now) }
+    /// The wait of a claim is over when the session that would own it has ended.
+    mutating func expireClaims(ofSessionsEndedIn machine: borrowing BoardMachine) {
+        guard !sessions.isEmpty else { return }
+        for session in machine.endedSessions { sessions.ended(session) }
+    }
+
+    func hasExpired(at now: UInt64) -> Bool { sessions.hasOrphaned || deadlines.hasDue(at: now) }
 
     mutating func popExpired(at now: UInt64) -> Write? {
-        deadlines.hasDue(at: now) ? deadlines.first.map { remove($0.ticket) } : nil
+        while let ticket = sessions.popOrphaned() {
+            if claims[ticket] != nil { return remove(ticket) }
+        }
+        return deadlines.hasDue(at: now) ? deadlines.first.map { remove($0.ticket) } : nil
     }
 
     /// In the order of parking.
@@ -249,6 +260,7 @@ struct ParkedClaims: Sendable {
             keyed[key]?.remove(ticket)
             if keyed[key]?.isEmpty == true { keyed[key] = nil }
         }
+        if let session = want.session { sessions.remove(ticket, of: session) }
         byteCount -= Self.bytes(of: want, hasKey: write.call.key != nil)
         deadlines.remove(ParkedDeadline(deadline: write.deadline, ticket: ticket))
         Self.change(&boards[want.board]!) { board in
@@ -274,6 +286,7 @@ struct ParkedClaims: Sendable {
         }
         invariant(inBoards == claims.count && inGroups == claims.count, "the groups differ from the claims that are parked")
         invariant(deadlines.count == claims.count, "a parked claim has no deadline, or two")
+        sessions.checkInvariants(machine)
         var withKey = 0
         keyed.forEach { withKey += $1.count }
         claims.forEach { _, write in

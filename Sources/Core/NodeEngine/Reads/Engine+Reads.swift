@@ -252,7 +252,7 @@ extension Response {
         case .history(let page): page.events.reduce(64) { $0 + $1.byteCount }
         case .bulkOperations(let operations, _): operations.reduce(64) { $0 + $1.cost }
         case .bulkPreview(let preview): preview.sample.reduce(64) { $0 + $1.answerBytes }
-        case .alive(_, _, let fences): 64 + 8 * fences.count
+        case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }
         case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest: 256
         }
     }

@@ -28,7 +28,8 @@ extension Engine {
             return .failed(BoardMachine.owningSessionExpired)
         }
         return .alive(
-            session: session.number, milliseconds: session.ttlMilliseconds, fences: state.machine.fences(ofSessionIn: slot))
+            session: session.number, milliseconds: session.ttlMilliseconds, fences: state.machine.fences(ofSessionIn: slot),
+            jobs: state.machine.jobs(ofSessionIn: slot))
     }
 
     /// Proposes the end of sessions that were silent for too long.

@@ -56,11 +56,16 @@ extension ClientCodec {
         case .claimExplanation(let explanation): writer.explanation(explanation)
         case .sessions(let page): writer.sessions(page)
         case .entities(let page): writer.entities(page)
-        case .alive(let session, let milliseconds, let fences):
+        case .alive(let session, let milliseconds, let fences, let jobs):
             writer.varint(session)
             writer.varint(UInt64(milliseconds))
             writer.varint(UInt64(fences.count))
             for fence in fences { writer.varint(fence) }
+            writer.varint(UInt64(jobs.count))
+            for job in jobs {
+                writer.string(job.board)
+                writer.jobID(job.id)
+            }
         case .history(let page): writer.history(page)
         case .bulkOperations(let operations, let position):
             writer.varint(position)
@@ -186,7 +191,11 @@ extension ClientCodec {
         for _ in 0..<(try reader.count(minimumSize: 1, maximum: AnswerBounds.sessionClaims)) {
             fences.append(try reader.varint())
         }
-        return .alive(session: session, milliseconds: milliseconds, fences: fences)
+        var jobs: [ClaimedJob] = []
+        for _ in 0..<(reader.remaining == 0 ? 0 : try reader.count(minimumSize: 17, maximum: fences.count)) {
+            jobs.append(ClaimedJob(board: try reader.string(), id: try reader.jobID()))
+        }
+        return .alive(session: session, milliseconds: milliseconds, fences: fences, jobs: jobs)
     }
 
     private static func append(_ outcome: Outcome, to writer: inout ByteWriter) {

@@ -39,7 +39,8 @@ extension SimulatedCluster {
     mutating func heartbeatAnswered(_ client: Int, _ number: UInt64, _ response: Response) throws(Violation) {
         guard let sentAt = clients[client].owning?.answered(number) else { return }
         switch response {
-        case .alive(let session, _, _):
+        case .alive(let session, _, let fences, let jobs):
+            guard jobs.count == fences.count else { throw Violation("a heartbeat does not name the job of each claim") }
             report.coverage.add(.heartbeats)
             try checker.sessions?.promised(session, heartbeatFrom: sentAt)
         case .elsewhere(let elsewhere):

@@ -50,6 +50,13 @@ struct Problem: Error, Sendable, Equatable {
         writer.field("instance", path)
         writer.field("request_id", requestID)
         writer.key("error")
+        write(to: &writer)
+        writer.endObject()
+        return writer.bytes
+    }
+
+    /// Writes the member `error` of a body.
+    func write(to writer: inout JSONWriter) {
         writer.beginObject()
         writer.field("code", code)
         writer.field("message", message)
@@ -63,8 +70,6 @@ struct Problem: Error, Sendable, Equatable {
         if let limit { writer.field("limit", limit) }
         if let retryAfter { writer.field("retry_after_ms", retryAfter * 1000) }
         writer.endObject()
-        writer.endObject()
-        return writer.bytes
     }
 
     static func == (left: Problem, right: Problem) -> Bool {

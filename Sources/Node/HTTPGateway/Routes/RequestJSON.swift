@@ -1,4 +1,5 @@
 import BoardRules
+import Jobboard
 import WireFormat
 
 /// The JSON body of a request, or an object in it. Its fields have been checked; an absent one and null are both nil.
@@ -27,6 +28,12 @@ struct RequestJSON: Sendable {
 
     func milliseconds(_ name: String) -> Duration? {
         number(name).map { .milliseconds(Int64(clamping: $0)) }
+    }
+
+    func claimLength() throws(Problem) -> BoardClient.ClaimLength {
+        guard let session else { return .lease(milliseconds("lease_ms")) }
+        guard number("lease_ms") == nil else { throw .invalid("lease_ms and session are mutually exclusive", key: "lease_ms") }
+        return .session(JobSession(session))
     }
 
     /// Changes to a job, as `Schemas.set` has them.

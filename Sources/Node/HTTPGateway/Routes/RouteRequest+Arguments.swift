@@ -5,15 +5,6 @@ import WireFormat
 
 /// The arguments of library calls, as a request gives them.
 extension RouteRequest {
-    /// How long a claim is to last.
-    func claimLength() throws(Problem) -> BoardClient.ClaimLength {
-        guard let session = body.session else { return .lease(body.milliseconds("lease_ms")) }
-        guard body.number("lease_ms") == nil else {
-            throw .invalid("lease_ms and session are mutually exclusive", key: "lease_ms")
-        }
-        return .session(JobSession(session))
-    }
-
     /// The worker that makes the request.
     var who: String { body.string("who") ?? "" }
 
@@ -32,6 +23,16 @@ extension RouteRequest {
         var job = try NewJobJSON.read(value, of: body.text)
         job.traceparent = job.traceparent ?? traceparent
         return job
+    }
+
+    /// The follow-up jobs of a consume.
+    func followUps(in consume: RequestJSON, of job: JobID) throws -> [NewJob] {
+        var followUps = try (consume.items("post") ?? []).map(newJob)
+        // Only with its fence is a consume recognised when it is repeated.
+        if let fence = consume.number("fence") {
+            for index in followUps.indices { followUps[index].deriveID(from: job, fence: fence, index: index) }
+        }
+        return followUps
     }
 
     /// What a pause is about; nil if the request does not say.

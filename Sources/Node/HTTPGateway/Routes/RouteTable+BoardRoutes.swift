@@ -93,7 +93,7 @@ extension RouteTable {
     private static func claimNext(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         let jobs = try await services.client.claimNext(
             on: request.board, who: request.who, count: Int(request.body.number("count") ?? 1),
-            wait: request.wait(request.body.number("wait_ms")), try request.claimLength(),
+            wait: request.wait(request.body.number("wait_ms")), try request.body.claimLength(),
             priorities: JobPriorities(words: request.body.strings("priorities")), name: request.body.string("name"))
         return claimed(jobs, by: request.who, services)
     }

@@ -12,11 +12,54 @@ extension RouteTable {
             answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
         ) { request, services in
-            let claim = Claim(request.body, try request.claimLength())
+            let claim = try MultiBoardClaim(request.body, who: request.who)
             let wait = request.wait(request.body.number("wait_ms"))
             return claimed(try await claim.run(services.client, wait: wait), by: claim.who, services)
-        }
+        },
+        Route(
+            method: .post, path: "/v1/finish", operation: "finishJobs",
+            summary: "Consumes, abandons or trashes many claimed jobs, each with its own outcome, and optionally claims more.",
+            body: Schemas.finish, answers: [.json("The outcomes, and the claimed jobs.", Schemas.finished)],
+            noKeyBecause: "it makes several writes, which their fences make safe to repeat", handler: finish),
     ]
+
+    /// All commands are sent at once, so that they share a log entry.
+    private static func finish(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
+        let endings = try (request.body.items("jobs") ?? []).enumerated().map { try ClaimEnding($1, at: $0, in: request) }
+        let claim = try request.body.object("claim").map { try MultiBoardClaim($0, who: request.who) }
+        let (who, client) = (request.who, services.client)
+        var outcomes = [Result<Job, Problem>?](repeating: nil, count: endings.count)
+        let claimed: Result<[Job], Problem> = await withTaskGroup(of: (Int, Result<Job, Problem>).self) { group in
+            for (index, ending) in endings.enumerated() {
+                group.addTask { (index, await ending.run(client.leading, who: who)) }
+            }
+            let claimed: Result<[Job], Problem>
+            do {
+                claimed = .success(try await claim?.run(client, wait: .zero) ?? [])
+            } catch {
+                claimed = .failure(Problem(error))
+            }
+            for await (index, outcome) in group { outcomes[index] = outcome }
+            return claimed
+        }
+        let jobs = (try? claimed.get()) ?? []
+        var response = RouteResponse.json { json in
+            json.beginObject()
+            json.key("outcomes")
+            json.beginArray()
+            for case (let ending, let outcome?) in zip(endings, outcomes) { ending.write(outcome, to: &json) }
+            json.endArray()
+            json.key("jobs")
+            json.beginArray()
+            for job in jobs { json.write(job) }
+            json.endArray()
+            json.key("claim_error")
+            if case .failure(let problem) = claimed { problem.write(to: &json) } else { json.null() }
+            json.endObject()
+        }
+        response.unsent = { await client.abandonAll(jobs, who: who) }
+        return response
+    }
 
     /// The answer to a claim. If the client has disconnected, its jobs are abandoned rather than left until their leases
     /// expire.
@@ -33,89 +76,5 @@ extension RouteTable {
         guard !services.client.hasKey else { return response }
         response.unsent = { await services.client.abandonAll(jobs, who: who) }
         return response
-    }
-}
-
-/// A claim of the first jobs of several boards.
-private struct Claim: Sendable {
-    let who: String
-    private let count: Int
-    private let length: BoardClient.ClaimLength
-    private let name: String?
-    private let priorities: JobPriorities
-    private let boards: [(name: String, weight: UInt64)]
-
-    init(_ body: RequestJSON, _ length: BoardClient.ClaimLength) {
-        who = body.string("who") ?? ""
-        count = Int(body.number("count") ?? 1)
-        self.length = length
-        name = body.string("name")
-        priorities = JobPriorities(words: body.strings("priorities"))
-        boards = (body.items("boards") ?? []).map { item in
-            let board = RequestJSON(text: body.text, value: item)
-            return (board.string("board") ?? "", board.number("weight") ?? 1)
-        }
-    }
-
-    func run(_ client: BoardClient, wait: Duration) async throws -> [Job] {
-        var jobs: [Job] = []
-        for board in inRandomOrder where jobs.count < count {
-            do {
-                jobs += try await next(board, count - jobs.count, client, wait: .zero)
-            } catch {
-                // What was claimed before is answered.
-                if jobs.isEmpty { throw error }
-                break
-            }
-        }
-        return jobs.isEmpty && wait > .zero ? try await first(client, wait: wait) : jobs
-    }
-
-    /// Boards with a higher weight come first more often.
-    private var inRandomOrder: [String] {
-        var (rest, order) = (boards, [String]())
-        while !rest.isEmpty {
-            var ticket = UInt64.random(in: 0..<rest.reduce(0) { $0 + $1.weight })
-            let drawn = rest.firstIndex { board in
-                guard ticket >= board.weight else { return true }
-                ticket -= board.weight
-                return false
-            }
-            order.append(rest.remove(at: drawn ?? 0).name)
-        }
-        return order
-    }
-
-    /// Waits at all boards at once. Should several have a job at the same moment, the later ones abandon theirs.
-    private func first(_ client: BoardClient, wait: Duration) async throws -> [Job] {
-        let result = await withTaskGroup(of: Result<[Job], any Error>.self) { group in
-            for board in boards {
-                group.addTask {
-                    do {
-                        return .success(try await next(board.name, count, client, wait: wait))
-                    } catch {
-                        return .failure(error)
-                    }
-                }
-            }
-            var answer = Result<[Job], any Error>.success([])
-            for await result in group {
-                switch (result, answer) {
-                case (.success(let jobs), .success(let known)) where !known.isEmpty: await client.abandonAll(jobs, who: who)
-                case (.success(let jobs), _) where !jobs.isEmpty:
-                    answer = result
-                    group.cancelAll()
-                case (.failure, .success(let known)) where known.isEmpty && !group.isCancelled: answer = result
-                default: break
-                }
-            }
-            return answer
-        }
-        return try result.get()
-    }
-
-    private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {
-        try await client.claimNext(
-            on: board, who: who, count: count, wait: wait, length, priorities: priorities, name: name)
     }
 }

@@ -53,7 +53,7 @@ extension RouteTable {
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
         ) { request, services in
             let client = services.client.leading
-            switch try request.claimLength() {
+            switch try request.body.claimLength() {
             case .lease(let lease):
                 return .job(try await client.claim(request.job, worker: request.who, lease: lease, board: request.board))
             case .session(let session):
@@ -118,11 +118,7 @@ extension RouteTable {
     }
 
     private static func consume(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        var followUps = try (request.body.items("post") ?? []).map(request.newJob)
-        // Only with its fence is a consume recognised when it is repeated.
-        if let fence = request.fence {
-            for index in followUps.indices { followUps[index].deriveID(from: request.job, fence: fence, index: index) }
-        }
+        let followUps = try request.followUps(in: request.body, of: request.job)
         return .job(
             try await services.client.leading.consume(
                 request.job, worker: request.who, fence: request.fence, resultJSON: request.body.json("result"),

@@ -46,12 +46,22 @@ extension RouteTable {
                 json.beginArray()
                 for fence in session.fences { json.number(fence) }
                 json.endArray()
+                json.key("claims")
+                json.beginArray()
+                for (fence, job) in zip(session.fences, session.jobs) {
+                    json.beginObject()
+                    json.field("board", job.board)
+                    json.field("uuid", job.id.description)
+                    json.field("fence", fence)
+                    json.endObject()
+                }
+                json.endArray()
                 json.endObject()
             }
         },
         Route(
             method: .delete, path: "/v1/sessions/{token}", operation: "closeSession",
-            summary: "Closes a session and abandons its claims, which does not count as a failure.",
+            summary: "Closes a session, abandons its claims without counting a failure, and ends its waiting claims.",
             answers: [Route.Answer(status: 204, note: "The session was closed, or had already ended.", content: [:])],
             refusals: ["unavailable"]
         ) { request, services in

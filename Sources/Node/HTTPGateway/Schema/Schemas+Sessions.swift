@@ -21,6 +21,11 @@ extension Schemas {
         number, rest,
         .required(
             "fences", .array(anyNumber, count: 0...(.max)), "The fences of its claims. A claim that is not listed was lost."),
+        .required(
+            "claims",
+            .array(
+                .object([.required("board", board), .required("uuid", uuid), .required("fence", anyNumber)]), count: 0...(.max)),
+            "The same claims with their jobs. Abandon any that you never received. Empty while a node of 0.1.0 leads."),
     ])
     static let sessionsPage = Schema.object([
         .required(

@@ -81,20 +81,22 @@ enum Schemas {
     ]
     static let claim = Schema.object([.required("who", name)] + length)
 
-    private static let next: [Schema.Field] =
+    static let wanted: [Schema.Field] =
         [
-            .required("who", name), .optional("count", .number(1...UInt64(limits.claimCount))),
-            .optional("wait_ms", wait, "How long to wait for a job; capped at 50,000."),
+            .optional("count", .number(1...UInt64(limits.claimCount))),
             .optional("name", name, "Only jobs with this name."),
             .optional("priorities", .array(priority, count: 0...JobPriority.allCases.count)),
         ] + length
+    private static let next: [Schema.Field] =
+        [.required("who", name), .optional("wait_ms", wait, "How long to wait for a job; capped at 50,000.")] + wanted
     static let claimNext = Schema.object(next)
 
     private static let weighted = Schema.object([
         .required("board", board),
         .optional("weight", .number(1...1000), "The relative chance that this board is tried first. Default: 1."),
     ])
-    static let claimFromBoards = Schema.object(next + [.required("boards", .array(weighted, count: 1...16))])
+    static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: 1...16))
+    static let claimFromBoards = Schema.object(next + [weightedBoards])
 
     private static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extend = Schema.object(
@@ -103,18 +105,17 @@ enum Schemas {
             .optional(
                 "progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),
         ])
-    static let abandon = Schema.object(
-        credential + [
-            .optional("delay_ms", delay),
-            .optional("failure", .free(bytes: limits.failureBytes), "Records a failure with this message."),
-        ])
-    static let consume = Schema.object(
-        credential + [
-            .optional("result", json),
-            .optional("post", .array(newJob, count: 0...limits.postJobs), "Follow-up jobs to post to the same board atomically."),
-        ])
+    static let abandoning: [Schema.Field] = [
+        .optional("delay_ms", delay), .optional("failure", reason, "Records a failure with this message."),
+    ]
+    static let abandon = Schema.object(credential + abandoning)
+    static let consuming: [Schema.Field] = [
+        .optional("result", json),
+        .optional("post", .array(newJob, count: 0...limits.postJobs), "Follow-up jobs to post to the same board atomically."),
+    ]
+    static let consume = Schema.object(credential + consuming)
 
-    private static let reason = Schema.free(bytes: limits.failureBytes)
+    static let reason = Schema.free(bytes: limits.failureBytes)
     static let trash = Schema.object(credential + [.optional("reason", reason)])
     static let release = Schema.object([
         .required("reason", reason, "Included in the event that watchers of the board receive."),
@@ -248,14 +249,13 @@ enum Schemas {
         .object([
             .required("type", anyText), .required("title", anyText), .required("status", anyNumber),
             .required("detail", anyText), .required("instance", anyText), .required("request_id", anyText),
-            .required(
-                "error",
-                .object([
-                    .required("code", .word(ErrorCode.all.map(\.code))), .required("message", anyText),
-                    .required("outcome", .word(["not_applied", "applied", "unknown"])), .optional("key", anyText),
-                    .optional("owner", anyText), .optional("fence", anyNumber), .optional("lease_until", moment),
-                    .optional("reason", anyText), .optional("oldest", anyNumber), .optional("limit", anyNumber),
-                    .optional("retry_after_ms", anyNumber),
-                ])),
+            .required("error", error),
         ]))
+    static let error = Schema.object([
+        .required("code", .word(ErrorCode.all.map(\.code))), .required("message", anyText),
+        .required("outcome", .word(["not_applied", "applied", "unknown"])), .optional("key", anyText),
+        .optional("owner", anyText), .optional("fence", anyNumber), .optional("lease_until", moment),
+        .optional("reason", anyText), .optional("oldest", anyNumber), .optional("limit", anyNumber),
+        .optional("retry_after_ms", anyNumber),
+    ])
 }

@@ -1,0 +1,72 @@
+import BoardRules
+import Jobboard
+import WireFormat
+
+/// One job of a request to `/v1/finish`.
+struct ClaimEnding: Sendable {
+    private enum Action {
+        case consume(result: [UInt8]?, followUps: [NewJob])
+        case abandon(delay: Duration?, failure: String?)
+        case trash(reason: String?)
+    }
+
+    private static let actionOfKey = [
+        ("result", "consume"), ("post", "consume"), ("delay_ms", "abandon"), ("failure", "abandon"), ("reason", "trash"),
+    ]
+
+    private let board: String
+    private let id: JobID
+    private let fence: UInt64?
+    private let action: Action
+
+    init(_ value: JSONValue, at index: Int, in request: RouteRequest) throws {
+        let item = RequestJSON(text: request.body.text, value: value)
+        let word = item.string("action")
+        for (key, action) in Self.actionOfKey where action != word && item.has(key) {
+            throw Problem.invalid("\"\(key)\" is only allowed with the action \(action)", key: "jobs[\(index)].\(key)")
+        }
+        board = item.string("board") ?? ""
+        id = item.string("uuid").flatMap { JobID($0) } ?? JobID(high: 0, low: 0)
+        fence = item.number("fence")
+        switch word {
+        case "consume": action = .consume(result: item.json("result"), followUps: try request.followUps(in: item, of: id))
+        case "abandon": action = .abandon(delay: item.milliseconds("delay_ms"), failure: item.string("failure"))
+        default: action = .trash(reason: item.string("reason"))
+        }
+    }
+
+    func run(_ client: JobboardClient, who: String) async -> Result<Job, Problem> {
+        do {
+            switch action {
+            case .consume(let result, let followUps):
+                return .success(
+                    try await client.consume(
+                        id, worker: who, fence: fence, resultJSON: result, followUps: followUps, board: board))
+            case .abandon(let delay, let failure):
+                return .success(
+                    try await client.abandon(id, worker: who, fence: fence, delay: delay, failure: failure, board: board))
+            case .trash(let reason):
+                return .success(try await client.trash(id, worker: who, fence: fence, reason: reason, board: board))
+            }
+        } catch {
+            return .failure(Problem(error))
+        }
+    }
+
+    func write(_ outcome: Result<Job, Problem>, to json: inout JSONWriter) {
+        json.beginObject()
+        json.field("uuid", id.description)
+        switch outcome {
+        case .success(let job):
+            json.field("state", job.state.name)
+            json.key("follow_ups")
+            json.beginArray()
+            for followUp in job.followUps { json.string(followUp.description) }
+            json.endArray()
+        case .failure(let problem):
+            json.key("error")
+            problem.write(to: &json)
+        }
+        json.endObject()
+    }
+}
