@@ -50,7 +50,7 @@ struct LinkTests {
 
     /// `Sources/Node/EventLog`, `EventLog/Disk/Disk.swift` and `Disk.swift` all name files here.
     @Test func `every source file and folder that is named exists`() throws {
-        let folders: Set = ["Sources", "Tests", "Benchmarks", "Docs", "Scripts", "Examples", "Deploy"]
+        let folders: Set = ["Sources", "Tests", "Benchmarks", "Docs", "Scripts", "Examples", "Deploy", "Clients"]
         let sources = SourceTree.root.appending(path: "Sources")
         var layers: [String: String] = [:]
         for layer in try FileManager.default.contentsOfDirectory(atPath: sources.path) {

@@ -18,7 +18,7 @@ struct SourceTree {
     /// In order of path. The corpus of the fuzzer and the mutants' patches are no text of ours.
     static let files: [File] = {
         var paths = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
-        for folder in ["Sources", "Tests", "Benchmarks", "Docs", "Examples"] {
+        for folder in ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients"] {
             let all =
                 FileManager.default.enumerator(atPath: root.appending(path: folder).path)?.compactMap { $0 as? String } ?? []
             paths += all.map { "\(folder)/\($0)" }

@@ -1,0 +1,8 @@
+import jobboard
+
+app = jobboard.App("default")
+
+
+@app.task
+def nothing(number: int) -> None:
+    pass

@@ -1,0 +1,96 @@
+"""Each library's own worker command empties a queue of jobs that do nothing."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+
+import jobboard
+import redis
+import servers
+from Comparison import processes
+
+_redis = redis.Redis(port=servers.REDIS_PORT)
+_client = jobboard.Client(servers.JOBBOARD_URLS, "default")
+
+
+def _fill_jobboard(count: int) -> Callable[[], int]:
+    from tasks_jobboard import nothing
+
+    for _ in range(count // 1000):
+        _client.post_many(nothing.job(number=number) for number in range(1000))
+    return _client.count
+
+
+def _fill_rq(count: int) -> Callable[[], int]:
+    import rq
+
+    queue = rq.Queue(connection=_redis)
+    queue.enqueue_many([queue.prepare_data("builtins.int", (number,)) for number in range(count)])
+    return lambda: len(queue)
+
+
+def _fill_dramatiq(count: int) -> Callable[[], int]:
+    from tasks_dramatiq import nothing
+
+    for number in range(count):
+        nothing.send(number=number)
+    return lambda: int(_redis.hlen("dramatiq:default.msgs"))
+
+
+def _fill_list(count: int) -> Callable[[], int]:
+    _redis.rpush("jobs", *(f'{{"number": {number}}}' for number in range(count)))
+    return lambda: int(_redis.llen("jobs"))
+
+
+_LOOP = f"""
+import json, redis
+server = redis.Redis(port={servers.REDIS_PORT})
+while True:
+    job = server.blmove("jobs", "running", 0)
+    json.loads(job)
+    server.lrem("running", 1, job)
+"""
+
+
+@dataclass
+class Worker:
+    title: str
+    server: str
+    fill: Callable[[int], Callable[[], int]]
+    jobs: int
+    command: list[str]
+    prefetch: int = 0
+
+    def run(self, stage: processes.Stage) -> servers.Figures:
+        server_pids = stage.all_pids()
+        left = self.fill(self.jobs)
+        variables = {"JOBBOARD_URL": servers.JOBBOARD_URLS, "dramatiq_queue_prefetch": str(self.prefetch)}
+        worker = stage.spawn("worker", [sys.executable, *self.command], env=os.environ | variables)
+
+        def until(share: float) -> None:
+            def is_reached() -> bool:
+                stage.check()
+                return left() <= share * self.jobs
+
+            processes.wait_for(is_reached, f"{self.title} did not finish", 300)
+
+        # The first and last tenth are left out: the worker starts, and its threads run dry.
+        until(0.9)
+        return servers.measure(lambda: -left(), lambda: until(0.1), processes.tree(worker.pid), server_pids)
+
+
+_OURS = ["-m", "jobboard", "tasks_jobboard"]
+_DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads", "8"]
+_RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
+ALL = [
+    Worker("jobboard, 8 threads", "jobboard", _fill_jobboard, 10_000, _OURS),
+    Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
+    Worker("dramatiq, 8 threads, 16 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
+    Worker("dramatiq, 8 threads, 64 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ, prefetch=64),
+    Worker("rq, 1 process, no forks", "redis", _fill_rq, 1500, ["-m", "rq.cli", "worker", *_RQ]),
+    Worker("rq, 8 processes, no forks", "redis", _fill_rq, 3000, ["-m", "rq.cli", "worker-pool", "-n", "8", *_RQ]),
+    Worker("a plain redis-py loop", "redis", _fill_list, 6000, ["-c", _LOOP]),
+]

@@ -1,0 +1,56 @@
+"""Client, tasks and worker for jobboard, a replicated job board."""
+
+from typing import TYPE_CHECKING, Any
+
+from jobboard import errors, models
+from jobboard._app import App, JobHandle, Task
+from jobboard._client import Client, Session
+from jobboard._context import Context, Reject, Retry, current
+from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
+from jobboard._core.posts import JobOptions, NewJob
+from jobboard._worker.worker import Worker
+from jobboard.errors import JobboardError, JobFailed
+from jobboard.models import Book, Claim, Event, Job
+
+if TYPE_CHECKING:
+    from jobboard._async_client import AsyncClient as AsyncClient
+    from jobboard._async_client import AsyncSession as AsyncSession
+else:
+
+    def __getattr__(name: str) -> Any:
+        # aiohttp is optional, and slow to import.
+        if name in ("AsyncClient", "AsyncSession"):
+            from jobboard import _async_client
+
+            return getattr(_async_client, name)
+        raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
+
+
+__version__ = "0.2.0"
+__all__ = [
+    "Abandon",
+    "App",
+    "Book",
+    "Claim",
+    "Client",
+    "Consume",
+    "Context",
+    "Ending",
+    "Event",
+    "Finished",
+    "Job",
+    "JobFailed",
+    "JobHandle",
+    "JobOptions",
+    "JobboardError",
+    "NewJob",
+    "Reject",
+    "Retry",
+    "Session",
+    "Task",
+    "Trash",
+    "Worker",
+    "current",
+    "errors",
+    "models",
+]

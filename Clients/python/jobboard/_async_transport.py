@@ -1,0 +1,89 @@
+"""Carries out calls with aiohttp."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import AsyncGenerator, AsyncIterator
+from contextlib import closing
+
+from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Stream, T
+
+try:
+    import aiohttp
+    from yarl import URL
+except ImportError as error:
+    raise ImportError("the asyncio interface needs aiohttp: pip install 'jobboard[asyncio]'") from error
+
+
+class AsyncTransport:
+    def __init__(self) -> None:
+        # A forked child has its own event loop, so it never uses its parent's connections.
+        self._open: dict[asyncio.AbstractEventLoop, tuple[aiohttp.ClientSession, AsyncGenerator[None, None]]] = {}
+
+    async def run(self, call: Call[T]) -> T:
+        with closing(call):
+            try:
+                step = next(call)
+                while True:
+                    step = call.send(await self._perform(step))
+            except StopIteration as end:
+                result: T = end.value
+                return result
+
+    async def iterate(self, stream: Stream[T]) -> AsyncIterator[T]:
+        reply = None
+        with closing(stream):
+            while True:
+                try:
+                    step = stream.send(reply)
+                except StopIteration:
+                    return
+                if isinstance(step, Items):
+                    for item in step.items:
+                        yield item
+                else:
+                    reply = await self._perform(step)
+
+    async def close(self) -> None:
+        if entry := self._open.pop(asyncio.get_running_loop(), None):
+            await entry[1].aclose()
+
+    async def _connections(self) -> aiohttp.ClientSession:
+        loop = asyncio.get_running_loop()
+        if (entry := self._open.get(loop)) is None:
+            # Without a limit, waiting claims can't keep a heartbeat from getting a connection.
+            http = aiohttp.ClientSession(connector=aiohttp.TCPConnector(limit=0), cookie_jar=aiohttp.DummyCookieJar())
+            entry = self._open[loop] = http, self._lifetime(loop, http)
+            await anext(entry[1])
+        return entry[0]
+
+    async def _lifetime(self, loop: asyncio.AbstractEventLoop, http: aiohttp.ClientSession) -> AsyncGenerator[None, None]:
+        """An event loop closes its asynchronous generators before it ends."""
+        try:
+            yield
+        finally:
+            self._open.pop(loop, None)
+            await http.close()
+
+    async def _perform(self, step: Attempt | Pause) -> Reply | NoReply | None:
+        if isinstance(step, Pause):
+            await asyncio.sleep(step.seconds)
+            return None
+        http = await self._connections()
+        url = URL(step.node + step.target, encoded=True)
+        timeout = aiohttp.ClientTimeout(total=step.timeout, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
+        try:
+            async with http.request(
+                step.method, url, data=step.body, headers=step.headers, timeout=timeout, allow_redirects=False
+            ) as reply:
+                return Reply(reply.status, await reply.read(), reply.headers.get("Date"))
+        except aiohttp.ClientConnectorError as error:
+            cause = error.os_error
+            reason = os.strerror(cause.errno).lower() if isinstance(cause, ConnectionError) and cause.errno else str(cause)
+            # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
+            return NoReply(reason, was_sent=step.method in ("PUT", "DELETE"))
+        except asyncio.TimeoutError as error:
+            return NoReply("timed out", was_sent=not isinstance(error, aiohttp.ConnectionTimeoutError))
+        except (aiohttp.ClientError, OSError):
+            return NoReply("the connection closed without an HTTP answer", was_sent=True)

@@ -1,0 +1,183 @@
+"""Boards, bulk operations, events, and the lists of sessions and entities."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
+from uuid import UUID
+
+from jobboard._core import calls, jobs, values
+from jobboard._core.calls import Call, Items, Request, Stream
+from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.values import Duration
+from jobboard.models import Board, BulkOperation, BulkPreview, Entity, Event, EventPage, Model, SessionSummary
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+_M = TypeVar("_M", bound=Model)
+BulkAction = Literal["restore", "retry", "trash", "purge", "set"]
+
+
+def _pages(cluster: Cluster, name: str, model: type[_M], **query: Any) -> Stream[_M]:
+    cursor = None
+    while True:
+        answer: Any = yield from calls.get(cluster, f"/v1/{name}", limit=1000, cursor=cursor, **query)
+        yield Items([model.from_json(item) for item in answer[name]])
+        if (cursor := answer["cursor"]) is None:
+            return
+
+
+def boards(cluster: Cluster) -> Stream[Board]:
+    """All boards with their counters."""
+    return _pages(cluster, "boards", Board)
+
+
+def sessions(cluster: Cluster) -> Stream[SessionSummary]:
+    """All sessions that can own claims."""
+    return _pages(cluster, "sessions", SessionSummary)
+
+
+def entities(cluster: Cluster, *, any_board: bool = False) -> Stream[Entity]:
+    """The workers that have registered for this board or for none in particular."""
+    return _pages(cluster, "entities", Entity, board=None if any_board else cluster.board)
+
+
+def status(cluster: Cluster) -> Call[Board]:
+    """The board's counters, pauses and settings."""
+    return Board.from_json((yield from calls.get(cluster, cluster.path)))
+
+
+def pause(
+    cluster: Cluster,
+    *,
+    posts: bool = False,
+    claims: bool = True,
+    name: str | None = None,
+    reason: str | None = None,
+    until: datetime | None = None,
+    duration: Duration | None = None,
+) -> Call[Board]:
+    """Pauses claims or posts, on the board or for jobs of one name."""
+    fields = {"in": posts, "out": claims, "name": name, "reason": reason, "until": values.timestamp(until, "until")}
+    duration_field = {"for_ms": values.milliseconds(duration, "duration")}
+    return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/pause", fields | duration_field)))
+
+
+def resume(cluster: Cluster, *, posts: bool = True, claims: bool = True, name: str | None = None) -> Call[Board]:
+    """Ends a pause."""
+    fields = {"in": posts, "out": claims, "name": name}
+    return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/resume", fields)))
+
+
+def configure(
+    cluster: Cluster,
+    *,
+    keep_complete: int | None = None,
+    keep_complete_bytes: int | None = None,
+    keep_complete_for: Duration | None = None,
+    keep_trashed_for: Duration | None = None,
+    first_backoff: Duration | None = None,
+    longest_backoff: Duration | None = None,
+    reset: bool = False,
+) -> Call[Board]:
+    """Changes the board's settings. `reset` returns the omitted ones to the cluster's defaults."""
+    fields = {
+        "keep_complete": keep_complete,
+        "keep_complete_bytes": keep_complete_bytes,
+        "keep_complete_ms": values.milliseconds(keep_complete_for, "keep_complete_for"),
+        "keep_trashed_ms": values.milliseconds(keep_trashed_for, "keep_trashed_for"),
+        "first_backoff_ms": values.milliseconds(first_backoff, "first_backoff"),
+        "longest_backoff_ms": values.milliseconds(longest_backoff, "longest_backoff"),
+        "reset": reset,
+    }
+    return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/set", fields)))
+
+
+def _bulk_fields(action: BulkAction, filter: str, changes: jobs.JobChanges) -> dict[str, Any]:
+    return {"action": action, "filter": filter, "changes": jobs.change_fields(changes) if changes else None}
+
+
+def start_bulk(
+    cluster: Cluster,
+    action: BulkAction,
+    filter: str,
+    *,
+    limit: int | None = None,
+    rate: int | None = None,
+    reason: str | None = None,
+    **changes: Unpack[jobs.JobChanges],
+) -> Call[BulkOperation]:
+    """Starts changing all jobs that match a filter, in the background. `rate` is in jobs per second."""
+    fields = _bulk_fields(action, filter, changes) | {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
+    return BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
+
+
+def preview_bulk(cluster: Cluster, action: BulkAction, filter: str, **changes: Unpack[jobs.JobChanges]) -> Call[BulkPreview]:
+    """Counts the jobs that `start_bulk` would change."""
+    fields = _bulk_fields(action, filter, changes) | {"dry_run": True}
+    total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0, "sample": []}
+    while True:
+        # The server examines jobs for up to 2 s per request.
+        answer = yield from calls.send(cluster, Request("POST", f"{cluster.path}/bulk", fields), attempt=5)
+        total = {key: total[key] + answer[key] for key in total}
+        del total["sample"][10:]
+        if answer["complete"]:
+            return BulkPreview.from_json(total)
+        fields["cursor"] = answer["cursor"]
+
+
+def bulk(cluster: Cluster, operation: int) -> Call[BulkOperation]:
+    """The progress of a bulk operation."""
+    return BulkOperation.from_json((yield from calls.get(cluster, f"/v1/bulk/{operation:d}")))
+
+
+def bulk_operations(cluster: Cluster, *, any_board: bool = False) -> Call[list[BulkOperation]]:
+    """Running and recently ended bulk operations, newest first."""
+    answer = yield from calls.get(cluster, "/v1/bulk", board=None if any_board else cluster.board)
+    return [BulkOperation.from_json(operation) for operation in answer["operations"]]
+
+
+def cancel_bulk(cluster: Cluster, operation: int) -> Call[BulkOperation]:
+    """Stops a bulk operation without undoing its changes."""
+    return BulkOperation.from_json((yield from calls.post_once(cluster, f"/v1/bulk/{operation:d}/cancel")))
+
+
+class EventQuery(TypedDict, total=False):
+    kinds: Iterable[str]
+    filter: str
+    job: str | UUID
+    any_board: bool
+
+
+def events(
+    cluster: Cluster, start: int | str | None = None, *, wait: Duration | None = 0, limit: int = 1000, **query: Unpack[EventQuery]
+) -> Call[EventPage]:
+    """One page of `watch`. Waits for the first event for up to `wait`; None waits forever."""
+    end = calls.deadline(wait)
+    fields: dict[str, Any] = {**query, "from": start, "limit": limit, "kinds": values.words(query.get("kinds"))}
+    path = f"{'/v1' if fields.pop('any_board', False) else cluster.path}/events"
+    if "job" in query:
+        fields["job"] = values.uuid_text(query["job"])
+    while True:
+        # Get a cursor before waiting, so that a retry misses nothing.
+        until = None if fields["from"] is None else end
+        page = EventPage.from_json((yield from calls.send(cluster, Request("GET", path, fields, wait_until=until))))
+        if page.events or time.monotonic() >= end:
+            return page
+        fields["from"] = page.cursor
+
+
+def watch(cluster: Cluster, start: int | str | None = None, **query: Unpack[EventQuery]) -> Stream[Event]:
+    """The board's events in order, each once, without end.
+
+    `start` is the first position wanted, 0 for the oldest, or the cursor of the last event seen. By default, the events
+    begin when the iteration does.
+    """
+    query["kinds"] = values.strings(query.get("kinds") or ())
+    while True:
+        page = yield from events(cluster, start, wait=None, **query)
+        yield Items(page.events)
+        start = page.cursor

@@ -1,0 +1,196 @@
+"""A call is a generator. It yields HTTP attempts and pauses, and is sent the result of each attempt."""
+
+from __future__ import annotations
+
+import logging
+import math
+import random
+import time
+from collections.abc import Generator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Generic, TypeVar
+from urllib.parse import urlencode
+
+from jobboard._core import values
+from jobboard._core.cluster import Cluster
+from jobboard.errors import InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
+
+T = TypeVar("T")
+log = logging.getLogger("jobboard")
+
+#: Long waits are made in slices, so that a silent node is noticed.
+WAIT_SLICE = 10.0
+TRANSIENT = (Unavailable, Overloaded, Moved)
+
+
+@dataclass
+class Attempt:
+    node: str
+    method: str
+    target: str
+    body: bytes | None
+    headers: dict[str, str]
+    connect_timeout: float
+    timeout: float
+
+
+@dataclass
+class Reply:
+    status: int
+    body: bytes
+    date: str | None
+
+
+@dataclass
+class NoReply:
+    reason: str
+    #: False if the request certainly didn't reach the node.
+    was_sent: bool
+
+
+@dataclass
+class Pause:
+    seconds: float
+
+
+@dataclass
+class Items(Generic[T]):
+    """Part of an iterator's result."""
+
+    items: Sequence[T]
+
+
+Call = Generator[Attempt | Pause, Any, T]
+Stream = Generator[Attempt | Pause | Items[T], Any, None]
+
+
+@dataclass
+class Request:
+    """It is repeated until there is an answer, so it must be safe to repeat or have a `key`."""
+
+    method: str
+    path: str
+    #: The members of the body, or of the query if the method is GET. None is omitted.
+    fields: Mapping[str, Any] | None = None
+    #: Members that are JSON already.
+    encoded: Mapping[str, bytes | None] | None = None
+    #: The whole body.
+    body: bytes | None = None
+    key: str | None = None
+    #: By the monotonic clock: until when the server may wait.
+    wait_until: float | None = None
+    #: An attempt may have had an effect without an answer.
+    was_repeated: bool = field(default=False, init=False)
+    #: The cluster's time at the answer.
+    date: str | None = field(default=None, init=False)
+
+    def attempt(self, node: str, wait: float, limit: float) -> Attempt:
+        target, body, fields = self.path, self.body, self.fields
+        if wait > 0:
+            fields = {**(fields or {}), "wait_ms": math.ceil(wait * 1000)}
+        if fields is not None and self.method == "GET":
+            query = {key: _query_text(value) for key, value in fields.items() if value is not None}
+            target += f"?{urlencode(query, errors='surrogatepass')}" if query else ""
+        elif fields is not None:
+            body = values.encode_object(fields, self.encoded)
+        headers = {"Accept": "application/json"}
+        if body is not None:
+            headers["Content-Type"] = "application/json"
+        if self.key is not None:
+            if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
+                raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")
+            headers["Idempotency-Key"] = self.key
+        return Attempt(node, self.method, target, body, headers, limit, wait + limit)
+
+
+def _query_text(value: Any) -> str:
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    return ",".join(value) if isinstance(value, list) else str(value)
+
+
+def deadline(wait: values.Duration | None, what: str = "wait") -> float:
+    """When a wait that starts now ends. None waits forever."""
+    return math.inf if wait is None else time.monotonic() + values.seconds(wait, what)
+
+
+def backoff(failures: int, longest: float = 1.0) -> float:
+    return min(longest, 0.02 * (1 << min(failures, 20))) * random.uniform(0.5, 1)
+
+
+def send(cluster: Cluster, request: Request, *, timeout: float | None = None, attempt: float | None = None) -> Call[Any]:
+    """Returns the answer's JSON. Tries all nodes in turn until the timeout, which doesn't count waiting at the server."""
+    timeout = cluster.timeout if timeout is None else timeout
+    # A silent node must not use up the call.
+    limit = attempt or min(timeout / 3, 3)
+    end = time.monotonic() + timeout
+    nodes, failures = cluster.nodes, 0
+    errors: dict[str, JobboardError] = {}
+    while True:
+        node, began = nodes.current, time.monotonic()
+        wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
+        reply = yield request.attempt(node, wait, max(min(limit, end - began), 0.01))
+        try:
+            return _answer(node, request, reply)
+        except TRANSIENT as error:
+            errors[node] = error
+            request.was_repeated |= error.outcome != "not_applied"
+            log.debug("a request to %s failed: %s", node, error)
+        except JobboardError as error:
+            if request.was_repeated and request.method != "GET" and request.key is None:
+                error.outcome = "unknown"
+            raise
+        now = time.monotonic()
+        nodes.failed(node)
+        failures += 1
+        if now - began >= wait + limit and failures >= len(nodes.urls):
+            # Every node has had its turn, so the cluster may be slow rather than silent.
+            limit *= 2
+        if failures <= len(nodes.urls):
+            end += min(now - began, wait)
+        pause = 0 if failures < len(nodes.urls) else backoff(failures - len(nodes.urls))
+        if now + pause >= end:
+            raise _given_up(errors, request, timeout)
+        if pause:
+            yield Pause(pause)
+
+
+def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
+    if isinstance(reply, NoReply):
+        raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
+    request.date = reply.date
+    if reply.status == 204:
+        return None
+    try:
+        data = values.decode(reply.body)
+    except (ValueError, RecursionError):
+        data = None
+    if isinstance(data, dict):
+        if 200 <= reply.status < 300:
+            return data
+        if isinstance(error := data.get("error"), dict) and "code" in error:
+            raise JobboardError.from_json(error)
+    if reply.status in (408, 429, 502, 503, 504):
+        raise Unavailable(f"HTTP status {reply.status} from a proxy", "unknown")
+    raise JobboardError(f"{node} sent HTTP status {reply.status} without a jobboard answer; is it a node's HTTP port?", "unknown")
+
+
+def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: float) -> JobboardError:
+    reasons = "; ".join(f"{node}: {error}" for node, error in errors.items())
+    result = next((error for error in errors.values() if not isinstance(error, Unavailable)), None)
+    result = result or Unavailable(f"no node answered within {timeout:.3g} s ({reasons})")
+    result.outcome = "unknown" if request.was_repeated and request.method != "GET" else "not_applied"
+    return result
+
+
+def get(cluster: Cluster, path: str, **query: Any) -> Call[Any]:
+    return send(cluster, Request("GET", path, query))
+
+
+def new_key() -> str:
+    return random.SystemRandom().randbytes(16).hex()
+
+
+def post_once(cluster: Cluster, path: str, fields: Mapping[str, Any] | None = None) -> Call[Any]:
+    """For rare requests: the cluster keeps only a million idempotency keys, for at least 15 minutes each."""
+    return send(cluster, Request("POST", path, fields, key=new_key()))

@@ -1,0 +1,88 @@
+"""Claims with a lease, and extending any claim."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Mapping
+from typing import TYPE_CHECKING, Any, TypedDict
+
+from jobboard._core import calls, jobs, values
+from jobboard._core.calls import Call, Request
+from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument
+from jobboard.models import Claim, ClaimExplanation, Job
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+Boards = Mapping[str, int] | Iterable[str]
+
+
+class Wanted(TypedDict, total=False):
+    """Which jobs to claim. `boards` has names, or maps them to weights; the default is the client's board."""
+
+    name: str | None
+    priorities: Iterable[str] | None
+    boards: Boards | None
+
+
+def wanted_fields(count: int, wanted: Wanted) -> dict[str, Any]:
+    fields: dict[str, Any] = {**wanted, "count": count, "priorities": values.words(wanted.get("priorities"))}
+    if (boards := wanted.get("boards")) is not None:
+        weights = boards if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
+        fields["boards"] = [{"board": board, "weight": weight} for board, weight in weights.items()]
+    return fields
+
+
+def claim_path(cluster: Cluster, fields: Mapping[str, Any]) -> str:
+    return f"{cluster.path}/claim" if fields.get("boards") is None else "/v1/claim"
+
+
+def credential(claim: Claim | Job) -> dict[str, Any]:
+    if not isinstance(claim, Claim | Job) or claim.owner is None or claim.fence is None:
+        raise InvalidArgument(f"expected a job that a claim returned, or a Claim; got {claim!r}")
+    return {"who": claim.owner, "fence": claim.fence}
+
+
+def claim(cluster: Cluster, job: jobs.JobRef, *, who: str | None = None, lease: Duration | None = None) -> Call[Job]:
+    """Claims a specific job for a lease, by default 30 s. `who` defaults to host name and process id."""
+    fields = {"who": default_name() if who is None else who, "lease_ms": values.milliseconds(lease, "lease")}
+    return Job.from_json((yield from calls.post_once(cluster, f"{jobs.path(cluster, job)}/claim", fields)))
+
+
+def claim_next(
+    cluster: Cluster,
+    count: int = 1,
+    *,
+    wait: Duration | None = 0,
+    who: str | None = None,
+    lease: Duration | None = None,
+    **wanted: Unpack[Wanted],
+) -> Call[list[Job]]:
+    """Claims up to `count` jobs for a lease. Returns none if there are none within `wait`; None waits forever.
+
+    With `boards`, jobs whose answer is lost stay claimed until their lease ends. A session has no such gap.
+    """
+    fields = wanted_fields(count, wanted)
+    fields |= {"who": default_name() if who is None else who, "lease_ms": values.milliseconds(lease, "lease")}
+    key = calls.new_key() if fields.get("boards") is None else None
+    end = calls.deadline(wait)
+    while True:
+        answer = yield from calls.send(cluster, Request("POST", claim_path(cluster, fields), fields, key=key, wait_until=end))
+        if answer["jobs"] or time.monotonic() >= end:
+            return [Job.from_json(job) for job in answer["jobs"] if not job.get("gone")]
+
+
+def extend(cluster: Cluster, claim: Claim | Job, lease: Duration | None = None, *, progress: Any = None) -> Call[Job]:
+    """Restarts the lease, if the claim has one, and records up to 1 KiB of progress. The answer omits the details."""
+    fields = {**credential(claim), "lease_ms": values.milliseconds(lease, "lease"), "progress": progress}
+    return Job.from_json((yield from calls.send(cluster, Request("POST", f"{jobs.path(cluster, claim)}/extend", fields))))
+
+
+def explain_claim(
+    cluster: Cluster, *, who: str | None = None, name: str | None = None, priorities: Iterable[str] | None = None
+) -> Call[ClaimExplanation]:
+    """What a claim would get now, or why it would get nothing."""
+    answer = yield from calls.get(cluster, f"{cluster.path}/explain-claim", who=who, name=name, priority=values.words(priorities))
+    return ClaimExplanation.from_json(answer)

@@ -1,0 +1,81 @@
+from __future__ import annotations
+
+import copy
+import math
+import os
+import socket
+from collections.abc import Iterable
+from urllib.parse import urlsplit
+from weakref import WeakSet
+
+from jobboard._core import values
+from jobboard._core.forking import PerProcess
+from jobboard._core.ledger import Ledger
+from jobboard.errors import InvalidArgument
+from jobboard.models import Claim, Job
+
+DEFAULT_PORT = 7301
+
+
+def default_name() -> str:
+    return f"{socket.gethostname()}:{os.getpid()}"
+
+
+def _url(text: str) -> str:
+    text = text.strip()
+    try:
+        parts = urlsplit(text if "://" in text else f"http://{text}")
+        port = f":{DEFAULT_PORT}" if parts.port is None and "://" not in text else ""
+        is_valid = parts.scheme in ("http", "https") and parts.hostname and text.isascii() and len(text.split()) == 1
+    except ValueError:
+        is_valid = False
+    if "@" in text:
+        raise InvalidArgument("a node's URL must not contain a user name or password")
+    if not is_valid or parts.query or parts.fragment:
+        raise InvalidArgument(f"{text!r} is not a node's URL; write it like http://host:{DEFAULT_PORT}")
+    return f"{parts.scheme}://{parts.netloc}{port}{parts.path.rstrip('/')}"
+
+
+class Nodes:
+    """Stays with one node until it fails."""
+
+    def __init__(self, urls: str | Iterable[str] | None) -> None:
+        if urls is None:
+            urls = os.environ.get("JOBBOARD_URL", "").strip() or f"127.0.0.1:{DEFAULT_PORT}"
+        self.urls = tuple(dict.fromkeys(_url(url) for item in values.strings(urls) for url in item.split(",") if url.strip()))
+        if not self.urls:
+            raise InvalidArgument("at least one node's URL is required")
+        self.current = self.urls[0]
+
+    def failed(self, url: str) -> None:
+        # Calls that fail at the same node must not skip one node each.
+        if self.current == url:
+            self.current = self.urls[(self.urls.index(url) + 1) % len(self.urls)]
+
+
+class Cluster:
+    """What a client's calls share."""
+
+    def __init__(self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration) -> None:
+        self.nodes = Nodes(urls)
+        self.ledgers: PerProcess[WeakSet[Ledger]] = PerProcess(WeakSet)
+        self._set((os.environ.get("JOBBOARD_BOARD") or "default") if board is None else board, timeout)
+
+    def _set(self, board: str, timeout: values.Duration) -> None:
+        self.board = board
+        self.path = f"/v1/boards/{values.segment(board, 'board')}"
+        self.timeout = values.seconds(timeout, "timeout")
+        if not 0 < self.timeout < math.inf:
+            raise InvalidArgument("timeout must be above 0 and finite")
+
+    def using(self, board: str | None = None, timeout: values.Duration | None = None) -> Cluster:
+        other = copy.copy(self)
+        other._set(self.board if board is None else board, self.timeout if timeout is None else timeout)
+        return other
+
+    def forget(self, claim: Claim | Job) -> None:
+        """If the claim still exists, its session's heartbeats will abandon it."""
+        with Ledger.registry.get():
+            ledgers = list(self.ledgers.get())
+        for ledger in ledgers:
+            ledger.forget(claim)

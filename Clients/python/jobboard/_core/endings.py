@@ -1,0 +1,194 @@
+"""Ending claims, one at a time or many in one request."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Any
+
+from jobboard._core import calls, jobs, values
+from jobboard._core.calls import Call, Pause, Request
+from jobboard._core.claims import credential
+from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.posts import NewJob
+from jobboard._core.values import Duration
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, TooLarge
+from jobboard.models import Claim, Job
+
+_MOST_ENDINGS = 1024
+_MOST_BYTES = 1 << 20
+_CLAIM_IS_OVER = (ClaimLost, NotFound)
+
+
+class Ending:
+    """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
+
+    def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
+        self.who: str = credential(claim)["who"]
+        self.claim = claim
+        self._action, self._fields, self._encoded = action, fields, encoded
+        identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": action}
+        self._item = values.encode_object(identity | dict(fields), encoded)
+
+    def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
+        """A repeated abandon or trash is refused. The claim is over either way."""
+        return was_repeated and self._action != "consume" and isinstance(error, _CLAIM_IS_OVER)
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.claim.uuid}>"
+
+
+class Consume(Ending):
+    def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
+        follow_ups = [job.encode() for job in post]
+        encoded = {
+            "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
+            "post": values.encode_array(follow_ups) if follow_ups else None,
+        }
+        super().__init__(claim, "consume", {}, encoded)
+
+
+class Abandon(Ending):
+    def __init__(self, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> None:
+        fields = {"delay_ms": values.milliseconds(delay, "delay"), "failure": values.failure_text(failure)}
+        super().__init__(claim, "abandon", fields, {})
+
+
+class Trash(Ending):
+    def __init__(self, claim: Claim | Job, reason: str | None = None) -> None:
+        super().__init__(claim, "trash", {"reason": values.failure_text(reason)}, {})
+
+
+def _keeps_claim(error: BaseException | None) -> bool:
+    """After a refusal of what was sent, the owner can still end its claim differently."""
+    return isinstance(error, JobboardError) and not isinstance(error, _CLAIM_IS_OVER + calls.TRANSIENT)
+
+
+def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
+    path = f"{jobs.path(cluster, ending.claim)}/{ending._action}"
+    request = Request("POST", path, credential(ending.claim) | dict(ending._fields), ending._encoded)
+    keeps_claim = False
+    try:
+        return (yield from calls.send(cluster, request))
+    except JobboardError as error:
+        keeps_claim = _keeps_claim(error)
+        if not ending._is_settled_by(error, request.was_repeated):
+            raise
+    finally:
+        if not keeps_claim:
+            cluster.forget(ending.claim)
+
+
+def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> Call[Job]:
+    """Completes a claimed job, and posts follow-up jobs to its board in the same step."""
+    return Job.from_json((yield from _end(cluster, Consume(claim, result, post=post))))
+
+
+def abandon(cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> Call[None]:
+    """Returns a claimed job to the board. With `failure`, it counts as failed."""
+    yield from _end(cluster, Abandon(claim, delay=delay, failure=failure))
+
+
+def trash(cluster: Cluster, job: jobs.JobRef, reason: str | None = None) -> Call[None]:
+    """Moves a job to the trash: one that the caller has claimed, or an unclaimed one."""
+    if isinstance(job, Claim) or (isinstance(job, Job) and job.state == "CLAIMED"):
+        yield from _end(cluster, Trash(job, reason))
+    else:
+        fields = {"who": default_name(), "reason": values.failure_text(reason)}
+        yield from calls.post_once(cluster, f"{jobs.path(cluster, job)}/trash", fields)
+
+
+@dataclass
+class Finished:
+    """The endings that failed, and the jobs that were claimed."""
+
+    errors: dict[Ending, JobboardError] = field(default_factory=dict)
+    jobs: list[Job] = field(default_factory=list)
+    claim_error: JobboardError | None = None
+
+
+def finish(cluster: Cluster, endings: Iterable[Ending]) -> Call[dict[Ending, JobboardError]]:
+    """Ends many claims with few requests. Each succeeds or fails alone; returns the errors of those that failed."""
+    return (yield from finish_and_claim(cluster, endings, "", None)).errors
+
+
+def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, claim: Mapping[str, Any] | None) -> Call[Finished]:
+    endings = list(endings)
+    if not all(isinstance(ending, Ending) for ending in endings):
+        raise InvalidArgument("finish takes a list of Consume, Abandon and Trash")
+    batches = _batches(endings)
+    if claim is not None and (not batches or batches[-1][0] != who):
+        batches.append((who, []))
+    result = Finished()
+    end = time.monotonic() + cluster.timeout
+    try:
+        for index, (owner, batch) in enumerate(batches):
+            yield from _finish_batch(cluster, owner, batch, claim if index == len(batches) - 1 else None, result, end)
+    finally:
+        for ending in endings:
+            if not _keeps_claim(result.errors.get(ending)):
+                cluster.forget(ending.claim)
+    return result
+
+
+def _batches(endings: list[Ending]) -> list[tuple[str, list[Ending]]]:
+    batches: list[tuple[str, list[Ending]]] = []
+    size = 0
+    for ending in sorted(endings, key=lambda each: each.who):
+        size += len(ending._item)
+        if not batches or batches[-1][0] != ending.who or len(batches[-1][1]) == _MOST_ENDINGS or size > _MOST_BYTES:
+            batches.append((ending.who, []))
+            size = len(ending._item)
+        batches[-1][1].append(ending)
+    return batches
+
+
+def _finish_batch(
+    cluster: Cluster, who: str, batch: list[Ending], claim: Mapping[str, Any] | None, result: Finished, end: float
+) -> Call[None]:
+    uncertain: set[Ending] = set()
+    rounds = 0
+    while True:
+        encoded = {"jobs": values.encode_array(each._item for each in batch), "claim": claim and values.encode_object(claim)}
+        request = Request("POST", "/v1/finish", {"who": who}, {key: value or None for key, value in encoded.items()})
+        try:
+            answer = yield from calls.send(cluster, request, timeout=max(end - time.monotonic(), 1))
+        except JobboardError as error:
+            if isinstance(error, InvalidArgument | TooLarge | NotFound):
+                # One invalid item refuses the whole request, and a node of 0.1.0 lacks the route.
+                yield from _end_singly(cluster, batch, result)
+            else:
+                result.errors |= dict.fromkeys(batch, error)
+            return
+        result.jobs += map(Job.from_json, answer["jobs"])
+        if answer["claim_error"]:
+            result.claim_error = JobboardError.from_json(answer["claim_error"])
+        for ending, outcome in zip(batch, answer["outcomes"], strict=True):
+            result.errors.pop(ending, None)
+            if "error" in outcome:
+                refusal = JobboardError.from_json(outcome["error"])
+                if request.was_repeated or refusal.outcome == "unknown":
+                    uncertain.add(ending)
+                if ending in uncertain:
+                    refusal.outcome = "unknown"
+                if not ending._is_settled_by(refusal, ending in uncertain):
+                    result.errors[ending] = refusal
+        batch, claim = [each for each in batch if isinstance(result.errors.get(each), calls.TRANSIENT)], None
+        if not batch or time.monotonic() >= end:
+            return
+        cluster.nodes.failed(cluster.nodes.current)
+        yield Pause(calls.backoff(rounds))
+        rounds += 1
+
+
+def _end_singly(cluster: Cluster, batch: list[Ending], result: Finished) -> Call[None]:
+    for index, ending in enumerate(batch):
+        result.errors.pop(ending, None)
+        try:
+            yield from _end(cluster, ending)
+        except calls.TRANSIENT as error:
+            result.errors |= dict.fromkeys(batch[index:], error)
+            return
+        except JobboardError as error:
+            result.errors[ending] = error

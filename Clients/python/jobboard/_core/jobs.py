@@ -1,0 +1,154 @@
+"""Reading and maintaining jobs."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from datetime import datetime, timedelta, timezone
+from email.utils import parsedate_to_datetime
+from typing import TYPE_CHECKING, Any, TypedDict
+from uuid import UUID
+
+from jobboard._core import calls, values
+from jobboard._core.calls import Call, Items, Request, Stream
+from jobboard._core.cluster import Cluster
+from jobboard._core.values import Duration
+from jobboard.models import Claim, Explanation, History, Job, JobPage
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+#: A job, or the uuid of a job on the client's board.
+JobRef = Job | Claim | str | UUID
+
+
+def path(cluster: Cluster, job: JobRef, any_board: bool = False) -> str:
+    if isinstance(job, Job | Claim):
+        return f"/v1/boards/{values.segment(job.board, 'board')}/jobs/{values.uuid_text(job.uuid)}"
+    return f"{'/v1' if any_board else cluster.path}/jobs/{values.uuid_text(job)}"
+
+
+class JobQuery(TypedDict, total=False):
+    """`state` defaults to UNCLAIMED and CLAIMED. `fresh=False` allows a stale read, and `min_position` limits how stale."""
+
+    state: str | Iterable[str]
+    priority: str | Iterable[str]
+    name: str
+    owner: str
+    tag: str
+    key: str
+    older_than: Duration
+    fresh: bool
+    min_position: int
+
+
+class JobChanges(TypedDict, total=False):
+    priority: str
+    not_before: datetime
+    tags: Iterable[str]
+    max_failures: int
+
+
+def change_fields(changes: JobChanges) -> dict[str, Any]:
+    fields: dict[str, Any] = {**changes, "not_before": values.timestamp(changes.get("not_before"), "not_before")}
+    if "priority" in changes:
+        fields["priority"] = values.word(changes["priority"])
+    if "tags" in changes:
+        fields["tags"] = values.strings(changes["tags"])
+    return fields
+
+
+def get(cluster: Cluster, job: JobRef, *, any_board: bool = False, fresh: bool = True) -> Call[Job]:
+    """Reads a job. With `any_board`, a uuid is looked up on all boards."""
+    return Job.from_json((yield from calls.get(cluster, path(cluster, job, any_board), fresh=fresh)))
+
+
+def wait(cluster: Cluster, job: JobRef, timeout: Duration | None = None) -> Call[Job]:
+    """Waits until the job is COMPLETE or TRASHED. Returns it in its current state if the timeout passes first."""
+    end = calls.deadline(timeout, "timeout")
+    while True:
+        found = Job.from_json((yield from calls.send(cluster, Request("GET", path(cluster, job), {}, wait_until=end))))
+        if found.state in ("COMPLETE", "TRASHED") or time.monotonic() >= end:
+            return found
+
+
+def owner(cluster: Cluster, job: JobRef) -> Call[str | None]:
+    """The job's owner, or None if it is not claimed."""
+    name: str | None = (yield from calls.get(cluster, f"{path(cluster, job)}/owner"))["owner"]
+    return name
+
+
+def expires_in(cluster: Cluster, job: JobRef) -> Call[float | None]:
+    """Seconds until the job's lease ends, or the time to live of the session that owns it. None if it is not claimed."""
+    request = Request("GET", path(cluster, job))
+    found = Job.from_json((yield from calls.send(cluster, request)))
+    if found.state != "CLAIMED":
+        return None
+    if found.lease_until is None:
+        sessions = (yield from calls.get(cluster, "/v1/sessions", cursor=(found.session or 1) - 1, limit=1))["sessions"]
+        return next((each["ttl_ms"] / 1000 for each in sessions if each["session"] == found.session), None)
+    now = datetime.now(timezone.utc)
+    if request.date:
+        # The lease is by the cluster's clock. The header gives that to the second.
+        date = parsedate_to_datetime(request.date)
+        now = min(max(now, date), date + timedelta(seconds=1))
+    return max((found.lease_until - now).total_seconds(), 0)
+
+
+def page(
+    cluster: Cluster, filter: str | None = None, *, limit: int = 1000, cursor: str | None = None, **query: Unpack[JobQuery]
+) -> Call[JobPage]:
+    """One page of `jobs`. It can be short or empty even if more follow."""
+    fields: dict[str, Any] = {**query, "state": values.words(query.get("state")), "priority": values.words(query.get("priority"))}
+    fields["older_than_ms"] = values.milliseconds(fields.pop("older_than", None), "older_than")
+    answer = yield from calls.get(cluster, f"{cluster.path}/jobs", filter=filter or None, limit=limit, cursor=cursor, **fields)
+    return JobPage.from_json(answer)
+
+
+def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery]) -> Stream[Job]:
+    """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3"."""
+    # An iterator would be used up by the first page.
+    query["state"], query["priority"] = values.strings(query.get("state") or ()), values.strings(query.get("priority") or ())
+    cursor = None
+    while True:
+        found: JobPage = yield from page(cluster, filter, cursor=cursor, **query)
+        yield Items(found.jobs)
+        if (cursor := found.cursor) is None:
+            return
+
+
+def count(cluster: Cluster, state: str | None = None, *, fresh: bool = True) -> Call[int]:
+    """The number of the board's jobs in a state; by default, UNCLAIMED and CLAIMED together."""
+    number: int = (yield from calls.get(cluster, f"{cluster.path}/count", state=values.words(state), fresh=fresh))["count"]
+    return number
+
+
+def history(cluster: Cluster, job: JobRef, *, any_board: bool = False, limit: int | None = None) -> Call[History]:
+    """The job's events, oldest first."""
+    return History.from_json((yield from calls.get(cluster, f"{path(cluster, job, any_board)}/history", limit=limit)))
+
+
+def explain(cluster: Cluster, job: JobRef, *, any_board: bool = False) -> Call[Explanation]:
+    """Why a job isn't running."""
+    return Explanation.from_json((yield from calls.get(cluster, f"{path(cluster, job, any_board)}/explain")))
+
+
+def change(cluster: Cluster, job: JobRef, **changes: Unpack[JobChanges]) -> Call[Job]:
+    """Changes an unclaimed job."""
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/set", change_fields(changes))))
+
+
+def restore(cluster: Cluster, job: JobRef) -> Call[Job]:
+    """Returns a trashed job to the board."""
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/restore")))
+
+
+def purge(cluster: Cluster, job: JobRef) -> Call[Job]:
+    """Permanently deletes a trashed or complete job."""
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/purge")))
+
+
+def release(cluster: Cluster, job: JobRef, reason: str, *, trash: bool = False) -> Call[Job]:
+    """Takes a job away from its owner; for operators."""
+    fields = {"reason": values.failure_text(reason), "trash": trash}
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/force-release", fields)))

@@ -1,0 +1,77 @@
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from jobboard._core.forking import PerProcess
+from jobboard.models import Claim, Job
+
+_MOST_DISOWNED = 10_000
+
+
+class Ledger:
+    """The claims of one session at the server, as the client knows them."""
+
+    #: Guards the sets of ledgers.
+    registry = PerProcess(lambda: threading.Lock())
+
+    def __init__(self, token: str, expires: float) -> None:
+        self.token = token
+        #: By the monotonic clock: the time to live after the last answered heartbeat was sent.
+        self.expires = expires
+        self._lock = threading.Lock()
+        self._jobs: dict[int | None, Job] = {}
+        #: Fences that the last heartbeat named and that no answer has brought.
+        self._unknown: set[int] = set()
+        #: Fences that were abandoned for that reason, oldest first. Their answer may still arrive.
+        self._disowned: dict[int, None] = {}
+        self._has_ended = False
+
+    @property
+    def is_live(self) -> bool:
+        return not self._has_ended and time.monotonic() < self.expires
+
+    def holds(self, claim: Claim | Job) -> bool:
+        job = self._jobs.get(claim.fence)
+        return job is not None and job.uuid == claim.uuid and self.is_live
+
+    def add(self, jobs: Iterable[Job]) -> list[Job]:
+        """Records the answer to a claim. Returns the jobs that may be worked on."""
+        with self._lock:
+            kept = [job for job in jobs if self.is_live and not job.gone and job.fence not in self._disowned]
+            self._jobs.update((job.fence, job) for job in kept)
+            return kept
+
+    def forget(self, claim: Claim | Job) -> None:
+        with self._lock:
+            job = self._jobs.get(claim.fence)
+            if job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner):
+                del self._jobs[claim.fence]
+
+    def fences(self) -> set[int | None]:
+        with self._lock:
+            return set(self._jobs)
+
+    def compare(self, known: set[int | None], heartbeat: Mapping[str, Any]) -> tuple[list[Job], list[Mapping[str, Any]]]:
+        """Returns the jobs that are lost, and the claims to abandon because their answer was lost.
+
+        `known`: the fences from before the heartbeat was sent. The heartbeat may be older than any other claim.
+        """
+        with self._lock:
+            lost = [self._jobs.pop(fence) for fence in known.difference(heartbeat["fences"]) if fence in self._jobs]
+            unknown = [claim for claim in heartbeat.get("claims", ()) if claim["fence"] not in self._jobs]
+            strays = [claim for claim in unknown if claim["fence"] in self._unknown]
+            self._unknown = {claim["fence"] for claim in unknown}
+            self._disowned.update((claim["fence"], None) for claim in strays)
+            while len(self._disowned) > _MOST_DISOWNED:
+                del self._disowned[next(iter(self._disowned))]
+            return lost, strays
+
+    def end(self) -> list[Job]:
+        """Returns the jobs that are lost with the session."""
+        with self._lock:
+            self._has_ended = True
+            lost, self._jobs = list(self._jobs.values()), {}
+            return lost

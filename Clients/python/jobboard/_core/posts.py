@@ -1,0 +1,103 @@
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Iterable, Mapping
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
+from uuid import UUID, uuid4
+
+from jobboard._core import values
+from jobboard._core.calls import Call, Request, new_key, send
+from jobboard._core.cluster import Cluster
+from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument
+from jobboard.models import Book, Job
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+class JobOptions(TypedDict, total=False):
+    """None is the same as omitting an option."""
+
+    uuid: str | UUID | None
+    priority: str | None
+    delay: Duration | None
+    not_before: datetime | None
+    expires_after: Duration | None
+    lease: Duration | None
+    max_failures: int | None
+    max_lost_claims: int | None
+    tags: Iterable[str] | None
+    key: str | None
+    key_until: Literal["claimed", "ended"] | datetime | None
+    key_for: Duration | None
+    on_conflict: Literal["same", "refuse", "replace", "extend_delay"] | None
+    book: Book | None
+    traceparent: str | None
+
+
+_DURATIONS = ("delay", "expires_after", "lease", "key_for")
+_CONVERSIONS: dict[str, Callable[[Any], Any]] = {
+    "uuid": values.uuid_text,
+    "priority": values.word,
+    "not_before": lambda time: values.timestamp(time, "not_before"),
+    "key_until": lambda end: end if isinstance(end, str) else values.timestamp(end, "key_until"),
+    "tags": values.strings,
+    "book": lambda book: {"uuid": values.uuid_text(book.uuid), "name": book.name},
+}
+
+
+def option_fields(options: Mapping[str, Any]) -> dict[str, Any]:
+    fields = {}
+    for option, value in options.items():
+        if option not in JobOptions.__annotations__:
+            raise TypeError(f"unknown job option {option!r}; the options are {', '.join(JobOptions.__annotations__)}")
+        if value is None:
+            continue
+        if option in _DURATIONS:
+            fields[f"{option}_ms"] = values.milliseconds(value, option)
+        else:
+            fields[option] = _CONVERSIONS[option](value) if option in _CONVERSIONS else value
+    return fields
+
+
+class NewJob:
+    """A job to post. `details` is any value that `json` can encode; later changes to it have no effect."""
+
+    def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
+        self.fields = {"name": name, **option_fields(options)}
+        self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
+
+    def encode(self, uuid: str | None = None) -> bytes:
+        return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
+
+    def __repr__(self) -> str:
+        return f"<NewJob {self.fields['name']}>"
+
+
+def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
+    """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set."""
+    return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
+
+
+def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str | None = None) -> Call[list[Job]]:
+    """Posts up to 4,096 jobs, or 4 MiB, atomically. A repeated call with the same `idempotency_key` has no effect."""
+    jobs = list(jobs)
+    if not all(isinstance(job, NewJob) for job in jobs):
+        raise InvalidArgument("post_many takes a list of NewJob")
+    if not jobs:
+        return []
+    key = idempotency_key
+    # A post that finds its job key taken leaves no trace of its uuid, so the uuid can't identify a retry.
+    if key is None and any("key" in job.fields for job in jobs):
+        key = new_key()
+    uuids = [None if key is not None else str(uuid4()) for _ in jobs]
+    body = values.encode_array(job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True))
+    answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key))
+    posted = [Job.from_json(job) for job in answer["jobs"]]
+    # A job that our own earlier attempt posted is not a duplicate to the caller.
+    return [
+        dataclasses.replace(job, duplicate=False) if job.duplicate and job.uuid == uuid else job
+        for job, uuid in zip(posted, uuids, strict=True)
+    ]

@@ -1,0 +1,232 @@
+"""A session that owns claims. When the server's session ends, the next call opens another."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any
+
+from jobboard._core import calls, claims, endings, jobs, values
+from jobboard._core.calls import Call, Pause, Request, log, new_key
+from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.ledger import Ledger
+from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument, JobboardError, SessionExpired, Unclaimable
+from jobboard.models import Claim, Job
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+def checked_ttl(ttl: Duration) -> float:
+    if not 1 <= (value := values.seconds(ttl, "ttl")) <= 86_400:
+        raise InvalidArgument(f"ttl must be between 1 s and 24 h; got {value:g} s")
+    return value
+
+
+class SessionState:
+    def __init__(self, cluster: Cluster, who: str | None, ttl: float, on_lost: Callable[[Job], object] | None) -> None:
+        self.cluster = cluster
+        self.who = default_name() if who is None else who
+        self.ttl = ttl
+        self.is_closed = False
+        self.ledger: Ledger | None = None
+        #: By path; registered again under each new session.
+        self.entities: dict[str, dict[str, Any]] = {}
+        self.unregistered: set[str] = set()
+        #: Tokens of sessions that we gave up and that may still own claims.
+        self.unclosed: list[str] = []
+        self._on_lost = on_lost
+        self._lock = threading.Lock()
+
+    def holds(self, claim: Claim | Job) -> bool:
+        ledger = self.ledger
+        return ledger is not None and ledger.holds(claim)
+
+    def adopt(self, ledger: Ledger) -> None:
+        """Several calls may have opened a session at once; the first one stays."""
+        with Ledger.registry.get():
+            self.cluster.ledgers.get().add(ledger)
+        with self._lock:
+            if self.ledger is None and not self.is_closed:
+                self.ledger, self.unregistered = ledger, set(self.entities)
+            else:
+                self.unclosed.append(ledger.token)
+
+    def end(self, ledger: Ledger, reason: str | None) -> None:
+        with self._lock:
+            if self.ledger is not ledger:
+                return
+            self.ledger = None
+            self.unclosed.append(ledger.token)
+        lost = ledger.end()
+        if reason:
+            log.warning("the session of %s has ended (%s); claims lost: %d", self.who, reason, len(lost))
+        self.report(lost)
+
+    def report(self, lost: Iterable[Job]) -> None:
+        for job in lost:
+            try:
+                if self._on_lost:
+                    self._on_lost(job)
+            except Exception:
+                log.exception("on_lost failed for %r", job)
+
+
+def _opened(state: SessionState, timeout: float | None = None) -> Call[Ledger]:
+    for _ in range(3):
+        if state.is_closed:
+            yield from _close_unclosed(state, 1)
+            raise SessionExpired("the session is closed")
+        if (ledger := state.ledger) is not None:
+            if ledger.is_live:
+                return ledger
+            state.end(ledger, "no heartbeat was answered in time")
+        sent = time.monotonic()
+        request = Request("POST", "/v1/sessions", {"who": state.who, "ttl_ms": round(state.ttl * 1000)})
+        token = (yield from calls.send(state.cluster, request, timeout=timeout))["token"]
+        state.adopt(Ledger(token, sent + state.ttl))
+    raise SessionExpired(f"opening a session takes longer than its time to live of {state.ttl:g} s")
+
+
+def _send(state: SessionState, make: Callable[[str], Request]) -> Call[tuple[Ledger, Any]]:
+    """Sends a request with the session's token, and once more under a new session if that one has ended."""
+    may_repeat = True
+    while True:
+        ledger = yield from _opened(state)
+        try:
+            return ledger, (yield from calls.send(state.cluster, make(ledger.token)))
+        except SessionExpired:
+            state.end(ledger, "it expired or was closed")
+            if not may_repeat:
+                raise
+            may_repeat = False
+
+
+def claim(state: SessionState, job: jobs.JobRef, *, who: str | None = None) -> Call[Job]:
+    """Claims a specific job."""
+    path, fields = f"{jobs.path(state.cluster, job)}/claim", {"who": state.who if who is None else who}
+    ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, key=new_key()))
+    if not (kept := ledger.add([Job.from_json(answer)])):
+        raise Unclaimable("the claim ended before its answer arrived")
+    return kept[0]
+
+
+def claim_next(
+    state: SessionState, count: int = 1, *, wait: Duration | None = 0, who: str | None = None, **wanted: Unpack[claims.Wanted]
+) -> Call[list[Job]]:
+    """Claims up to `count` jobs. Returns none if there are none within `wait`; None waits forever.
+
+    Closing the session ends the wait with `SessionExpired`.
+    """
+    fields = claims.wanted_fields(count, wanted) | {"who": state.who if who is None else who}
+    path, end = claims.claim_path(state.cluster, fields), calls.deadline(wait)
+    while True:
+        ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, wait_until=end))
+        if (kept := ledger.add(map(Job.from_json, answer["jobs"]))) or time.monotonic() >= end:
+            return kept
+
+
+def finish(
+    state: SessionState, ended: Iterable[endings.Ending], claim: int = 0, **wanted: Unpack[claims.Wanted]
+) -> Call[endings.Finished]:
+    """Like the client's `finish`, and claims up to `claim` more jobs in the same request, without waiting."""
+    ledger, fields = state.ledger, None
+    if claim and ledger is not None:
+        wanted["boards"] = wanted.get("boards") or [state.cluster.board]
+        fields = claims.wanted_fields(claim, wanted) | {"session": ledger.token}
+    result = yield from endings.finish_and_claim(state.cluster, ended, state.who, fields)
+    if ledger is not None:
+        result.jobs = ledger.add(result.jobs)
+    return result
+
+
+def register(state: SessionState, kind: str, name: str, details: Any = None, *, board: str | None = None) -> Call[None]:
+    """Lists a worker as an entity for as long as the session is open; at most 16 per session."""
+    path = f"/v1/entities/{values.segment(kind, 'kind')}/{values.segment(name, 'name')}"
+    fields = {"board": board, "details": details}
+    yield from _send(state, lambda token: Request("PUT", path, fields | {"session": token}))
+    state.entities[path] = fields
+
+
+def close(state: SessionState) -> Call[None]:
+    """Abandons all claims, which doesn't count as a failure. If no node answers, the session expires instead."""
+    state.is_closed = True
+    if (ledger := state.ledger) is not None:
+        state.end(ledger, None)
+    yield from _close_unclosed(state, min(state.cluster.timeout, 5))
+
+
+def _close_unclosed(state: SessionState, timeout: float) -> Call[None]:
+    for token in list(state.unclosed):
+        try:
+            yield from calls.send(state.cluster, Request("DELETE", f"/v1/sessions/{token}"), timeout=timeout)
+        except JobboardError as error:
+            log.debug("can't close a session: %s", error)
+            return
+        state.unclosed = [other for other in state.unclosed if other != token]
+
+
+def keep(state: SessionState) -> Call[None]:
+    """Sends heartbeats until the session is closed."""
+    quarter = state.ttl / 4
+    while not state.is_closed:
+        ledger = state.ledger
+        due = quarter if ledger is None else ledger.expires - 3 * quarter - time.monotonic()
+        yield Pause(max(due, quarter / 10))
+        try:
+            if (ledger := state.ledger) is not None:
+                yield from _beat(state, ledger)
+            yield from _tidy(state, quarter)
+        except JobboardError as error:
+            log.debug("can't maintain the session of %s: %s", state.who, error)
+        except Exception:
+            log.exception("can't maintain the session of %s", state.who)
+
+
+def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
+    if not ledger.is_live:
+        return state.end(ledger, "no heartbeat was answered in time")
+    known, sent = ledger.fences(), time.monotonic()
+    request = Request("PUT", f"/v1/sessions/{ledger.token}")
+    try:
+        # Short, so that `sent` stays close to the attempt that is answered.
+        timeout = min(ledger.expires - sent, state.ttl / 2)
+        answer = yield from calls.send(state.cluster, request, timeout=timeout, attempt=min(state.ttl / 4, 3))
+    except JobboardError as error:
+        if isinstance(error, SessionExpired) or not ledger.is_live:
+            state.end(ledger, str(error))
+        return None
+    if not ledger.is_live:
+        # `holds` may have said so already, and must not take it back.
+        return state.end(ledger, "no heartbeat was answered in time")
+    ledger.expires = sent + state.ttl
+    lost, strays = ledger.compare(known, answer)
+    state.report(lost)
+    yield from _abandon_strays(state, strays)
+    return None
+
+
+def _abandon_strays(state: SessionState, strays: Iterable[Any]) -> Call[None]:
+    """What there is no time for is named by the next heartbeat again."""
+    cluster = state.cluster.using(timeout=state.ttl / 4)
+    stray_claims = [Claim(stray["board"], stray["uuid"], state.who, stray["fence"]) for stray in strays]
+    errors = yield from endings.finish(cluster, map(endings.Abandon, stray_claims))
+    # A claim may have been made under another name, which the refusal tells us.
+    renamed = [
+        Claim(ending.claim.board, ending.claim.uuid, error.details["owner"], ending.claim.fence or 0)
+        for ending, error in errors.items()
+        if error.code == "not_owner" and error.details.get("fence") == ending.claim.fence
+    ]
+    yield from endings.finish(cluster, map(endings.Abandon, renamed))
+
+
+def _tidy(state: SessionState, timeout: float) -> Call[None]:
+    yield from _close_unclosed(state, timeout)
+    if state.entities and not state.is_closed:
+        ledger = yield from _opened(state, timeout)
+        for path in list(state.unregistered):
+            request = Request("PUT", path, state.entities[path] | {"session": ledger.token})
+            yield from calls.send(state.cluster, request, timeout=timeout)
+            state.unregistered.discard(path)

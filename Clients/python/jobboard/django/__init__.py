@@ -1,0 +1,5 @@
+"""A backend for `django.tasks`. Add "jobboard.django" to INSTALLED_APPS for `manage.py jobboard_worker`."""
+
+from jobboard.django.backend import JobboardBackend
+
+__all__ = ["JobboardBackend"]

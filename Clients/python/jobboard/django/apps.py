@@ -1,0 +1,6 @@
+from django.apps import AppConfig
+
+
+class JobboardConfig(AppConfig):
+    name = "jobboard.django"
+    label = "jobboard"

@@ -1,0 +1,39 @@
+from __future__ import annotations
+
+import argparse
+import logging
+import sys
+from typing import Any
+
+from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.tasks import task_backends
+from django.utils.module_loading import autodiscover_modules
+from jobboard._core.calls import TRANSIENT
+from jobboard._worker import command
+from jobboard._worker.supervisor import INVALID, UNAVAILABLE
+from jobboard.django.backend import JobboardBackend
+from jobboard.errors import JobboardError
+
+
+class Command(BaseCommand):
+    help = "Runs the tasks of a jobboard backend. Each queue is a board; the default is all of the backend's QUEUES."
+
+    def add_arguments(self, parser: CommandParser) -> None:
+        parser.add_argument("--backend", default="default", help="the backend's key in TASKS (default: default)")
+        command.add_arguments(parser)
+
+    def handle(self, *args: Any, **options: Any) -> None:
+        alias = options["backend"]
+        if alias not in task_backends or not isinstance(backend := task_backends[alias], JobboardBackend):
+            raise CommandError(f"TASKS[{alias!r}] must have the BACKEND jobboard.django.JobboardBackend", returncode=INVALID)
+        autodiscover_modules("tasks")
+        if not (log := logging.getLogger("jobboard")).hasHandlers():
+            # Django's own handler is silent unless DEBUG is on.
+            logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+            log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
+        try:
+            status = command.work(backend.app, argparse.Namespace(**options), [sys.executable, *sys.orig_argv[1:]])
+        except JobboardError as error:
+            raise CommandError(error, returncode=UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID) from None
+        if status:
+            sys.exit(status)

@@ -1,0 +1,263 @@
+from __future__ import annotations
+
+import json
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any
+
+import jobboard
+from jobboard._core.sessions import checked_ttl
+from oslo_serialization import jsonutils
+from taskflow import exceptions
+from taskflow.jobs import base
+from taskflow_jobboard import _claims, _notifications
+from taskflow_jobboard._errors import translated
+from taskflow_jobboard.job import JobboardJob
+
+LOG = logging.getLogger(__name__)
+
+#: Seconds after which a waiting call notices that its board was closed.
+_SLICE = 5.0
+
+
+def _seconds(conf: Mapping[str, Any], key: str, default: float) -> float:
+    try:
+        return default if conf.get(key) is None else float(conf[key])
+    except (TypeError, ValueError):
+        raise ValueError(f"'{key}' must be a number of seconds, not {conf[key]!r}") from None
+
+
+def _check_who(who: object) -> None:
+    if not isinstance(who, str):
+        raise TypeError("Job applicant must be a string type")
+    if not who:
+        raise ValueError("Job applicant must be non-empty")
+
+
+class JobboardJobBoard(base.NotifyingJobBoard):
+    """A job board on a jobboard cluster, for any number of threads.
+
+    `conf`: `hosts` (a list, or "host:port,host:port"; default JOBBOARD_URL), `path` (the board; default /taskflow/jobs),
+    `ttl` (seconds that a dead process keeps its claims; 30) and `timeout` (seconds that a call keeps trying; 10).
+    `client`: a `jobboard.Client` to use instead of `hosts`. The board doesn't close it.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        conf: Mapping[str, Any],
+        client: jobboard.Client | None = None,
+        persistence: Any = None,
+        emit_notifications: bool = True,
+    ) -> None:
+        super().__init__(name, conf)  # type: ignore[no-untyped-call]
+        if client is not None and not isinstance(client, jobboard.Client):
+            raise TypeError(f"'client' must be a jobboard.Client or None, not {type(client).__name__}")
+        board = ".".join(filter(None, str(conf.get("path", "/taskflow/jobs")).split("/")))
+        if not board:
+            raise ValueError("'path' must name a board, such as /taskflow/jobs")
+        self._ttl = checked_ttl(_seconds(conf, "ttl", 30))
+        self._timeout = _seconds(conf, "timeout", 10)
+        self._owns_client = client is None
+        # A URI gives "hostname", with its port.
+        client = client or jobboard.Client(conf.get("hosts") or conf.get("hostname"))
+        self._client = client.using(board=board, timeout=self._timeout)
+        self._persistence = persistence
+        self._emit_notifications = bool(emit_notifications)
+        self._claims = _claims.Claims()
+        self._lock = threading.RLock()
+        self._session: jobboard.Session | None = None
+        self._watcher: _notifications.Watcher | None = None
+        self.notifier = _notifications.Notifier(self._watch)
+
+    @property
+    def connected(self) -> bool:
+        return self._session is not None
+
+    def connect(self) -> None:
+        with self._lock:
+            if self._session is not None:
+                return
+            with translated("connect"):
+                self._client.count()
+            # It is opened by the first claim or entity, so a board that only posts costs no session.
+            self._session = self._client.session(self.name or None, ttl=self._ttl)
+            try:
+                self._watch()
+            except BaseException:
+                self._session = None
+                raise
+
+    def close(self) -> None:
+        with self._lock:
+            session, self._session = self._session, None
+            watcher, self._watcher = self._watcher, None
+        if watcher is not None:
+            watcher.stop()
+        if session is not None:
+            session.close()
+        if self._owns_client:
+            self._client.close()
+
+    def _watch(self) -> None:
+        with self._lock:
+            if self.connected and self._emit_notifications and self._watcher is None and len(self.notifier):
+                with translated("watch the board"):
+                    self._watcher = _notifications.Watcher(self._client, self._notify)
+
+    def _notify(self, kind: str, job: jobboard.Job) -> None:
+        self.notifier.notify(kind, {"job": JobboardJob(self, job)})
+
+    def _open_session(self) -> jobboard.Session:
+        if (session := self._session) is None:
+            raise exceptions.JobFailure(f"Job board '{self.name}' is not connected")
+        return session
+
+    def _connection(self) -> jobboard.Client:
+        self._open_session()
+        return self._client
+
+    def _slices(self, timeout: float | None) -> Iterator[tuple[jobboard.Client, float]]:
+        """Splits a wait into at least one part. Its client gives up on a silent cluster about when the wait ends."""
+        end = math.inf if timeout is None else time.monotonic() + timeout
+        while True:
+            rest = max(end - time.monotonic(), 0)
+            wait = min(rest, _SLICE)
+            yield self._connection().using(timeout=min(self._timeout, max(rest, 1))), wait
+            if time.monotonic() >= end:
+                return
+
+    # Reading
+
+    @property
+    def job_count(self) -> int:
+        with translated("count jobs"):
+            return self._connection().count()
+
+    def _listed(self, jobs: list[jobboard.Job]) -> list[JobboardJob]:
+        listed = [JobboardJob(self, job) for job in jobs]
+        for each, job in zip(listed, jobs, strict=True):
+            each._listed_state = job.state
+        return listed
+
+    def _fetch_jobs(self, ensure_fresh: bool = False, only_unclaimed: bool = False) -> list[JobboardJob]:
+        """Every list is fresh."""
+        with translated("list jobs"):
+            return self._listed(_notifications.list_jobs(self._connection(), only_unclaimed)[0])
+
+    def iterjobs(self, only_unclaimed: bool = False, ensure_fresh: bool = False) -> base.JobBoardIterator:
+        def fetch(ensure_fresh: bool) -> list[JobboardJob]:
+            return self._fetch_jobs(ensure_fresh=ensure_fresh, only_unclaimed=iterator.only_unclaimed)
+
+        iterator = base.JobBoardIterator(self, LOG, fetch, only_unclaimed=only_unclaimed, ensure_fresh=ensure_fresh)
+        return iterator
+
+    def wait(self, timeout: float | None = None) -> base.JobBoardIterator:
+        for client, wait in self._slices(timeout):
+            with translated("wait for jobs"):
+                jobs, position = _notifications.list_jobs(client)
+                try:
+                    if not jobs and client.events(position + 1, wait=wait, limit=1, kinds=_notifications.ARRIVALS).events:
+                        jobs, _ = _notifications.list_jobs(client)
+                    elif not jobs:
+                        continue
+                except jobboard.errors.Compacted:
+                    continue
+            return base.JobBoardIterator(self, LOG, lambda ensure_fresh, jobs=jobs: self._listed(jobs))
+        raise exceptions.NotFound(f"Expired waiting for jobs to arrive; waited {timeout} seconds")
+
+    def find_owner(self, job: base.Job) -> str | None:
+        try:
+            with translated(f"find the owner of job {job.uuid}"):
+                return self._connection().owner(job.uuid)
+        except exceptions.NotFound:
+            return None
+
+    # Posting and claiming
+
+    def post(
+        self, name: str, book: Any = None, details: Any = None, priority: base.JobPriority | str = base.JobPriority.NORMAL
+    ) -> JobboardJob:
+        level = base.JobPriority.convert(priority).value
+        encodable = json.loads(jsonutils.dumps(details or {}))
+        with translated(f"post job '{name}'"):
+            reference = None if book is None else jobboard.Book(book.uuid, book.name or "")
+            new = jobboard.NewJob(name, encodable, priority=level, book=reference)
+            if reference is not None and new.fields["book"]["uuid"] != book.uuid:
+                # It would come back in another spelling, under which the persistence backend can't find it.
+                raise exceptions.JobFailure(f"A book's uuid must be lowercase and have dashes, unlike '{book.uuid}'")
+            job = JobboardJob(self, self._connection().post_many([new])[0], book)
+        job._details = details or {}
+        return job
+
+    def claim(self, job: base.Job, who: str, expiry: float | None = None) -> None:
+        """With `expiry`, the claim ends after that many seconds unless `job.extend_expiry` renews it."""
+        _check_who(who)
+        if expiry is not None and expiry <= 0:
+            raise ValueError(f"Provided expiry (when converted to milliseconds) must be greater than zero instead of {expiry}")
+        session = self._open_session()
+        with translated(f"claim job {job.uuid}"):
+            if expiry is None:
+                self._remember(job, session.claim(job.uuid, who=who), session)
+            else:
+                self._remember(job, self._client.claim(job.uuid, who=who, lease=expiry), None)
+
+    def claim_next(self, who: str, wait: float | None = 0) -> JobboardJob | None:
+        """Claims the first claimable job. Waits for one at the server for up to `wait` seconds; None waits forever."""
+        _check_who(who)
+        session = self._open_session()
+        with translated("claim a job"):
+            for claimed in session.claim_next(wait=wait, who=who):
+                job = JobboardJob(self, claimed)
+                self._remember(job, claimed, session)
+                return job
+        return None
+
+    def _remember(self, job: base.Job, claimed: jobboard.Job, session: jobboard.Session | None) -> None:
+        claim = jobboard.Claim(claimed.board, claimed.uuid, claimed.owner or "", claimed.fence or 0)
+        if isinstance(job, JobboardJob):
+            job._claim, job._session = claim, session
+        self._claims.add(claim)
+        _claims.of_process.add(claim)
+
+    def _claim_of(self, job: base.Job) -> jobboard.Claim | None:
+        """The nearest record wins, so that a newer claim elsewhere in the process doesn't lend its fence to an older one."""
+        own, board = job._claim if isinstance(job, JobboardJob) else None, self._client.board
+        return own or self._claims.get(board, job.uuid) or _claims.of_process.get(board, job.uuid)
+
+    def register_entity(self, entity: Any) -> None:
+        details = json.loads(jsonutils.dumps(entity.metadata))
+        with translated(f"register {entity.kind} '{entity.name}'"):
+            self._open_session().register(entity.kind, entity.name, details, board=self._client.board)
+
+    # Ending claims
+
+    def _end(self, action: str, end: Callable[[jobboard.Claim], object], job: base.Job, who: str) -> None:
+        _check_who(who)
+        self._open_session()
+        known = self._claim_of(job)
+        # Without a fence the server would go by the name alone, and let anyone trash an unclaimed job.
+        with translated(f"{action} job {job.uuid}"):
+            end(jobboard.Claim(self._client.board, job.uuid, who, known.fence if known else 0))
+        if isinstance(job, JobboardJob):
+            job._claim = None
+        if known is not None:
+            self._claims.remove(known)
+            _claims.of_process.remove(known)
+
+    def consume(self, job: base.Job, who: str) -> None:
+        self._end("consume", self._client.consume, job, who)
+
+    def abandon(self, job: base.Job, who: str) -> None:
+        self._end("abandon", self._client.abandon, job, who)
+
+    def trash(self, job: base.Job, who: str) -> None:
+        self._end("trash", self._client.trash, job, who)
+
+    def force_release(self, job: base.Job, reason: str) -> None:
+        """Takes a job away from its owner; for operators."""
+        with translated(f"release job {job.uuid}"):
+            self._connection().release(job.uuid, reason)

@@ -1,0 +1,130 @@
+"""A proxy that loses answers, and an adapter that lets one suite drive both clients."""
+
+import asyncio
+import contextlib
+import http.client
+import inspect
+import re
+import socket
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import urlsplit
+
+PATIENCE = 60
+
+
+def wait_for(condition):
+    end = time.monotonic() + PATIENCE
+    while not (result := condition()):
+        assert time.monotonic() < end, "timed out"
+        time.sleep(0.01)
+    return result
+
+
+@contextlib.contextmanager
+def refusing_url():
+    """The URL of a port that is ours and refuses connections."""
+    with socket.socket() as reserved:
+        reserved.bind(("127.0.0.1", 0))
+        yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
+
+
+class Proxy(ThreadingHTTPServer):
+    """`drops(method, path, body, answer)` decides whether an answer is lost, after the node has acted. It may also block."""
+
+    daemon_threads = True
+    request_queue_size = 128
+
+    def __init__(self, node):
+        super().__init__(("127.0.0.1", 0), _Forward)
+        self.node = urlsplit(node).netloc
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.drops = lambda *_: False
+        #: Answers in place of the node if it returns a status and a body.
+        self.answers = lambda *_: None
+        self.requests, self.dropped = [], 0
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """Clients hang up on purpose."""
+
+    def drop_every_first_answer(self):
+        pending = set()
+
+        def drops(method, path, body, _):
+            request = re.sub(r"wait_ms\W+\d+", "", f"{method} {path} {body}")
+            pending.symmetric_difference_update({request})
+            return request in pending
+
+        self.drops = drops
+
+
+class _Forward(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def forward(self):
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.server.requests.append((self.command, self.path, dict(self.headers), body))
+        if (own := self.server.answers(self.command, self.path)) is not None:
+            status, answer = own
+        else:
+            with contextlib.closing(http.client.HTTPConnection(self.server.node, timeout=PATIENCE)) as node:
+                node.request(self.command, self.path, body or None, dict(self.headers))
+                reply = node.getresponse()
+                status, answer = reply.status, reply.read()
+        if self.server.drops(self.command, self.path, body, answer):
+            self.server.dropped += 1
+            self.close_connection = True
+            return
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(answer)))
+        self.end_headers()
+        self.wfile.write(answer)
+
+    do_GET = do_POST = do_PUT = do_DELETE = forward
+
+    def log_message(self, *_):
+        pass
+
+
+class Blocking:
+    """Gives an AsyncClient or AsyncSession the interface of its blocking twin."""
+
+    def __init__(self, target, loop):
+        self._target, self._loop = target, loop
+
+    def _wait(self, awaitable):
+        async def run():
+            return await awaitable
+
+        return asyncio.run_coroutine_threadsafe(run(), self._loop).result()
+
+    def _iterate(self, items):
+        while (item := self._wait(anext(items, None))) is not None:
+            yield item
+
+    def __getattr__(self, name):
+        if not callable(member := getattr(self._target, name)):
+            return member
+
+        def call(*args, **kwargs):
+            result = member(*args, **kwargs)
+            if inspect.isawaitable(result):
+                return self._wait(result)
+            if inspect.isasyncgen(result):
+                return self._iterate(result)
+            return Blocking(result, self._loop) if hasattr(result, "__aenter__") else result
+
+        return call
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.close()

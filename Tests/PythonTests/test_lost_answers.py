@@ -1,0 +1,185 @@
+"""Both clients, through a proxy that drops answers: no job is doubled, and none stays claimed."""
+
+import json
+import random
+import re
+import threading
+import urllib.request
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
+
+import pytest
+from jobboard import Abandon, Book, Consume, NewJob, Trash, errors
+from support import PATIENCE, wait_for
+
+
+def events(client):
+    return [event.event for event in client.events(0).events]
+
+
+def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
+    proxy.drop_every_first_answer()
+    book = Book("0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21", "b")
+    job = client.post("one", {"é": [1]}, priority="very-high", tags="a", book=book, expires_after=timedelta(hours=1))
+    assert (job.details, job.priority, job.tags, job.book, job.duplicate) == ({"é": [1]}, "VERY_HIGH", ("a",), book, False)
+    assert client.get(job.uuid.upper()) == client.get(job.uuid, any_board=True) == job
+    assert client.explain(job).verdict == client.explain(job.uuid, any_board=True).verdict == "ready"
+    assert client.explain_claim().job.uuid == job.uuid
+    assert client.change(job, priority="low").priority == "LOW"
+    claim = client.claim(job, who="w", lease=60)
+    assert client.owner(job) == "w" and 50 < client.expires_in(job) <= 60
+    client.abandon(claim, failure="no", delay=0)
+    (claim,) = client.claim_next(wait=PATIENCE)
+    client.release(job, "stuck")
+    with pytest.raises(errors.NotClaimed):
+        client.consume(claim)
+    client.trash(job.uuid)
+    client.restore(job)
+    client.trash(client.claim(job), "bad")
+    assert client.preview_bulk("restore", "name=one").matched == 1
+    operation = client.start_bulk("restore", "name=one")
+    wait_for(lambda: client.bulk(operation.id).state == "DONE")
+    assert [each.id for each in client.bulk_operations()] == [client.cancel_bulk(operation.id).id]
+    (follow_up,) = client.consume(client.claim(job), {"ok": True}, post=[NewJob("two", delay=60)]).follow_ups
+    assert client.wait(job).result == {"ok": True}
+    assert client.history(job).events == client.history(job.uuid, any_board=True).events
+    client.purge(job)
+    assert [each.uuid for each in client.jobs()] == [follow_up] and client.count() == 1
+    assert client.pause(reason="why").pauses[0].reason == "why" and client.resume().paused is None
+    assert client.configure(first_backoff=2).settings.first_backoff == 2 and client.status().unclaimed == 1
+    assert client.board in [board.board for board in client.boards()]
+    with client.session("s", ttl=4) as session:
+        session.register("worker", "a/b c", {"cores": 2}, board=client.board)
+        assert [entity.name for entity in client.entities()] == ["a/b c"]
+        assert "s" in [each.who for each in client.sessions()]
+        assert session.claim_next(boards={"a": 2, "b": 1}) == [] and session.finish([], 1).jobs == []
+        wait_for(lambda: any(method == "PUT" and "/sessions/" in path for method, path, *_ in proxy.requests))
+    assert next(client.watch(0, any_board=True, job=job.uuid)).event == "POSTED"
+    assert events(direct) == [event.event for event in client.events(0).events]
+    assert Counter(events(direct)) == {
+        **dict.fromkeys(["FAILED", "ABANDONED", "CONSUMED", "PURGED", "BULK_STARTED", "BULK_DONE", "PAUSED", "RESUMED"], 1),
+        **dict.fromkeys(["POSTED", "CHANGED", "TRASHED", "RESTORED"], 2),
+        "CLAIMED": 4,
+    }
+    client.extend(client.claim(client.change(follow_up, not_before=datetime.now(timezone.utc) - timedelta(1))), progress=1)
+
+    with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:
+        paths = json.load(reply)["paths"]
+    used = {f"{method} {path.partition('?')[0]}" for method, path, *_ in proxy.requests}
+    about_jobs = re.compile(r"/v1/(?!cluster|metrics|version|whoami)")
+    routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
+    assert len(routes) > 35
+    assert [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)] == []
+
+
+def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(client, proxy, direct):
+    def work_and_drop(*_):
+        proxy.drops = lambda *_: False
+        direct.consume(direct.claim_next()[0])
+        return True
+
+    for options in ({}, {"key": "k"}, {"key": "k", "on_conflict": "replace"}):
+        proxy.drops = work_and_drop
+        assert not client.post("x", {"n": 1}, **options).duplicate
+        assert direct.count() == 0
+    direct.post("x", key="held")
+    proxy.drops = work_and_drop
+    assert client.post("x", key="held").duplicate and direct.count() == 0
+
+
+def test_the_common_calls_use_no_idempotency_key(client, proxy):
+    client.post_many([NewJob("x")] * 3)
+    with client.session() as session:
+        first, second, third = session.claim_next(3)
+        client.consume(client.extend(first))
+        client.abandon(second)
+        client.trash(third)
+    assert [path for _, path, headers, _ in proxy.requests if "Idempotency-Key" in headers] == []
+
+
+@pytest.mark.parametrize("who", [None, "another name"])
+def test_a_claim_whose_answer_is_lost_is_abandoned_while_the_others_stay(client, proxy, direct, who):
+    kept, stray = direct.post_many([NewJob("kept"), NewJob("stray")])
+    with client.session(ttl=2) as session:
+        (claim,) = session.claim_next()
+        proxy.drops = lambda method, path, body, answer: b'"stray"' in answer
+        assert session.claim_next(who=who) == []
+        wait_for(lambda: direct.get(stray).state == "UNCLAIMED")
+        assert direct.get(stray).lost_claims == direct.get(stray).failures == 0
+        assert session.holds(claim) and direct.get(kept).state == "CLAIMED"
+
+
+def test_a_job_that_was_abandoned_is_not_returned_when_its_answer_arrives_late(client, proxy, direct):
+    job = direct.post("late")
+
+    def delay(method, path, body, answer):
+        if b'"late"' in answer:
+            wait_for(lambda: direct.get(job).state == "UNCLAIMED")
+
+    proxy.drops = delay
+    with client.session(ttl=2) as session:
+        assert session.claim_next() == []
+    assert events(direct) == ["POSTED", "CLAIMED", "ABANDONED"]
+
+
+def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, direct):
+    answered, claimed, lost = threading.Event(), threading.Event(), []
+
+    def delay(method, *_):
+        if method == "PUT":
+            answered.set()
+            claimed.wait(PATIENCE)
+
+    direct.post("x")
+    proxy.drops = delay
+    with client.session(ttl=4, on_lost=lost.append) as session:
+        session.claim_next(name="other")
+        answered.wait(PATIENCE)
+        (claim,) = session.claim_next()
+        claimed.set()
+        wait_for(lambda: sum(method == "PUT" for method, *_ in proxy.requests) >= 2)
+        assert session.holds(claim) and lost == []
+
+
+def test_finish_reports_each_outcome(client, proxy, direct):
+    direct.post_many([NewJob("x")] * 5)
+    with client.session() as session:
+        jobs = session.claim_next(5)
+        direct.release(jobs[3], "taken")
+        proxy.drop_every_first_answer()
+        endings = [Consume(jobs[0], 1, post=[NewJob("next")]), Abandon(jobs[1], failure="no"), Trash(jobs[2]), Consume(jobs[3])]
+        assert {ending: error.code for ending, error in client.finish(endings).items()} == {endings[3]: "not_claimed"}
+        assert [session.holds(job) for job in jobs] == [False] * 4 + [True]
+    assert Counter(events(direct)) == {"POSTED": 6, "CLAIMED": 5, "ABANDONED": 2, "CONSUMED": 1, "FAILED": 1, "TRASHED": 1}
+
+
+def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct):
+    job = direct.post("x")
+    with client.session(ttl=2) as session:
+        (claim,) = session.claim_next()
+        proxy.answers = lambda method, path: (502, b"") if path.endswith("/consume") else None
+        with pytest.raises(errors.Unavailable) as raised:
+            client.using(timeout=0.2).consume(claim)
+        assert raised.value.outcome == "unknown"
+        wait_for(lambda: direct.get(job).state == "UNCLAIMED")
+
+
+def test_a_random_third_of_the_answers_is_lost(client, proxy, direct):
+    dice = random.Random(1)
+    proxy.drops = lambda *_: dice.random() < 1 / 3
+
+    def work(session):
+        while direct.count():
+            jobs = session.claim_next(3, wait=0.1)
+            while jobs:
+                finished = session.finish([Consume(job, post=[NewJob("child")] * (job.name == "parent")) for job in jobs], 2)
+                assert finished.errors == {}
+                jobs = finished.jobs
+
+    with ThreadPoolExecutor(4) as threads, client.session(ttl=4) as session:
+        list(threads.map(lambda number: client.post("parent", number), range(40)))
+        list(threads.map(work, [session] * 4))
+    counts = Counter(events(direct))
+    assert (counts["POSTED"], counts["CONSUMED"]) == (80, 80)
+    assert proxy.dropped > 20

@@ -1,0 +1,189 @@
+"""The command jobboard-worker, forks, green threads and the pytest plugin, each in real processes."""
+
+import os
+import signal
+
+import pytest
+from support import PATIENCE, refusing_url, wait_for
+
+WORKER = ("-m", "jobboard")
+TASKS = """
+    import os, pathlib, time
+    import jobboard
+
+    app = jobboard.App()
+
+    @app.task
+    def hold():
+        pathlib.Path(f"started-{jobboard.current().job.claims}").touch()
+        while not os.path.exists("release"):
+            time.sleep(0.01)
+        return os.getpid()
+"""
+
+
+@pytest.fixture
+def tasks(project, job_board):
+    project.write("tasks.py", TASKS)
+    return project
+
+
+def started(project, claims=1):
+    wait_for((project.folder / f"started-{claims}").exists)
+
+
+@pytest.mark.parametrize("target", ["tasks:app", "tasks", "./tasks.py"])
+def test_the_app_is_found_however_it_is_written(tasks, direct, target):
+    tasks.write("release", "")
+    job = direct.using(board=f"{direct.board}-b").post("hold")
+    assert tasks.run(*WORKER, target, "--board", f"{direct.board}:3", "--board", job.board, "--until-idle", "0")[0] == 0
+    assert direct.get(job).state == "COMPLETE"
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ("missing:app", "no module named 'missing'"),
+        ("tasks:other", "use tasks:app"),
+        ("tasks --concurrency 0", "concurrency must be at least 1"),
+        ("tasks --ttl 0", "ttl must be between"),
+        ("tasks --until-idle soon", "is not a duration"),
+        ("tasks --board a:0", "weight of 1 to 1000"),
+        ("tasks --url ftp://a --processes 2", "is not a node's URL"),
+        ("tasks --who " + "x" * 300, "255"),
+    ],
+)
+def test_bad_arguments_get_one_line(tasks, arguments, message):
+    status, output = tasks.run(*WORKER, *arguments.split())
+    assert status == 2 and message in output and output.count("\n") == 1, output
+
+
+def test_no_cluster_with_until_idle_exits_with_5(project):
+    project.write("tasks.py", TASKS.replace("App()", "App(timeout=0.2)"))
+    with refusing_url() as url:
+        status, output = project.run(*WORKER, "tasks", "--url", url, "--until-idle", "1s")
+    assert (status, output) == (5, f"jobboard-worker: no node answered within 0.2 s ({url}: connection refused)\n")
+
+
+@pytest.mark.parametrize("processes", ["1", "2"])
+def test_sigterm_lets_a_job_finish(tasks, direct, processes):
+    job = direct.post("hold")
+    worker = tasks.start(*WORKER, "tasks", "--processes", processes)
+    started(tasks)
+    worker.terminate()
+    wait_for(lambda: "stopping" in tasks.output)
+    tasks.write("release", "")
+    assert worker.wait(PATIENCE) == 0
+    assert direct.get(job).state == "COMPLETE" and list(direct.entities()) == []
+
+
+def test_a_second_interrupt_abandons_the_job(tasks, direct):
+    job = direct.post("hold")
+    worker = tasks.start(*WORKER, "tasks", "--grace", "1h")
+    started(tasks)
+    worker.send_signal(signal.SIGINT)
+    wait_for(lambda: "stopping" in tasks.output)
+    worker.send_signal(signal.SIGINT)
+    assert worker.wait(PATIENCE) == 0
+    job = direct.get(job)
+    assert (job.state, job.failures, job.lost_claims) == ("UNCLAIMED", 0, 0)
+
+
+def test_a_killed_process_is_replaced_and_its_job_runs_again(tasks, direct):
+    def pids():
+        return {entity.details["pid"] for entity in direct.entities()}
+
+    direct.configure(first_backoff=0)
+    job = direct.post("hold")
+    parent = tasks.start(*WORKER, "tasks", "--processes", "2", "--ttl", "2")
+    started(tasks)
+    victim = int(direct.owner(job).rpartition(":")[2])
+    os.kill(victim, signal.SIGKILL)
+    started(tasks, claims=2)
+    tasks.write("release", "")
+    assert direct.wait(job, PATIENCE).result != victim
+    wait_for(lambda: len(pids()) == 2 and victim not in pids())
+    parent.kill()
+    wait_for(lambda: not pids())
+
+
+def test_a_forked_child_shares_neither_connections_nor_claims(project, direct):
+    project.write(
+        "forks.py",
+        """
+        import asyncio, os, sys, warnings
+        import jobboard
+
+        warnings.simplefilter("ignore", DeprecationWarning)
+        client, other = jobboard.Client(), jobboard.AsyncClient()
+        client.post("parent"), client.post("child")
+        asyncio.run(other.count())
+        with client.session() as session:
+            (claim,) = session.claim_next(name="parent")
+            child = os.fork()
+            for number in range(100):
+                assert client.post("x", [child, number]).details == [child, number]
+            assert asyncio.run(other.post("x", child)).details == child
+            if not child:
+                assert not session.holds(claim)
+                (own,) = session.claim_next(name="child")
+                assert own.session != claim.session and own.owner != claim.owner
+                sys.exit()
+            assert os.waitpid(child, 0)[1] == 0
+            assert session.holds(claim) and client.count("claimed") == 1
+            client.consume(claim)
+        """,
+    )
+    assert project.run("forks.py") == (0, "")
+    assert direct.count() == 203
+
+
+@pytest.mark.parametrize("patch", ["import eventlet; eventlet.monkey_patch()", "from gevent import monkey; monkey.patch_all()"])
+def test_green_threads(project, direct, patch):
+    project.write(
+        "green.py",
+        f"""
+        {patch}
+        import sys, threading
+        import jobboard
+        from jobboard._cli import main
+
+        app, everyone = jobboard.App(), threading.Barrier(20)
+
+        @app.task
+        def meet(number):
+            everyone.wait(60)
+            return app.client.using(board=app.client.board + "-b").post("echo", jobboard.current().job.details).details["number"]
+
+        handles = [meet.post(number) for number in range(20)]
+        # The idle time outlasts the session unless heartbeats are sent.
+        status = main(["__main__", "--concurrency", "20", "--ttl", "2", "--until-idle", "2.5"])
+        assert [handle.result(0) for handle in handles] == list(range(20))
+        sys.exit(status)
+        """,
+    )
+    status, output = project.run("green.py")
+    assert status == 0 and "WARNING" not in output, output
+
+
+def test_the_plugin_gives_each_test_its_own_board(project):
+    project.write(
+        "test_user.py",
+        """
+        import jobboard, pytest
+
+        app = jobboard.App(board="production", urls="production.invalid")
+
+        @app.task(board="other")
+        def double(number):
+            return 2 * number
+
+        @pytest.mark.parametrize("number", [1, 2])
+        def test_double(job_board, number):
+            handle = double.post(number)
+            job_board.run_until_idle(app)
+            assert handle.result(0) == 2 * number and job_board.client.status().complete == 1
+        """,
+    )
+    status, output = project.run("-m", "pytest", "-q")
+    assert status == 0 and "2 passed" in output, output

@@ -1,0 +1,259 @@
+import asyncio
+import contextlib
+import math
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import jobboard
+import pytest
+from jobboard import errors
+from support import PATIENCE, refusing_url, wait_for
+
+
+@pytest.fixture
+def app(job_board):
+    return jobboard.App(board="production")
+
+
+@contextlib.contextmanager
+def working(app, **options):
+    worker = jobboard.Worker(app, **options)
+    with ThreadPoolExecutor(1) as thread:
+        running = thread.submit(worker.run)
+        try:
+            yield worker
+        finally:
+            worker.stop()
+            running.result(PATIENCE)
+
+
+def test_a_job_is_its_name_and_arguments_and_its_result_the_return_value(app, job_board):
+    @app.task
+    def resize(file: str, width: int = 1, **rest):
+        return {"file": file, "width": width, **rest}
+
+    handle = resize.using(priority="high").post("cat.png", task=1, self=2)
+    job = handle.job
+    assert (job.name, job.details, job.max_failures) == ("resize", {"file": "cat.png", "task": 1, "self": 2}, 20)
+    foreign = job_board.client.post("resize", {"file": "dog.png"})
+    with pytest.raises(TimeoutError, match="is a worker running"):
+        handle.result(timeout=0)
+    job_board.run_until_idle(app)
+    assert handle.result() == resize("cat.png", task=1, self=2)
+    assert job_board.client.get(foreign).result == {"file": "dog.png", "width": 1}
+
+
+def test_mistakes_are_refused_before_anything_is_posted(app, direct):
+    @app.task
+    def add(a, b): ...
+
+    with pytest.raises(TypeError, match=r"add\(\): missing a required argument: 'b'"):
+        add.post(a=1)
+    with pytest.raises(TypeError, match="unknown job option 'retries'"):
+        add.using(retries=3)
+    with pytest.raises(errors.InvalidArgument, match="both named 'add'"):
+        app.task(name="add")(lambda: None)
+    with pytest.raises(TypeError, match="can't be passed by keyword"):
+        app.task(lambda *args: None)
+    with pytest.raises(RuntimeError, match="inside a task"):
+        jobboard.current()
+    assert direct.count() == 0
+
+
+def deeply_nested():
+    value = []
+    for _ in range(200):
+        value = [value]
+    return value
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize(
+    ("body", "text"),
+    [
+        (lambda: 1 / 0, "ZeroDivisionError"),
+        (lambda: exit(3), "SystemExit: 3"),
+        (lambda: math.nan, "can't be encoded as JSON"),
+        (lambda: object(), "can't be encoded as JSON"),
+        (lambda: "x" * 300_000, "at most 262144 bytes"),
+        (deeply_nested, "the cluster refused the outcome"),
+    ],
+)
+def test_a_failure_is_recorded(app, job_board, body, text, is_async):
+    async def coroutine():
+        return body()
+
+    handle = app.task(name="t", max_failures=1)(coroutine if is_async else body).post()
+    job_board.run_until_idle(app)
+    with pytest.raises(jobboard.JobFailed, match=text):
+        handle.result()
+
+
+def test_retry_reject_and_unknown_names(app, job_board, direct):
+    @app.task
+    def later():
+        raise jobboard.Retry(60)
+
+    @app.task
+    def never():
+        raise jobboard.Reject("no such file")
+
+    jobs = [later.post().job, never.post().job, direct.post("os.system", {"command": "false"}), direct.post("never", [1])]
+    job_board.run_until_idle(app)
+    retried, rejected, unknown, malformed = map(direct.get, jobs)
+    for job in retried, unknown:
+        assert (job.state, job.claims, job.failures) == ("UNCLAIMED", 1, 0) and job.not_before
+    assert (rejected.state, rejected.last_failure) == ("TRASHED", "no such file")
+    assert malformed.state == "TRASHED" and "must be a JSON object" in malformed.last_failure
+
+
+def test_context_middleware_and_follow_ups(app, job_board, direct):
+    trace, seen = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", []
+
+    @app.middleware
+    @contextlib.contextmanager
+    def record(context):
+        seen.append((context.job.name, context.job.traceparent, context.job.last_progress))
+        yield
+
+    @app.task
+    async def child():
+        await jobboard.current().aprogress(1)
+
+    @app.task
+    def parent():
+        context = jobboard.current()
+        context.post(child)
+        if context.job.claims == 1:
+            context.progress(50)
+            raise jobboard.Retry(0)
+
+    parent.using(traceparent=trace).post()
+    job_board.run_until_idle(app)
+    assert seen == [("parent", trace, None), ("parent", trace, 50), ("child", trace, None)]
+    assert direct.status().complete == 2
+
+
+def test_coroutines_share_one_loop_and_can_post(app):
+    loops = []
+
+    @app.task
+    async def meet(number: int):
+        loops.append(asyncio.get_running_loop())
+        while len(loops) < 50:
+            await asyncio.sleep(0)
+        return number
+
+    async def main():
+        handles = [await meet.apost(number) for number in range(50)]
+        return [await handle.aresult(PATIENCE) for handle in handles]
+
+    with working(app, concurrency=50):
+        assert asyncio.run(main()) == list(range(50))
+    assert len(set(loops)) == 1
+
+
+@pytest.mark.parametrize("prefetch", [0, 3])
+def test_only_free_slots_are_claimed_and_stopping_lets_running_jobs_finish(app, direct, prefetch):
+    release, started = threading.Event(), []
+
+    @app.task
+    def hold():
+        started.append(1)
+        release.wait(PATIENCE)
+
+    direct.post_many([hold.job()] * 10)
+    with working(app, concurrency=2, prefetch=prefetch, who="w") as worker:
+        wait_for(lambda: len(started) == 2)
+        assert direct.count("claimed") == 2 + prefetch
+        assert [(entity.kind, entity.name) for entity in direct.entities()] == [("worker", "w")]
+        worker.stop()
+        release.set()
+    status = direct.status()
+    assert (status.complete, status.ready, len(started)) == (2, 8, 2)
+
+
+def test_a_lost_claim_cancels_a_coroutine_and_is_visible_to_a_thread(app, direct):
+    started, noticed = [], []
+
+    @app.task
+    async def coroutine():
+        started.append(1)
+        try:
+            await asyncio.Event().wait()
+        finally:
+            noticed.append("coroutine")
+
+    @app.task
+    def thread():
+        started.append(1)
+        wait_for(lambda: jobboard.current().lost)
+        noticed.append("thread")
+
+    jobs = [coroutine.post().job, thread.post().job]
+    with working(app, ttl=2):
+        wait_for(lambda: len(started) == 2)
+        for job in jobs:
+            direct.release(job, "stuck", trash=True)
+        wait_for(lambda: len(noticed) == 2)
+    assert direct.count("trashed") == 2
+
+
+def test_jobs_that_outlast_the_grace_period_are_abandoned_without_a_failure(app, direct):
+    started, cleaned = threading.Event(), threading.Event()
+
+    @app.task
+    async def endless():
+        started.set()
+        try:
+            await asyncio.Event().wait()
+        finally:
+            cleaned.set()
+
+    job = endless.post().job
+    with working(app, grace=0):
+        started.wait(PATIENCE)
+    job = direct.get(job)
+    assert (job.state, job.failures, job.lost_claims, cleaned.is_set()) == ("UNCLAIMED", 0, 0, True)
+
+
+def test_an_idle_worker_adds_nothing_to_the_log(proxy, direct):
+    def last_index():
+        return direct._transport.run(jobboard._core.calls.get(direct._cluster, "/v1/cluster"))["last_index"]
+
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
+    with working(jobboard.App(), ttl=2):
+        wait_for(lambda: direct.explain_claim().waiting_claims)
+        before, requests = last_index(), len(proxy.requests)
+        wait_for(lambda: len(proxy.requests) >= requests + 4)
+        assert last_index() == before
+        assert {method for method, *_ in proxy.requests[requests:]} == {"PUT"}
+
+
+def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct):
+    app, runs = jobboard.App(), []
+    task = app.task(name="t")(lambda number: runs.append(number))
+    direct.post_many(task.job(number) for number in range(100))
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
+    proxy.drops = lambda *_: len(proxy.requests) % 3 == 0
+    with working(app, ttl=4):
+        wait_for(lambda: direct.count() == 0)
+    assert sorted(runs) == list(range(100))
+
+
+def test_until_idle_does_not_mistake_an_unreachable_cluster_for_an_idle_one():
+    with refusing_url() as url, pytest.raises(errors.Unavailable):
+        jobboard.Worker(jobboard.App(urls=url, timeout=0.2), until_idle=0).run()
+
+
+def test_each_job_finishes_once_while_leaders_are_killed(replicated_job_board):
+    app, board, runs = jobboard.App(), replicated_job_board, []
+    task = app.task(name="t")(lambda number: runs.append(number))
+    with working(app, ttl=8, prefetch=8), ThreadPoolExecutor(4) as posters:
+        posts = posters.map(task.post, range(600))
+        for count in (50, 200, 350):
+            wait_for(lambda count=count: len(runs) >= count)
+            board.kill_leader()
+        assert len({handle.uuid for handle in posts}) == 600
+        wait_for(lambda: board.client.count() == 0)
+    assert board.client.status().complete == 600 and set(runs) == set(range(600))

@@ -1,0 +1,99 @@
+import contextlib
+import threading
+from unittest import mock
+
+import pytest
+from jobboard._core import calls
+from taskflow import engines, exceptions, task
+from taskflow.conductors import backends
+from taskflow.patterns import linear_flow
+from taskflow.persistence.backends import impl_memory
+from taskflow.utils import persistence_utils
+from waiting import PATIENCE, wait_for
+
+steps, release = [], threading.Event()
+
+
+class Step(task.Task):
+    def execute(self):
+        steps.append(self.name)
+        release.wait(PATIENCE)
+
+
+def two_steps():
+    return linear_flow.Flow("flow").add(Step("first"), Step("second"))
+
+
+@pytest.fixture
+def board(open_board):
+    steps.clear()
+    release.clear()
+    return open_board(impl_memory.MemoryBackend(), ttl=2)
+
+
+def post(board):
+    book, flow = persistence_utils.temporary_flow_detail(board._persistence)
+    engines.save_factory_details(flow, two_steps, [], {}, backend=board._persistence)
+    return board.post("job", book)
+
+
+@contextlib.contextmanager
+def conducting(board, **options):
+    conductor = backends.fetch("jobboard", "conductor", board, persistence=board._persistence, **options)
+    thread = threading.Thread(target=conductor.run, daemon=True)
+    thread.start()
+    try:
+        yield conductor
+    finally:
+        release.set()
+        conductor.stop()
+        assert conductor.wait(PATIENCE)
+
+
+def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board):
+    job = post(board)
+    with conducting(board, max_simultaneous_jobs=1) as conductor:
+        (future,) = wait_for(lambda: steps and list(conductor._dispatched))
+        board._client.release(job.uuid, "stuck", trash=True)
+        wait_for(lambda: future.job.claim_lost)
+        release.set()
+        assert future.result(PATIENCE) is False and steps == ["first"]
+        board._client.restore(job.uuid)
+        assert job.wait(PATIENCE) and steps == ["first", "second"]
+
+
+def test_an_idle_conductor_only_sends_heartbeats(board):
+    client = board._client
+
+    def last_index():
+        status = client._transport.run(calls.get(client._cluster, "/v1/cluster/nodes"))
+        return max(node["status"]["last_index"] for node in status["nodes"])
+
+    with conducting(board):
+        wait_for(lambda: client.explain_claim().waiting_claims)
+        before = last_index()
+        with mock.patch.object(client._transport, "_perform", wraps=client._transport._perform) as perform:
+            wait_for(lambda: perform.call_count >= 6)
+        assert {getattr(call.args[0], "method", "PUT") for call in perform.call_args_list} == {"PUT"}
+        assert last_index() == before
+
+
+def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):
+    with conducting(board):
+        wait_for(lambda: board._client.explain_claim().waiting_claims)
+    job = post(board)
+    wait_for(lambda: board._client.explain_claim().waiting_claims == 0 and job.state == "UNCLAIMED")
+    assert steps == []
+
+
+def test_a_failure_of_the_board_does_not_end_the_conductor(board):
+    claim_next = board.claim_next
+
+    def fail_once(*args, **kwargs):
+        board.claim_next = claim_next
+        raise exceptions.JobFailure("no leader")
+
+    board.claim_next = fail_once
+    release.set()
+    with conducting(board, wait_timeout=0.01):
+        assert post(board).wait(PATIENCE) and steps == ["first", "second"]

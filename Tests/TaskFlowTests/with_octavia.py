@@ -1,0 +1,88 @@
+"""Octavia's own controller and programs. Scripts/check-python runs it, in an environment that has Octavia."""
+
+import subprocess
+import sys
+import sysconfig
+import textwrap
+from pathlib import Path
+
+import pytest
+from waiting import PATIENCE, wait_for
+
+PROGRAMS = Path(sys.executable).parent
+CONTROLLER = """
+    import sys, time
+    from taskflow import task
+    from taskflow.patterns import linear_flow
+
+    class Slow(task.Task):
+        def execute(self, secret):
+            with open("runs", "a") as runs:
+                runs.write(secret)
+            time.sleep(9)
+
+    def flow():
+        return linear_flow.Flow("slow").add(Slow())
+
+    def controller():
+        from taskflow_jobboard.octavia import allow_driver
+        allow_driver()
+        from octavia.common import config
+        config.init(["--config-file", "octavia.conf"])
+        from octavia.controller.worker.v2 import controller_worker
+        return controller_worker.ControllerWorker().services_controller
+"""
+
+
+@pytest.fixture
+def folder(cluster, tmp_path):
+    (tmp_path / "octavia.conf").write_text(
+        textwrap.dedent(f"""
+            [task_flow]
+            persistence_connection = sqlite:///{tmp_path}/taskflow.db
+            jobboard_enabled = True
+            jobboard_backend_driver = jobboard_taskflow_driver
+            jobboard_backend_hosts = 127.0.0.1
+            jobboard_backend_port = {cluster.urls[0].rpartition(":")[2]}
+            jobboard_expiration_time = 3
+        """)
+    )
+    (tmp_path / "slow.py").write_text(textwrap.dedent(CONTROLLER))
+    upgrade = run(tmp_path, "jobboard-octavia", "octavia-db-manage", "--config-file", "octavia.conf", "upgrade_persistence")
+    assert upgrade.returncode == 0, upgrade
+    return tmp_path
+
+
+def run(folder, program, *arguments):
+    return subprocess.run([PROGRAMS / program, *arguments], cwd=folder, capture_output=True, text=True, timeout=2 * PATIENCE)
+
+
+def test_the_launcher_makes_octavia_accept_the_driver(folder):
+    check = ["octavia-status", "--config-file", "octavia.conf", "upgrade", "check"]
+    assert "Persistence database and Jobboard backend" not in run(folder, *check).stdout.replace("Failed", "")
+    assert "Failure" not in (output := run(folder, "jobboard-octavia", *check).stdout) and "Success" in output, output
+    unknown = run(folder, "jobboard-octavia", "pip")
+    assert unknown.returncode == 2 and "octavia-worker" in unknown.stderr
+
+
+def test_the_patch_applies():
+    patch = Path(__file__).resolve().parents[2] / "Clients/taskflow/octavia.patch"
+    subprocess.run(["patch", "--dry-run", "-p1", "-i", patch], cwd=sysconfig.get_path("purelib"), check=True)
+
+
+def test_a_task_three_times_as_long_as_the_time_to_live_runs_once(folder):
+    import jobboard
+
+    code = "import slow; slow.controller().run_conductor('{}')"
+    conductors = [subprocess.Popen([sys.executable, "-c", code.format(name)], cwd=folder) for name in ("a", "b")]
+    try:
+        client = jobboard.Client(board="octavia_jobboard")
+        wait_for(lambda: len(list(client.entities())) == 2)
+        poster = run(folder, "python", "-c", "import slow; slow.controller().run_poster(slow.flow, store={'secret': 'x'})")
+        assert poster.returncode == 0, poster
+        assert (folder / "runs").read_text() == "x"
+        assert [event.event for event in client.events(0).events] == ["POSTED", "CLAIMED", "CONSUMED"]
+    finally:
+        for conductor in conductors:
+            conductor.kill()
+            conductor.wait()
