@@ -194,7 +194,11 @@ class _Shift:
                 count, self._free = self._free, 0
                 was_idle, reports = count == self._worker._capacity and not self._is_reporting, self._reports
             jobs: list[Job] = []
-            wait = calls.WAIT_SLICE if until_idle is None else until_idle if was_idle else 0.02
+            if until_idle is None:
+                wait = calls.WAIT_SLICE
+            else:
+                # While jobs run, the wait must be short, since the idle time only starts with the next one.
+                wait = until_idle if was_idle else min(max(until_idle / 4, 0.02), 1)
             try:
                 if not is_registered:
                     self._register()
