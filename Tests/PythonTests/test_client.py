@@ -64,6 +64,8 @@ def test_bad_urls(text):
         ({"not_before": datetime(2040, 1, 1)}, "with a time zone"),
         ({"uuid": "../x"}, "is not a UUID"),
         ({"priority": "urgent"}, "VERY_HIGH"),
+        ({"book": "x"}, "must be a jobboard.Book"),
+        ({"tags": 5}, "a list of strings"),
         ({"name": ""}, "name"),
     ],
 )

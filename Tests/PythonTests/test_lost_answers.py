@@ -142,6 +142,23 @@ def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, d
         assert session.holds(claim) and lost == []
 
 
+def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client, proxy, direct):
+    def heartbeats():
+        return sum(method == "PUT" for method, *_ in proxy.requests)
+
+    def delay(method, path, *_):
+        if path.endswith("/consume"):
+            before = heartbeats()
+            wait_for(lambda: heartbeats() >= before + 2)
+
+    lost = []
+    direct.post("x")
+    proxy.drops = delay
+    with client.session(ttl=2, on_lost=lost.append) as session:
+        client.consume(session.claim_next()[0])
+    assert lost == []
+
+
 def test_finish_reports_each_outcome(client, proxy, direct):
     direct.post_many([NewJob("x")] * 5)
     with client.session() as session:

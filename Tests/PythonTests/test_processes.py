@@ -103,8 +103,42 @@ def test_a_killed_process_is_replaced_and_its_job_runs_again(tasks, direct):
     tasks.write("release", "")
     assert direct.wait(job, PATIENCE).result != victim
     wait_for(lambda: len(pids()) == 2 and victim not in pids())
+    os.kill(stopped := pids().pop(), signal.SIGTERM)
+    wait_for(lambda: len(pids()) == 2 and stopped not in pids())
     parent.kill()
     wait_for(lambda: not pids())
+
+
+def test_a_process_that_a_task_forks_can_be_terminated(project, direct):
+    project.write(
+        "tasks.py",
+        """
+        import multiprocessing, signal
+        import jobboard
+
+        app = jobboard.App()
+
+        @app.task
+        def fork():
+            context = multiprocessing.get_context("fork")
+            started = context.Event()
+            child = context.Process(target=lambda: (started.set(), multiprocessing.Event().wait(30)))
+            child.start()
+            started.wait()
+            child.terminate()
+            child.join()
+            return child.exitcode == -signal.SIGTERM
+        """,
+    )
+    job = direct.post("fork")
+    assert project.run(*WORKER, "tasks", "--until-idle", "0")[0] == 0 and direct.get(job).result is True
+
+
+def test_child_processes_keep_the_patching_of_their_parent(project, direct):
+    project.write("tasks.py", "import jobboard, socket\napp = jobboard.App()\napp.task(name='t')(lambda: str(socket.socket))")
+    job = direct.post("t")
+    status, output = project.run("-m", "gevent.monkey", "--module", "jobboard", "tasks", "--processes", "2", "--until-idle", "0")
+    assert status == 0 and "gevent" in direct.get(job).result, output
 
 
 def test_a_forked_child_shares_neither_connections_nor_claims(project, direct):

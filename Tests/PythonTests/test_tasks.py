@@ -60,6 +60,12 @@ def test_mistakes_are_refused_before_anything_is_posted(app, direct):
     assert direct.count() == 0
 
 
+def broken_retry():
+    retry = jobboard.Retry()
+    retry.delay = "soon"
+    raise retry
+
+
 def deeply_nested():
     value = []
     for _ in range(200):
@@ -76,6 +82,7 @@ def deeply_nested():
         (lambda: math.nan, "can't be encoded as JSON"),
         (lambda: object(), "can't be encoded as JSON"),
         (lambda: "x" * 300_000, "at most 262144 bytes"),
+        (broken_retry, "Retry could not be handled"),
         (deeply_nested, "the cluster refused the outcome"),
     ],
 )
@@ -239,6 +246,16 @@ def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct):
     with working(app, ttl=4):
         wait_for(lambda: direct.count() == 0)
     assert sorted(runs) == list(range(100))
+
+
+def test_a_proxy_error_neither_fails_a_job_nor_ends_the_worker(proxy, direct):
+    app, failed = jobboard.App(), set()
+    job = direct.post_many([app.task(name="t", max_failures=1)(lambda: 7).job()])[0]
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
+    proxy.answers = lambda method, path: None if path in failed else failed.add(path) or (500, b"oops")
+    with working(app):
+        assert direct.wait(job, PATIENCE).result == 7
+    assert {"/v1/claim", "/v1/finish"} <= failed
 
 
 def test_until_idle_does_not_mistake_an_unreachable_cluster_for_an_idle_one():

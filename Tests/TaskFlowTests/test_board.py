@@ -70,6 +70,8 @@ def test_only_the_owner_can_end_a_claim(board, action):
     assert not job.claim_lost
     end(next(board.iterjobs()), "w")
     assert board.find_owner(job) is None
+    with pytest.raises(exceptions.NotFound):
+        end(job, "w")
 
 
 @pytest.mark.parametrize("action", ["consume", "trash"])

@@ -9,6 +9,7 @@ from taskflow.conductors import backends
 from taskflow.patterns import linear_flow
 from taskflow.persistence.backends import impl_memory
 from taskflow.utils import persistence_utils
+from taskflow_jobboard.conductor import JobboardConductor
 from waiting import PATIENCE, wait_for
 
 steps, release = [], threading.Event()
@@ -97,3 +98,9 @@ def test_a_failure_of_the_board_does_not_end_the_conductor(board):
     release.set()
     with conducting(board, wait_timeout=0.01):
         assert post(board).wait(PATIENCE) and steps == ["first", "second"]
+
+
+def test_a_job_that_is_abandoned_after_a_failure_is_delayed(board):
+    job = post(board)
+    with mock.patch.object(JobboardConductor, "_dispatch_job", return_value=False), conducting(board, wait_timeout=600):
+        assert wait_for(lambda: board._client.get(job.uuid).not_before) and board._client.get(job.uuid).claims == 1

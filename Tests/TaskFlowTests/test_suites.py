@@ -60,7 +60,8 @@ class Conductors:
         persistence = impl_memory.MemoryBackend()
         board = new_board(self, persistence)
         conductor = conductors.fetch(self.kind, "testing", board, persistence=persistence, **self.conductor_kwargs)
-        parts = {"board": board, "persistence": persistence, "conductor": conductor, "client": board._client}
+        # Older versions also close a client, and ask whether it is connected.
+        parts = {"board": board, "persistence": persistence, "conductor": conductor, "client": board}
         return test_conductors.ComponentBundle(*(parts[name] for name in test_conductors.ComponentBundle._fields))
 
 

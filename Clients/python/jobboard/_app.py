@@ -128,9 +128,9 @@ class Task(Generic[_P, _R]):
 
     def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
         """The same task with other options for its jobs."""
-        if (tags := options.get("tags")) is not None and not isinstance(tags, str):
-            options["tags"] = tuple(tags)
-        option_fields(options)
+        if "tags" in (fields := option_fields(options)):
+            # They may have come from an iterator.
+            options["tags"] = fields["tags"]
         other = copy.copy(self)
         other.board = self.board if board is None else board
         other._options = self._options | options

@@ -61,7 +61,8 @@ def _load(target: str) -> App:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    arguments = sys.argv[1:] if arguments is None else arguments
+    # Children start as this process did, so that interpreter options and gevent's patching apply to them too.
+    again = sys.orig_argv[1:] if arguments is None else ["-m", "jobboard", *arguments]
     options = _parser().parse_args(arguments)
     if options.url is not None:
         # Also for other clients that the tasks create.
@@ -75,7 +76,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         # After the import, so that the app's own configuration wins.
         logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
         logging.getLogger("jobboard").setLevel(options.log_level.upper())
-        return command.work(app, options, [sys.executable, "-m", "jobboard", *arguments])
+        return command.work(app, options, [sys.executable, *again])
     except JobboardError as error:
         print(f"jobboard-worker: {error}", file=sys.stderr)
         return UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID

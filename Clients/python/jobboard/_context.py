@@ -20,6 +20,8 @@ _P = ParamSpec("_P")
 class Retry(Exception):
     """Raise it in a task to run the job again after `delay`, without counting a failure."""
 
+    delay: values.Duration = 1
+
     def __init__(self, delay: values.Duration = 1) -> None:
         values.milliseconds(delay, "delay")
         super().__init__(delay)

@@ -3,36 +3,47 @@
 from __future__ import annotations
 
 import threading
+from dataclasses import dataclass
 
-from jobboard import Claim
+from jobboard import Claim, Session
 from jobboard._core.forking import PerProcess
 
 # Lost claims stay, so that their owner doesn't borrow the fence of a newer claim. This bounds them.
 _MOST_CLAIMS = 20_000
 
 
+@dataclass
+class Record:
+    """One claim, shared by the job object and the tables."""
+
+    claim: Claim
+    #: None for a claim with an expiry.
+    session: Session | None
+    has_ended: bool = False
+
+
 class Claims:
     """The latest claim of each job. A forked child has none."""
 
     def __init__(self) -> None:
-        self._state: PerProcess[tuple[threading.Lock, dict[tuple[str, str], Claim]]] = PerProcess(lambda: (threading.Lock(), {}))
+        self._state: PerProcess[tuple[threading.Lock, dict[tuple[str, str], Record]]] = PerProcess(lambda: (threading.Lock(), {}))
 
-    def get(self, board: str, uuid: str) -> Claim | None:
+    def get(self, board: str, uuid: str) -> Record | None:
         return self._state.get()[1].get((board, uuid))
 
-    def add(self, claim: Claim) -> None:
-        lock, claims = self._state.get()
+    def add(self, record: Record) -> None:
+        (lock, records), key = self._state.get(), (record.claim.board, record.claim.uuid)
         with lock:
-            claims.pop((claim.board, claim.uuid), None)
-            claims[claim.board, claim.uuid] = claim
-            if len(claims) > _MOST_CLAIMS:
-                del claims[next(iter(claims))]
+            records.pop(key, None)
+            records[key] = record
+            if len(records) > _MOST_CLAIMS:
+                del records[next(iter(records))]
 
-    def remove(self, claim: Claim) -> None:
-        lock, claims = self._state.get()
+    def remove(self, record: Record) -> None:
+        (lock, records), key = self._state.get(), (record.claim.board, record.claim.uuid)
         with lock:
-            if claims.get((claim.board, claim.uuid)) == claim:
-                del claims[claim.board, claim.uuid]
+            if records.get(key) is record:
+                del records[key]
 
 
 #: Octavia extends claims through a second board object.

@@ -126,7 +126,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         while True:
             rest = max(end - time.monotonic(), 0)
             wait = min(rest, _SLICE)
-            yield self._connection().using(timeout=min(self._timeout, max(rest, 1))), wait
+            yield self._connection().using(timeout=min(self._timeout, max(rest - wait, 1))), wait
             if time.monotonic() >= end:
                 return
 
@@ -217,16 +217,17 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         return None
 
     def _remember(self, job: base.Job, claimed: jobboard.Job, session: jobboard.Session | None) -> None:
-        claim = jobboard.Claim(claimed.board, claimed.uuid, claimed.owner or "", claimed.fence or 0)
+        record = _claims.Record(jobboard.Claim(claimed.board, claimed.uuid, claimed.owner or "", claimed.fence or 0), session)
         if isinstance(job, JobboardJob):
-            job._claim, job._session = claim, session
-        self._claims.add(claim)
-        _claims.of_process.add(claim)
+            job._record = record
+        self._claims.add(record)
+        _claims.of_process.add(record)
 
-    def _claim_of(self, job: base.Job) -> jobboard.Claim | None:
+    def _record_of(self, job: base.Job) -> _claims.Record | None:
         """The nearest record wins, so that a newer claim elsewhere in the process doesn't lend its fence to an older one."""
-        own, board = job._claim if isinstance(job, JobboardJob) else None, self._client.board
-        return own or self._claims.get(board, job.uuid) or _claims.of_process.get(board, job.uuid)
+        own, key = job._record if isinstance(job, JobboardJob) else None, (self._client.board, job.uuid)
+        records = own, self._claims.get(*key), _claims.of_process.get(*key)
+        return next((record for record in records if record and not record.has_ended), None)
 
     def register_entity(self, entity: Any) -> None:
         details = json.loads(jsonutils.dumps(entity.metadata))
@@ -238,13 +239,12 @@ class JobboardJobBoard(base.NotifyingJobBoard):
     def _end(self, action: str, end: Callable[[jobboard.Claim], object], job: base.Job, who: str) -> None:
         _check_who(who)
         self._open_session()
-        known = self._claim_of(job)
+        known = self._record_of(job)
         # Without a fence the server would go by the name alone, and let anyone trash an unclaimed job.
         with translated(f"{action} job {job.uuid}"):
-            end(jobboard.Claim(self._client.board, job.uuid, who, known.fence if known else 0))
-        if isinstance(job, JobboardJob):
-            job._claim = None
+            end(jobboard.Claim(self._client.board, job.uuid, who, known.claim.fence if known else 0))
         if known is not None:
+            known.has_ended = True
             self._claims.remove(known)
             _claims.of_process.remove(known)
 
@@ -252,7 +252,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         self._end("consume", self._client.consume, job, who)
 
     def abandon(self, job: base.Job, who: str) -> None:
-        self._end("abandon", self._client.abandon, job, who)
+        delay = job._retry_delay if isinstance(job, JobboardJob) else None
+        self._end("abandon", lambda claim: self._client.abandon(claim, delay=delay), job, who)
 
     def trash(self, job: base.Job, who: str) -> None:
         self._end("trash", self._client.trash, job, who)

@@ -40,6 +40,9 @@ class JobboardConductor(impl_nonblocking.NonBlockingConductor):
         return [*listeners, _ClaimListener(engine, job, self._jobboard, self._name)]  # type: ignore[no-untyped-call]
 
     def _on_job_done(self, job: JobboardJob, fut: Future[bool]) -> None:
+        if not self._wait_timeout.is_stopped():
+            # Otherwise a job that fails on a storage outage would come straight back to the waiting claim.
+            job._retry_delay = self._wait_timeout.value
         try:
             super()._on_job_done(job, fut)  # type: ignore[no-untyped-call]
         finally:

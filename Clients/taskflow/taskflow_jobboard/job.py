@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 import jobboard
 from taskflow import exceptions, states
 from taskflow.jobs import base
+from taskflow_jobboard._claims import Record
 from taskflow_jobboard._errors import translated
 
 if TYPE_CHECKING:
@@ -33,8 +34,9 @@ class JobboardJob(base.Job):
         self._board: JobboardJobBoard = board
         self._posted = job
         #: The claim that was made through this object.
-        self._claim: jobboard.Claim | None = None
-        self._session: jobboard.Session | None = None
+        self._record: Record | None = None
+        #: Seconds until it can be claimed again if it is abandoned through this object.
+        self._retry_delay: float | None = None
         #: Answers the next read of `state`, which is the iterator's.
         self._listed_state: str | None = None
 
@@ -71,13 +73,14 @@ class JobboardJob(base.Job):
     @property
     def fence(self) -> int | None:
         """The number of this process's claim, which increases with every claim; None if it has none."""
-        claim = self._board._claim_of(self)
-        return claim.fence if claim else None
+        record = self._board._record_of(self)
+        return record.claim.fence if record else None
 
     @property
     def claim_lost(self) -> bool:
         """Whether heartbeats have shown that the claim made through this object is gone. It makes no request."""
-        return self._claim is not None and self._session is not None and not self._session.holds(self._claim)
+        record = self._record
+        return bool(record and record.session and not record.has_ended and not record.session.holds(record.claim))
 
     def wait(
         self,
@@ -108,12 +111,12 @@ class JobboardJob(base.Job):
 
     def extend_expiry(self, expiry: float) -> bool:
         """Restarts the lease of this process's claim. False if it has none. A claim without `expiry` never gets a lease."""
-        client, claim = self._board._connection(), self._board._claim_of(self)
-        if claim is None:
+        client, record = self._board._connection(), self._board._record_of(self)
+        if record is None:
             return False
         with translated(f"extend the claim of job {self.uuid}"):
             try:
-                client.extend(claim, expiry)
+                client.extend(record.claim, expiry)
             except (jobboard.errors.ClaimLost, jobboard.errors.NotFound):
                 return False
         return True

@@ -13,14 +13,14 @@ from urllib.parse import urlencode
 
 from jobboard._core import values
 from jobboard._core.cluster import Cluster
-from jobboard.errors import InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
+from jobboard.errors import Internal, InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
 
 T = TypeVar("T")
 log = logging.getLogger("jobboard")
 
 #: Long waits are made in slices, so that a silent node is noticed.
 WAIT_SLICE = 10.0
-TRANSIENT = (Unavailable, Overloaded, Moved)
+TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 
 
 @dataclass
@@ -134,7 +134,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             return _answer(node, request, reply)
         except TRANSIENT as error:
             errors[node] = error
-            request.was_repeated |= error.outcome != "not_applied"
+            request.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
             log.debug("a request to %s failed: %s", node, error)
         except JobboardError as error:
             if request.was_repeated and request.method != "GET" and request.key is None:
@@ -170,7 +170,7 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
             return data
         if isinstance(error := data.get("error"), dict) and "code" in error:
             raise JobboardError.from_json(error)
-    if reply.status in (408, 429, 502, 503, 504):
+    if reply.status in (408, 429) or reply.status >= 500:
         raise Unavailable(f"HTTP status {reply.status} from a proxy", "unknown")
     raise JobboardError(f"{node} sent HTTP status {reply.status} without a jobboard answer; is it a node's HTTP port?", "unknown")
 

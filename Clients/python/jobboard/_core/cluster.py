@@ -4,7 +4,8 @@ import copy
 import math
 import os
 import socket
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from urllib.parse import urlsplit
 from weakref import WeakSet
 
@@ -73,9 +74,16 @@ class Cluster:
         other._set(self.board if board is None else board, self.timeout if timeout is None else timeout)
         return other
 
-    def forget(self, claim: Claim | Job) -> None:
-        """If the claim still exists, its session's heartbeats will abandon it."""
+    @contextmanager
+    def ending(self, claims: Sequence[Claim | Job]) -> Iterator[list[Claim | Job]]:
+        """Forgets the claims after the block, except those that it adds to the list. Heartbeats abandon any that survive."""
         with Ledger.registry.get():
             ledgers = list(self.ledgers.get())
+        kept: list[Claim | Job] = []
         for ledger in ledgers:
-            ledger.forget(claim)
+            ledger.start_ending(claims)
+        try:
+            yield kept
+        finally:
+            for ledger in ledgers:
+                ledger.stop_ending(claims, {claim.fence for claim in kept})

@@ -11,14 +11,16 @@ from jobboard._core import calls, jobs, values
 from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
-from jobboard._core.posts import NewJob
+from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.values import Duration
-from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, TooLarge
+from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, JobboardError, NotFound, ReadOnly, TooLarge
 from jobboard.models import Claim, Job
 
 _MOST_ENDINGS = 1024
 _MOST_BYTES = 1 << 20
 _CLAIM_IS_OVER = (ClaimLost, NotFound)
+#: The result or a follow-up job is not acceptable, and the claim still stands.
+REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly)
 
 
 class Ending:
@@ -41,7 +43,7 @@ class Ending:
 
 class Consume(Ending):
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = [job.encode() for job in post]
+        follow_ups = [job.encode() for job in new_jobs(post, "post")]
         encoded = {
             "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
             "post": values.encode_array(follow_ups) if follow_ups else None,
@@ -60,24 +62,17 @@ class Trash(Ending):
         super().__init__(claim, "trash", {"reason": values.failure_text(reason)}, {})
 
 
-def _keeps_claim(error: BaseException | None) -> bool:
-    """After a refusal of what was sent, the owner can still end its claim differently."""
-    return isinstance(error, JobboardError) and not isinstance(error, _CLAIM_IS_OVER + calls.TRANSIENT)
-
-
 def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
     path = f"{jobs.path(cluster, ending.claim)}/{ending._action}"
     request = Request("POST", path, credential(ending.claim) | dict(ending._fields), ending._encoded)
-    keeps_claim = False
-    try:
-        return (yield from calls.send(cluster, request))
-    except JobboardError as error:
-        keeps_claim = _keeps_claim(error)
-        if not ending._is_settled_by(error, request.was_repeated):
-            raise
-    finally:
-        if not keeps_claim:
-            cluster.forget(ending.claim)
+    with cluster.ending([ending.claim]) as kept:
+        try:
+            return (yield from calls.send(cluster, request))
+        except JobboardError as error:
+            if isinstance(error, REFUSALS):
+                kept.append(ending.claim)
+            if not ending._is_settled_by(error, request.was_repeated):
+                raise
 
 
 def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> Call[Job]:
@@ -122,13 +117,10 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
         batches.append((who, []))
     result = Finished()
     end = time.monotonic() + cluster.timeout
-    try:
+    with cluster.ending([ending.claim for ending in endings]) as kept:
         for index, (owner, batch) in enumerate(batches):
             yield from _finish_batch(cluster, owner, batch, claim if index == len(batches) - 1 else None, result, end)
-    finally:
-        for ending in endings:
-            if not _keeps_claim(result.errors.get(ending)):
-                cluster.forget(ending.claim)
+        kept += [ending.claim for ending, error in result.errors.items() if isinstance(error, REFUSALS)]
     return result
 
 

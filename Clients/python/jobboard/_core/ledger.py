@@ -23,6 +23,8 @@ class Ledger:
         self.expires = expires
         self._lock = threading.Lock()
         self._jobs: dict[int | None, Job] = {}
+        #: Fences that their owner is ending, so a heartbeat that lacks them shows no loss.
+        self._ending: set[int | None] = set()
         #: Fences that the last heartbeat named and that no answer has brought.
         self._unknown: set[int] = set()
         #: Fences that were abandoned for that reason, oldest first. Their answer may still arrive.
@@ -44,11 +46,19 @@ class Ledger:
             self._jobs.update((job.fence, job) for job in kept)
             return kept
 
-    def forget(self, claim: Claim | Job) -> None:
+    def start_ending(self, claims: Iterable[Claim | Job]) -> None:
         with self._lock:
-            job = self._jobs.get(claim.fence)
-            if job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner):
-                del self._jobs[claim.fence]
+            for claim in claims:
+                job = self._jobs.get(claim.fence)
+                if job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner):
+                    self._ending.add(claim.fence)
+
+    def stop_ending(self, claims: Iterable[Claim | Job], kept: set[int | None]) -> None:
+        with self._lock:
+            fences = self._ending.intersection(claim.fence for claim in claims)
+            self._ending -= fences
+            for fence in fences - kept:
+                self._jobs.pop(fence, None)
 
     def fences(self) -> set[int | None]:
         with self._lock:
@@ -60,7 +70,8 @@ class Ledger:
         `known`: the fences from before the heartbeat was sent. The heartbeat may be older than any other claim.
         """
         with self._lock:
-            lost = [self._jobs.pop(fence) for fence in known.difference(heartbeat["fences"]) if fence in self._jobs]
+            missing = known.difference(heartbeat["fences"], self._ending)
+            lost = [self._jobs.pop(fence) for fence in missing if fence in self._jobs]
             unknown = [claim for claim in heartbeat.get("claims", ()) if claim["fence"] not in self._jobs]
             strays = [claim for claim in unknown if claim["fence"] in self._unknown]
             self._unknown = {claim["fence"] for claim in unknown}

@@ -37,6 +37,12 @@ class JobOptions(TypedDict, total=False):
     traceparent: str | None
 
 
+def _book(book: Book) -> dict[str, str]:
+    if not isinstance(book, Book):
+        raise InvalidArgument(f"book must be a jobboard.Book; got {book!r}")
+    return {"uuid": values.uuid_text(book.uuid), "name": book.name}
+
+
 _DURATIONS = ("delay", "expires_after", "lease", "key_for")
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
@@ -44,7 +50,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "not_before": lambda time: values.timestamp(time, "not_before"),
     "key_until": lambda end: end if isinstance(end, str) else values.timestamp(end, "key_until"),
     "tags": values.strings,
-    "book": lambda book: {"uuid": values.uuid_text(book.uuid), "name": book.name},
+    "book": _book,
 }
 
 
@@ -76,6 +82,13 @@ class NewJob:
         return f"<NewJob {self.fields['name']}>"
 
 
+def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
+    checked = list(jobs) if isinstance(jobs, Iterable) else None
+    if checked is None or not all(isinstance(job, NewJob) for job in checked):
+        raise InvalidArgument(f"{what} takes a list of NewJob; for a task, use task.job(...)")
+    return checked
+
+
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
     """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set."""
     return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
@@ -83,9 +96,7 @@ def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[Job
 
 def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str | None = None) -> Call[list[Job]]:
     """Posts up to 4,096 jobs, or 4 MiB, atomically. A repeated call with the same `idempotency_key` has no effect."""
-    jobs = list(jobs)
-    if not all(isinstance(job, NewJob) for job in jobs):
-        raise InvalidArgument("post_many takes a list of NewJob")
+    jobs = new_jobs(jobs, "post_many")
     if not jobs:
         return []
     key = idempotency_key

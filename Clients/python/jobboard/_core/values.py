@@ -88,7 +88,10 @@ def word(value: str) -> str:
 
 def strings(value: str | Iterable[str]) -> list[str]:
     """A single string is one item, not its characters."""
-    return [value] if isinstance(value, str) else list(value)
+    items = list(value) if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    if not all(isinstance(item, str) for item in items):
+        raise InvalidArgument(f"expected a string or a list of strings; got {value!r}")
+    return items
 
 
 def words(value: str | Iterable[str] | None) -> list[str] | None:

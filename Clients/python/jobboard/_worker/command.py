@@ -9,6 +9,7 @@ import signal
 import threading
 import time
 from collections.abc import Sequence
+from typing import Any
 
 from jobboard._app import App
 from jobboard._worker.supervisor import PARENT_VARIABLE, supervise
@@ -45,7 +46,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")
     add("--who", metavar="NAME", help="the owner of its claims (default: host name and process id)")
     add("--ttl", type=duration, default=30, metavar="TIME", help="how long a dead worker keeps its jobs (default: 30s)")
-    add("--grace", type=duration, default=30, metavar="TIME", help="how long tasks may finish after SIGTERM (default: 30s)")
+    add("--grace", type=duration, default=30, metavar="TIME", help="time for tasks to finish after SIGTERM (default: 30s)")
     add("--until-idle", type=duration, metavar="TIME", help="exit when there has been no job for this long")
 
 
@@ -63,18 +64,23 @@ def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
     )
     parent = os.environ.pop(PARENT_VARIABLE, None)
     if options.processes > 1 and parent is None:
-        return supervise(command, options.processes)
+        return supervise(command, options.processes, until_idle=options.until_idle is not None)
     if parent is not None:
         threading.Thread(target=_stop_with_parent, args=(worker, int(parent)), daemon=True).start()
-    interrupts = 0
+    interrupts, pid = 0, os.getpid()
 
     def stop(number: int, _: object) -> None:
         nonlocal interrupts
+        if os.getpid() != pid:
+            # A task has forked this process.
+            signal.signal(number, previous[number])
+            signal.raise_signal(number)
+            return
         # SIGTERM can arrive twice, from systemd and from the parent.
         interrupts += number == signal.SIGINT
         worker.stop(now=interrupts > 1)
 
-    previous = {number: signal.signal(number, stop) for number in (signal.SIGTERM, signal.SIGINT)}
+    previous: dict[int, Any] = {number: signal.signal(number, stop) for number in (signal.SIGTERM, signal.SIGINT)}
     try:
         worker.run()
     finally:

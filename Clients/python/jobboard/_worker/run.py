@@ -89,6 +89,13 @@ class Run:
         return ending or Consume(self.job)
 
     def _raised(self, error: BaseException) -> Ending:
+        try:
+            return self._ending_for(error)
+        except Exception as another:
+            # The exception is the user's, and may be broken in any way.
+            return Abandon(self.job, failure=f"{type(error).__name__} could not be handled: {another}")
+
+    def _ending_for(self, error: BaseException) -> Ending:
         job = self.job
         if isinstance(error, KeyboardInterrupt):
             self.interrupt = error

@@ -17,7 +17,7 @@ PARENT_VARIABLE = "JOBBOARD_WORKER_PARENT"
 INVALID, UNAVAILABLE = 2, 5
 
 
-def supervise(command: Sequence[str], count: int) -> int:
+def supervise(command: Sequence[str], count: int, *, until_idle: bool) -> int:
     is_stopping, status, crashes, last_crash = False, 0, 0, 0.0
     children: list[subprocess.Popen[bytes]] = []
 
@@ -47,7 +47,7 @@ def supervise(command: Sequence[str], count: int) -> int:
             if child.returncode in (INVALID, UNAVAILABLE):
                 status = child.returncode
                 stop(signal.SIGTERM)
-            elif child.returncode and not is_stopping:
+            elif (child.returncode or not until_idle) and not is_stopping:
                 crashes, last_crash = crashes + 1 if now - last_crash < 60 else 1, now
                 how = f"signal {-child.returncode}" if child.returncode < 0 else f"exit code {child.returncode}"
                 log.error("worker process %d ended with %s; starting another", child.pid, how)

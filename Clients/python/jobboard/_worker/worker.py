@@ -13,7 +13,7 @@ from jobboard._context import Context
 from jobboard._core import calls, values
 from jobboard._core.claims import Boards
 from jobboard._core.cluster import default_name
-from jobboard._core.endings import Abandon, Consume, Ending
+from jobboard._core.endings import REFUSALS, Abandon, Consume, Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker.run import Run, log
@@ -185,6 +185,7 @@ class _Shift:
 
     def _claim_jobs(self) -> None:
         until_idle, failures, is_registered = self._worker._until_idle, 0, False
+        last_job = time.monotonic()
         while True:
             with self._lock:
                 while not self._free and not self._is_over:
@@ -197,15 +198,17 @@ class _Shift:
             if until_idle is None:
                 wait = calls.WAIT_SLICE
             else:
-                # While jobs run, the wait must be short, since the idle time only starts with the next one.
-                wait = until_idle if was_idle else min(max(until_idle / 4, 0.02), 1)
+                # The idle time can only start with the next claim, so a wait beside running jobs grows with their age.
+                wait = until_idle if was_idle else min(max((time.monotonic() - last_job) / 2, 0.02), 1)
             try:
                 if not is_registered:
                     self._register()
                     is_registered = True
                 jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards)
-            except (*calls.TRANSIENT, SessionExpired) as error:
-                if self._is_stopping or (until_idle is not None and was_idle):
+            except JobboardError as error:
+                # A proxy may answer anything while it is being reconfigured. At the start, that means a wrong URL.
+                may_pass = isinstance(error, (*calls.TRANSIENT, SessionExpired)) or (is_registered and error.outcome == "unknown")
+                if not may_pass or self._is_stopping or (until_idle is not None and was_idle):
                     raise
                 log.warning("can't claim jobs, retrying: %s", error)
                 failures += 1
@@ -213,6 +216,8 @@ class _Shift:
                 continue
             finally:
                 self._take(jobs, count)
+            if jobs:
+                last_job = time.monotonic()
             if failures:
                 log.info("the cluster answers again")
                 failures = 0
@@ -225,7 +230,7 @@ class _Shift:
         boards = list(self._worker._boards)
         details = {"host": socket.gethostname(), "pid": os.getpid(), "boards": boards, "concurrency": self._worker._concurrency}
         self._session.register("worker", self._who, details, board=boards[0] if len(boards) == 1 else None)
-        log.info("%s works on %s with %d slots", self._who, ", ".join(boards), self._worker._concurrency)
+        log.info("%s is serving %s with %d slots", self._who, ", ".join(boards), self._worker._concurrency)
 
     def _report_endings(self) -> None:
         while True:
@@ -259,7 +264,8 @@ class _Shift:
                 log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
             return None
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
-        if isinstance(ending, Abandon) and ending._fields["delay_ms"] is None:
-            self._client._cluster.forget(job)
+        if isinstance(error, REFUSALS) and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
+            return Abandon(job, failure=f"the cluster refused the outcome: {error}")
+        # Leave it to the heartbeats to abandon the job.
+        with self._client._cluster.ending([job]):
             return None
-        return Abandon(job, failure=f"the cluster refused the outcome: {error}")
