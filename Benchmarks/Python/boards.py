@@ -21,7 +21,8 @@ from taskflow.jobs import backends
 TTL = 10
 _CONFS: dict[str, dict[str, Any]] = {
     "jobboard": {"hosts": servers.JOBBOARD_URLS, "ttl": TTL},
-    "zookeeper": {"hosts": servers.ZOOKEEPER_HOSTS, "timeout": TTL},
+    # The check of its version needs a command that these servers don't allow.
+    "zookeeper": {"hosts": servers.ZOOKEEPER_HOSTS, "timeout": TTL, "check_compatible": False},
     "redis": {"host": "127.0.0.1", "port": servers.REDIS_PORT},
 }
 

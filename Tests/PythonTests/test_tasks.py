@@ -39,7 +39,7 @@ def test_a_job_is_its_name_and_arguments_and_its_result_the_return_value(app, jo
     with pytest.raises(TimeoutError, match="is a worker running"):
         handle.result(timeout=0)
     job_board.run_until_idle(app)
-    assert handle.result() == resize("cat.png", task=1, self=2)
+    assert job_board.client.get(handle).result == handle.result() == resize("cat.png", task=1, self=2)
     assert job_board.client.get(foreign).result == {"file": "dog.png", "width": 1}
 
 
@@ -49,6 +49,10 @@ def test_mistakes_are_refused_before_anything_is_posted(app, direct):
 
     with pytest.raises(TypeError, match=r"add\(\): missing a required argument: 'b'"):
         add.post(a=1)
+    with pytest.raises(TypeError, match="unexpected keyword argument 'c'"):
+        add.post(a=1, c=2)
+    with pytest.raises(errors.InvalidArgument, match="a board's name must"):
+        add.using(board="my board")
     with pytest.raises(TypeError, match="unknown job option 'retries'"):
         add.using(retries=3)
     with pytest.raises(errors.InvalidArgument, match="both named 'add'"):

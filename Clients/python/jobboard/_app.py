@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, ov
 
 from jobboard._client import Client
 from jobboard._context import Context, Reject, running
+from jobboard._core.jobs import Handle
 from jobboard._core.posts import JobOptions, NewJob, option_fields
-from jobboard._core.values import Duration
+from jobboard._core.values import Duration, board_name
 from jobboard.errors import InvalidArgument, JobFailed
 from jobboard.models import Job
 
@@ -31,11 +32,13 @@ class App:
 
     #: Set by `jobboard.testing`: every app and task then uses this client and its board.
     _redirect: ClassVar[Client | None] = None
+    #: Added to the log line for a job whose name is unknown.
+    _unknown_advice = ""
 
     def __init__(self, board: str | None = None, *, urls: str | Iterable[str] | None = None, timeout: Duration = 10) -> None:
         self.tasks: dict[str, Task[..., Any]] = {}
         self._middleware: list[Middleware] = []
-        self._urls, self._board, self._timeout = urls, board, timeout
+        self._urls, self._board, self._timeout = urls, None if board is None else board_name(board), timeout
         self._client: Client | None = None
         self._async_client: AsyncClient | None = None
 
@@ -78,7 +81,7 @@ class App:
         """Registers a function under its name. The options are defaults for its jobs; `max_failures` is 20 unless set."""
 
         def register(function: Callable[_P, _R]) -> Task[_P, _R]:
-            task = Task(self, function, name, board).using(max_failures=20).using(**options)
+            task = Task(self, function, name).using(board=board, max_failures=20).using(**options)
             if (other := self.tasks.get(task.name)) is not None and other.origin != task.origin:
                 raise InvalidArgument(f"{task.origin} and {other.origin} are both named {task.name!r}; set name= on one")
             self.tasks[task.name] = task
@@ -103,11 +106,12 @@ class App:
 class Task(Generic[_P, _R]):
     """A function that can be posted. Its job has its name, and the arguments as details."""
 
-    def __init__(self, app: App, function: Callable[_P, _R], name: str | None, board: str | None) -> None:
+    def __init__(self, app: App, function: Callable[_P, _R], name: str | None) -> None:
         if not callable(function):
             raise TypeError(f"a task must be a function; to name it, write @app.task(name={function!r})")
         functools.update_wrapper(self, function, updated=())
-        self.app, self.function, self.board = app, function, board
+        self.app, self.function = app, function
+        self.board: str | None = None
         self.name: str = function.__name__ if name is None else name
         self.origin = f"{function.__module__}.{getattr(function, '__qualname__', self.name)}"
         self._options: JobOptions = {}
@@ -132,13 +136,15 @@ class Task(Generic[_P, _R]):
             # They may have come from an iterator.
             options["tags"] = fields["tags"]
         other = copy.copy(self)
-        other.board = self.board if board is None else board
+        other.board = self.board if board is None else board_name(board)
         other._options = self._options | options
         return other
 
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
         """The job that `post` would post, for `Client.post_many`."""
         try:
+            # This reports a misspelled argument as unexpected, rather than the intended one as missing.
+            self._signature.bind_partial(*args, **kwargs)
             details = self._signature.bind(*args, **kwargs).arguments
         except TypeError as error:
             raise TypeError(f"{self.name}(): {error}") from None
@@ -162,7 +168,7 @@ class Task(Generic[_P, _R]):
         return f"<Task {self.name}>"
 
 
-class JobHandle:
+class JobHandle(Handle):
     """A posted job. `job` is its state when it was last read."""
 
     def __init__(self, app: App, job: Job) -> None:

@@ -74,7 +74,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         if not app.tasks and type(app) is App:
             raise InvalidArgument(f"{options.app} has no tasks; import the modules that define them")
         # After the import, so that the app's own configuration wins.
-        logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+        logging.basicConfig(format=command.LOG_FORMAT)
         logging.getLogger("jobboard").setLevel(options.log_level.upper())
         return command.work(app, options, [sys.executable, *again])
     except JobboardError as error:

@@ -64,7 +64,7 @@ class Cluster:
 
     def _set(self, board: str, timeout: values.Duration) -> None:
         self.board = board
-        self.path = f"/v1/boards/{values.segment(board, 'board')}"
+        self.path = f"/v1/boards/{values.board_name(board)}"
         self.timeout = values.seconds(timeout, "timeout")
         if not 0 < self.timeout < math.inf:
             raise InvalidArgument("timeout must be above 0 and finite")

@@ -18,13 +18,22 @@ from jobboard.models import Claim, Explanation, History, Job, JobPage
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+
+class Handle:
+    """Stands for its job."""
+
+    job: Job
+
+
 #: A job, or the uuid of a job on the client's board.
-JobRef = Job | Claim | str | UUID
+JobRef = Job | Claim | Handle | str | UUID
 
 
 def path(cluster: Cluster, job: JobRef, any_board: bool = False) -> str:
+    if isinstance(job, Handle):
+        job = job.job
     if isinstance(job, Job | Claim):
-        return f"/v1/boards/{values.segment(job.board, 'board')}/jobs/{values.uuid_text(job.uuid)}"
+        return f"/v1/boards/{values.board_name(job.board)}/jobs/{values.uuid_text(job.uuid)}"
     return f"{'/v1' if any_board else cluster.path}/jobs/{values.uuid_text(job)}"
 
 

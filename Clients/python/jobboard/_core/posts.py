@@ -104,9 +104,11 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     if key is None and any("key" in job.fields for job in jobs):
         key = new_key()
     uuids = [None if key is not None else str(uuid4()) for _ in jobs]
-    body = values.encode_array(job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True))
+    items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
+    # An error about a single job then names its key without an index.
+    body = values.encode_array(items) if len(items) > 1 else items[0]
     answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key))
-    posted = [Job.from_json(job) for job in answer["jobs"]]
+    posted = [Job.from_json(job) for job in answer.get("jobs", [answer])]
     # A job that our own earlier attempt posted is not a duplicate to the caller.
     return [
         dataclasses.replace(job, duplicate=False) if job.duplicate and job.uuid == uuid else job

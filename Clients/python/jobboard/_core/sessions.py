@@ -155,7 +155,7 @@ def close(state: SessionState) -> Call[None]:
     state.is_closed = True
     if (ledger := state.ledger) is not None:
         state.end(ledger, None)
-    yield from _close_unclosed(state, min(state.cluster.timeout, 5))
+    yield from _close_unclosed(state, min(state.cluster.timeout, 2))
 
 
 def _close_unclosed(state: SessionState, timeout: float) -> Call[None]:

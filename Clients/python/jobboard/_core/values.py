@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
@@ -17,6 +18,7 @@ Duration = float | timedelta
 
 JSON_BYTES = 256 << 10
 FAILURE_BYTES = 16 << 10
+_BOARD = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,127}")
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
@@ -96,6 +98,13 @@ def strings(value: str | Iterable[str]) -> list[str]:
 
 def words(value: str | Iterable[str] | None) -> list[str] | None:
     return None if value is None else [word(each) for each in strings(value)] or None
+
+
+def board_name(text: str) -> str:
+    if not isinstance(text, str) or not _BOARD.fullmatch(text):
+        rule = "start with a letter or digit, and have at most 128 ASCII letters, digits, '.', '_' and '-'"
+        raise InvalidArgument(f"a board's name must {rule}; got {text!r}")
+    return text
 
 
 def segment(text: str, what: str) -> str:

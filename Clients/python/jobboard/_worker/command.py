@@ -15,6 +15,7 @@ from jobboard._app import App
 from jobboard._worker.supervisor import PARENT_VARIABLE, supervise
 from jobboard._worker.worker import Worker
 
+LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 _UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400}
 
 

@@ -23,7 +23,7 @@ UNKNOWN_DELAY = 10
 class Run:
     def __init__(self, app: App, context: Context) -> None:
         self.context, self.job = context, context.job
-        self._middleware = app._middleware
+        self._middleware, self._advice = app._middleware, app._unknown_advice
         #: Set while a coroutine runs.
         self.cancel: Callable[[], object] | None = None
         #: The handler raised KeyboardInterrupt.
@@ -80,7 +80,7 @@ class Run:
             return self._raised(self._error)
         if self._handler is not None:
             return Abandon(self.job)
-        log.warning("no task is named %r; job %s is delayed by %d s", self.job.name, self.job.uuid, UNKNOWN_DELAY)
+        log.warning("no task is named %r%s; job %s is delayed by %d s", self.job.name, self._advice, self.job.uuid, UNKNOWN_DELAY)
         return Abandon(self.job, delay=UNKNOWN_DELAY)
 
     def _succeeded(self, ending: Ending | None, began: float) -> Ending:
@@ -113,5 +113,7 @@ class Run:
             return Trash(job, reason or None)
         # The first frame is the worker's own.
         frames = error.__traceback__ and error.__traceback__.tb_next
-        log.error("%s %s failed", job.name, job.uuid, exc_info=(type(error), error, frames))
+        count = f"failure {job.failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
+        fate = "goes to the trash" if job.max_failures and job.failures + 1 >= job.max_failures else "will run again"
+        log.error("%s %s failed and %s (%s)", job.name, job.uuid, fate, count, exc_info=(type(error), error, frames))
         return Abandon(job, failure="".join(traceback.format_exception(type(error), error, frames)))

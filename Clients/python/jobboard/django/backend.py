@@ -118,6 +118,8 @@ def _result_record(details: dict[str, Any], value: Any) -> dict[str, Any]:
 
 
 class _Tasks(App):
+    _unknown_advice = " in INSTALLED_APPS or the package of the settings"
+
     def __init__(self, backend: JobboardBackend) -> None:
         super().__init__()
         self._backend = backend

@@ -5,6 +5,7 @@ import logging
 import sys
 from typing import Any
 
+from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
@@ -28,8 +29,12 @@ class Command(BaseCommand):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND jobboard.django.JobboardBackend", returncode=INVALID)
         autodiscover_modules("tasks")
         if not (log := logging.getLogger("jobboard")).hasHandlers():
-            # Django's own handler is silent unless DEBUG is on.
-            logging.basicConfig(format="%(asctime)s %(levelname)s %(name)s: %(message)s")
+            handler = logging.StreamHandler()
+            handler.setFormatter(logging.Formatter(command.LOG_FORMAT))
+            log.addHandler(handler)
+            # Django's own handler prints the lines about tasks only if DEBUG is on.
+            if not settings.DEBUG and not settings.LOGGING:
+                logging.getLogger("django.tasks").addHandler(handler)
             log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
         try:
             status = command.work(backend.app, argparse.Namespace(**options), [sys.executable, *sys.orig_argv[1:]])
