@@ -86,11 +86,12 @@ _OURS = ["-m", "jobboard", "tasks_jobboard"]
 _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads", "8"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
 ALL = [
-    Worker("jobboard, 8 threads", "jobboard", _fill_jobboard, 10_000, _OURS),
+    Worker("jobboard, 8 threads, 8 claimed (default)", "jobboard", _fill_jobboard, 8000, _OURS),
+    Worker("jobboard, 8 threads, 16 claimed", "jobboard", _fill_jobboard, 14_000, [*_OURS, "--prefetch", "8"]),
     Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
-    Worker("dramatiq, 8 threads, 16 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
+    Worker("dramatiq, 8 threads, 16 fetched (default)", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
     Worker("dramatiq, 8 threads, 64 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ, prefetch=64),
-    Worker("rq, 1 process, no forks", "redis", _fill_rq, 1500, ["-m", "rq.cli", "worker", *_RQ]),
-    Worker("rq, 8 processes, no forks", "redis", _fill_rq, 3000, ["-m", "rq.cli", "worker-pool", "-n", "8", *_RQ]),
+    Worker("rq, 1 process, no forks", "redis", _fill_rq, 600, ["-m", "rq.cli", "worker", *_RQ]),
+    Worker("rq, 8 processes, no forks", "redis", _fill_rq, 1500, ["-m", "rq.cli", "worker-pool", "-n", "8", *_RQ]),
     Worker("a plain redis-py loop", "redis", _fill_list, 6000, ["-c", _LOOP]),
 ]

@@ -1,5 +1,7 @@
 """Octavia's own controller and programs. Scripts/check-python runs it, in an environment that has Octavia."""
 
+import os
+import signal
 import subprocess
 import sys
 import sysconfig
@@ -7,6 +9,7 @@ import textwrap
 from pathlib import Path
 
 import pytest
+import jobboard
 from waiting import PATIENCE, wait_for
 
 PROGRAMS = Path(sys.executable).parent
@@ -38,7 +41,12 @@ CONTROLLER = """
 def folder(cluster, tmp_path):
     (tmp_path / "octavia.conf").write_text(
         textwrap.dedent(f"""
+            [DEFAULT]
+            transport_url = fake://
+            [oslo_messaging]
+            topic = octavia_prov
             [task_flow]
+            jobboard_backend_namespace = {tmp_path.name}
             persistence_connection = sqlite:///{tmp_path}/taskflow.db
             jobboard_enabled = True
             jobboard_backend_driver = jobboard_taskflow_driver
@@ -58,9 +66,13 @@ def run(folder, program, *arguments):
 
 
 def test_the_launcher_makes_octavia_accept_the_driver(folder):
-    check = ["octavia-status", "--config-file", "octavia.conf", "upgrade", "check"]
-    assert "Persistence database and Jobboard backend" not in run(folder, *check).stdout.replace("Failed", "")
-    assert "Failure" not in (output := run(folder, "jobboard-octavia", *check).stdout) and "Success" in output, output
+    command = [PROGRAMS / "jobboard-octavia", "octavia-worker", "--config-file", "octavia.conf"]
+    worker = subprocess.Popen(command, cwd=folder, start_new_session=True)
+    try:
+        wait_for(lambda: [entity for entity in jobboard.Client(board=folder.name).entities() if entity.kind == "conductor"])
+    finally:
+        os.killpg(worker.pid, signal.SIGKILL)
+        worker.wait()
     unknown = run(folder, "jobboard-octavia", "pip")
     assert unknown.returncode == 2 and "octavia-worker" in unknown.stderr
 
@@ -71,12 +83,10 @@ def test_the_patch_applies():
 
 
 def test_a_task_three_times_as_long_as_the_time_to_live_runs_once(folder):
-    import jobboard
-
     code = "import slow; slow.controller().run_conductor('{}')"
     conductors = [subprocess.Popen([sys.executable, "-c", code.format(name)], cwd=folder) for name in ("a", "b")]
     try:
-        client = jobboard.Client(board="octavia_jobboard")
+        client = jobboard.Client(board=folder.name)
         wait_for(lambda: len(list(client.entities())) == 2)
         poster = run(folder, "python", "-c", "import slow; slow.controller().run_poster(slow.flow, store={'secret': 'x'})")
         assert poster.returncode == 0, poster

@@ -62,5 +62,7 @@ def main() -> Any:
         print(f"jobboard-octavia: {problem}", file=sys.stderr)
         return 2
     del sys.argv[0]
-    allow_driver()
+    # That one never reads the option, and fails if Octavia's options are registered.
+    if program.name != "octavia-db-manage":
+        allow_driver()
     return program.load()()

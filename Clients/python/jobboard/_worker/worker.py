@@ -23,6 +23,8 @@ from jobboard.models import Job
 
 _MOST_CLAIMS = 1000
 _MOST_BOARDS = 16
+#: Seconds that a report waits for handlers that are still running. Short tasks then share one request.
+_GATHERING = 0.002
 
 
 class Worker:
@@ -163,7 +165,8 @@ class _Shift:
 
     def _done(self, run: Run, ending: Ending) -> None:
         self._endings.append(ending)
-        self._has_endings.notify()
+        if len(self._endings) == 1 or not (self._runners.running or self._runners.waiting):
+            self._has_endings.notify()
         if run.interrupt is not None:
             self._fail(run.interrupt)
         if self._is_stopping:
@@ -240,6 +243,8 @@ class _Shift:
                     self._changed.notify()
                 while not self._endings and not self._is_over:
                     self._has_endings.wait()
+                if self._runners.running:
+                    self._has_endings.wait(_GATHERING)
                 if self._is_over:
                     return
                 endings, self._endings = self._endings, []
