@@ -8,7 +8,9 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -31,9 +33,19 @@ def _open(server: str) -> Any:
     return backends.backend("benchmark", {"board": server, **_CONFS[server]})
 
 
+def _once_known(call: Callable[..., object], job: Any, **options: Any) -> None:
+    """The ZooKeeper backend can forget a new job until its next notification arrives."""
+    for _ in range(1000):
+        with suppress(exceptions.NotFound):
+            call(job, "worker", **options)
+            return
+        time.sleep(0.001)
+    raise RuntimeError(f"{job} is gone")
+
+
 def _claim(server: str, board: Any, job: Any) -> None:
     # Without an expiry, a claim on Redis never ends.
-    board.claim(job, "worker", **({"expiry": TTL} if server == "redis" else {}))
+    _once_known(board.claim, job, **({"expiry": TTL} if server == "redis" else {}))
 
 
 @dataclass
@@ -48,7 +60,7 @@ class Board:
             while not stop.is_set():
                 job = board.post("job", details={"number": counts[thread]})
                 _claim(self.server, board, job)
-                board.consume(job, "worker")
+                _once_known(board.consume, job)
                 counts[thread] += 1
 
         with _open(self.server) as board, ThreadPoolExecutor(threads) as pool:
@@ -71,7 +83,7 @@ class Board:
 
             def claims() -> bool:
                 try:
-                    _claim(self.server, board, job)
+                    board.claim(job, "successor")
                 except exceptions.UnclaimableJob:
                     return False
                 return True
