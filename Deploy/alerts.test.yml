@@ -103,3 +103,22 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, node: "1", severity: critical}
             exp_annotations: {summary: "Node 1 can't read the snapshots that it writes, so its log grows until the disk is full."}
+  - interval: 30s
+    input_series:
+      - {series: 'jobboard_repairing{cluster="c", node="1"}', values: "1x130"}
+      - {series: 'jobboard_repairing{cluster="c", node="2"}', values: "0x10 1x120"}
+      - {series: 'jobboard_repairing{cluster="c", node="3"}', values: "0x10 1x120"}
+      - {series: 'jobboard_board_paused{cluster="c", node="1", board="mail", what="claims"}', values: "1x130"}
+      - {series: 'jobboard_board_paused{cluster="c", node="1", board="web", what="claims"}', values: "0x130"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: JobboardMajorityRepairing, exp_alerts: []}
+      - eval_time: 10m
+        alertname: JobboardMajorityRepairing
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Most nodes of cluster c are repairing or waiting to start, and serve nobody."}
+      - eval_time: 62m
+        alertname: JobboardBoardPaused
+        exp_alerts:
+          - exp_labels: {cluster: c, board: mail, severity: warning}
+            exp_annotations: {summary: "Board mail has had a pause for an hour."}

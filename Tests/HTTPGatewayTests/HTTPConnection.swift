@@ -9,7 +9,8 @@ final class HTTPConnection: Sendable {
         var headers: [String: String] = [:]
         var body: [UInt8] = []
 
-        var text: String { String(decoding: body, as: UTF8.self) }
+        /// Without the line feed after JSON.
+        var text: String { String(decoding: body.dropLast(body.suffix(2) == Array("}\n".utf8) ? 1 : 0), as: UTF8.self) }
 
         /// The body as Foundation reads it.
         func json() throws -> [String: Any] {

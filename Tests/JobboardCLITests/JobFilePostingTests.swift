@@ -32,7 +32,8 @@ import Testing
         defer { for file in [path, path + ".bad"] { try? FileManager.default.removeItem(atPath: file) } }
         let answers = Answers(errors)
         let refused = try RefusedLines(path: path + ".bad")
-        let posting = JobFilePosting(path: path, batchSize: 4, send: { _ in try answers.next() }, refused: refused, printer: nil)
+        let posting = JobFilePosting(
+            path: path, batchSize: 4, send: { _, _ in try answers.next() }, refused: refused, printer: nil)
         var failure: CommandFailure?
         do {
             try await posting.run()

@@ -87,7 +87,7 @@ import Testing
         var command = Self.command(["sh", "-c", "printf '%s' \"$X$1\" | od -An -tx1 >&2", "x"])
         command.words.append([0xE9])
         command.environment.append(Array("X=".utf8) + [0xFF, 0xFE])
-        #expect(try await Self.run(command).lastErrorLine == " ff fe e9")
+        #expect(try await Self.run(command).lastErrorLines == " ff fe e9")
     }
 
     @Test func `broken pipes kill a command as usual`() async throws {
@@ -100,7 +100,7 @@ import Testing
         defer { close(file) }
         let result = try await Self.run("ls /proc/self/fd | tr '\\n' ' ' >&2")
         // The fourth descriptor is the folder that `ls` reads.
-        #expect(result.lastErrorLine == "0 1 2 3 ")
+        #expect(result.lastErrorLines == "0 1 2 3 ")
     }
 
     @Test func `a command that ended has ended, whatever it left behind`() async throws {
@@ -117,7 +117,7 @@ import Testing
             thread: thread)
         let result = try await process.run()
         await thread.untilNoneIsLeft()
-        let escaped = try #require(pid_t(result.lastErrorLine))
+        let escaped = try #require(pid_t(result.lastErrorLines))
         #expect(kill(escaped, 0) == 0 && Self.state(of: escaped) == "S")
         kill(escaped, SIGKILL)
     }
@@ -125,13 +125,13 @@ import Testing
     @Test func `what a command leaves behind in its group is ended`() async throws {
         let result = try await Self.run("sleep 3000 & echo $! >&2; exit 0")
         #expect(result.end == .exited(0))
-        let left = try #require(pid_t(result.lastErrorLine))
+        let left = try #require(pid_t(result.lastErrorLines))
         #expect(await Self.untilGone(left))
     }
 
     @Test func `what a command leaves behind and does not heed SIGTERM is killed`() async throws {
         let result = try await Self.run("(trap '' TERM; exec >&- 2>&-; while :; do sleep 1; done) & echo $! >&2; exit 0")
-        let left = try #require(pid_t(result.lastErrorLine))
+        let left = try #require(pid_t(result.lastErrorLines))
         #expect(await Self.untilGone(left))
     }
 
@@ -145,14 +145,14 @@ import Testing
         let limit = Duration.milliseconds(500)
         let result = try await Self.run("sleep 3000 & echo $! >&2; wait", limit: limit)
         #expect(result.stopReason == .ranTooLong)
-        let left = try #require(pid_t(result.lastErrorLine))
+        let left = try #require(pid_t(result.lastErrorLines))
         #expect(try Self.failure(result, limit: limit) == "ran longer than 500ms: \(left)")
         #expect(await Self.untilGone(left))
-        #expect(try await Self.run("exit 0", limit: .seconds(3600)) == .init(end: .exited(0), lastErrorLine: ""))
+        #expect(try await Self.run("exit 0", limit: .seconds(3600)) == .init(end: .exited(0), lastErrorLines: ""))
     }
 
     @Test func `a limit is named as it would be typed`() throws {
-        let result = JobProcess.Result(end: .exited(0), lastErrorLine: "", stopReason: .ranTooLong)
+        let result = JobProcess.Result(end: .exited(0), lastErrorLines: "", stopReason: .ranTooLong)
         #expect(Self.countedFailure(try Self.handler(limit: .seconds(3600)).verdict(result)) == "ran longer than 1h")
     }
 
@@ -188,7 +188,7 @@ import Testing
     @Test func `an end that the system does not tell is no success`() throws {
         // Process 1 is not a child of this process, so its exit status is not available.
         #expect(RunningProcess.End.reaping(1) == .unknown)
-        let result = JobProcess.Result(end: .unknown, lastErrorLine: "")
+        let result = JobProcess.Result(end: .unknown, lastErrorLines: "")
         #expect(Self.countedFailure(try Self.handler().verdict(result)) == "exit status unknown")
     }
 }

@@ -182,9 +182,10 @@ struct Dice: RandomNumberGenerator {
 
     /// One request of each kind, and one write for each kind of command.
     mutating func requests() -> [Request] {
-        let query = JobsQuery(
+        var query = JobsQuery(
             board: text(), filter: filter(), limit: Int(small()),
             cursor: maybe { JobsQuery.Cursor(text: "a0.\($0.number())") })
+        (query.isNewestFirst, query.shortID) = (coin(), maybe { $0.small() })
         let queries: [Query] = [
             .job(board: maybe { $0.text() }, jobID()), .owner(board: text(), jobID()), .jobs(query),
             .count(board: text(), state: maybe { $0.state() }), .boards(from: text(), limit: small()), .board(text()),

@@ -58,6 +58,7 @@ extension JobboardClient {
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }
+        try checkLease(of: job)
         return job
     }
 

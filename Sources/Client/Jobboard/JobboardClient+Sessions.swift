@@ -98,6 +98,12 @@ extension JobboardClient {
         }
     }
 
+    /// The same for a claim with a lease.
+    func checkLease(of job: Job?) throws(JobboardError) {
+        guard idempotencyKey != nil, job?.session != nil else { return }
+        throw JobboardError(.idempotencyKeyReused, "this idempotency key was already used for a session's claim; use a new key")
+    }
+
     /// Announces a worker, so that people see who is there. It is gone with its session.
     /// - Throws: `session_expired`, `invalid_argument`, `too_large`, `overloaded`.
     public func register(_ entity: NewEntity, session: JobSession, timeout: Duration? = nil) async throws(JobboardError) {

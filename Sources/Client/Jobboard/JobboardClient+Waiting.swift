@@ -27,6 +27,7 @@ extension JobboardClient {
         let work = Work.claimNext(claim, wait: wait.clampedNanoseconds)
         let response = try await ask(work, timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
+        try checkLease(of: jobs.first)
         return jobs
     }
 

@@ -14,7 +14,9 @@ package enum NodeTrouble: String, Sendable {
     package init(_ error: JobboardError) {
         if ConnectionTrouble.unreachable.contains(where: { error.message.contains($0) }) {
             self = .unreachable
-        } else if error.code != .unavailable || ConnectionTrouble.ended.contains(where: { error.message.contains($0) }) {
+        } else if error.code != .unavailable
+            || (ConnectionTrouble.ended + [MisdirectedHTTP.serverFound]).contains(where: { error.message.contains($0) })
+        {
             self = .refused
         } else {
             self = .hung

@@ -20,6 +20,8 @@ package struct GatewaySettings: Sendable {
     package var origins: [String] = []
     /// Where the other nodes serve HTTP, by their numbers, as "host:port". The console goes there when this node is gone.
     package var others: [UInt64: String] = [:]
+    /// The HTTP address of the node that the gateway is part of.
+    package var ownHTTP: String?
     package var version = ""
     package var limits = GatewayLimits()
 

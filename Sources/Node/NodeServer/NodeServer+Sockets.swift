@@ -19,6 +19,9 @@ extension NodeServer {
     }
 
     func peerLinks(_ node: any PeerListener) -> [NodeID: PeerLink] {
+        if let reason = network.unreachable {
+            logger.warning("other nodes may be unable to connect", metadata: [LogKey.reason: "\(reason)"])
+        }
         var links: [NodeID: PeerLink] = [:]
         for peer in configuration.nodes where peer.id != own.id {
             links[NodeID(peer.id)] = PeerLink(

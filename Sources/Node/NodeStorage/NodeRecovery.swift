@@ -1,6 +1,7 @@
 package import Consensus
 package import EventLog
 package import NodeEngine
+import WireFormat
 
 /// Restores a node from its data folder: the log, the newest usable snapshot, and the boards as of the last entry that is known
 /// to be committed.
@@ -48,7 +49,7 @@ package struct NodeRecovery {
             start = try Start(found, snapshotService, isAlone: voters.count == 1)
             if start.isEmpty, emptyLog == .unexplained, voters.count > 1 {
                 start.log = nil
-                start.reason = "its log is empty"
+                start.reason = RepairStatus.emptyLog
             }
         }
         do {

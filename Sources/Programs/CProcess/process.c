@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stddef.h>
+#include <sys/auxv.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -97,3 +98,5 @@ int jobboard_pipe(int ends[2]) {
 char **jobboard_environment(void) {
     return environ;
 }
+
+bool jobboard_is_privileged(void) { return getauxval(AT_SECURE) != 0; }

@@ -1,4 +1,5 @@
 package import ArgumentParser
+package import BoardRules
 import Dispatch
 import Logging
 import FoundationEssentials
@@ -41,11 +42,20 @@ package enum CommandMain<Root: AsyncParsableCommand> {
     private static func parse(_ typed: [String]) async throws -> any ParsableCommand {
         try CommandWords(typed, of: Root.self).check(program: Root._commandName)
         let options = try EnvironmentOptions(addedTo: typed, of: Root.self, from: ProcessInfo.processInfo.environment)
-        do {
-            return try await Root.asyncParseAsRoot(options.arguments)
-        } catch {
-            // Help and version are errors, too.
-            throw Root.exitCode(for: error) == .success ? error : options.explained(error)
+        var line = CommandArguments(options.arguments)
+        for option in try line.overridden(in: CommandWords(typed, of: Root.self).command) {
+            Console.note("\(Root._commandName): warning: \(option) is given more than once; only the last one counts")
+        }
+        while true {
+            do {
+                let command = try await Root.asyncParseAsRoot(line.words)
+                guard let short = line.shortID, let naming = command as? any JobNaming else { return command }
+                line.complete(try await naming.job(startingWith: short))
+            } catch {
+                // Help and version are errors, too.
+                guard Root.exitCode(for: error) != .success else { throw error }
+                guard line.respell(after: Root.message(for: error)) else { throw options.explained(error) }
+            }
         }
     }
 
@@ -63,6 +73,11 @@ package enum CommandMain<Root: AsyncParsableCommand> {
         Console.flushNotes()
         exit(failure.status.rawValue)
     }
+}
+
+/// A command that takes a job's id, for which its first 8 digits may stand.
+package protocol JobNaming {
+    func job(startingWith digits: UInt32) async throws -> Job
 }
 
 /// A command whose callers expect other exit codes than the documented ones, also for a wrong command line.

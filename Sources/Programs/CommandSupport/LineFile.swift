@@ -1,7 +1,8 @@
 import Dispatch
 import Glibc
+package import WireFormat
 
-/// Reads a file or standard input line by line, without blocking the threads that run tasks.
+/// Reads a file or standard input as UTF-8 with LF line ends, without blocking the threads that run tasks.
 package struct LineFile: ~Copyable {
     private static let chunkBytes = 256 << 10
     /// In bytes. A longer line can't be a job, whose details have at most 256 KiB.
@@ -9,16 +10,20 @@ package struct LineFile: ~Copyable {
 
     /// The size of a regular file in bytes; nil for anything else.
     package let size: UInt64?
-    /// The number of bytes returned as lines so far, including their newlines.
+    /// The number of bytes read so far.
     package private(set) var consumed: UInt64 = 0
     private let file: Int32
     private var buffer: [UInt8] = []
     private var offset = 0
     private var isAtEnd = false
-    private var hasBegun = false
+    private var decoder: TextDecoder
+    private var endedWithReturn = false
+    /// Whether `tail -n` would see the same lines.
+    package private(set) var isPlain = true
 
     /// - Parameter path: "-" for standard input.
-    package init(_ path: String) throws(CommandFailure) {
+    package init(_ path: String, encoding: TextDecoder.Encoding = .utf8) throws(CommandFailure) {
+        decoder = TextDecoder(otherwise: encoding)
         file = path == "-" ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw .usage("can't read \(path): \(String(cString: strerror(errno)))") }
         var information = stat()
@@ -36,14 +41,12 @@ package struct LineFile: ~Copyable {
         while true {
             if let end = buffer[searched...].firstIndex(of: UInt8(ascii: "\n")) {
                 let line = Array(buffer[offset..<end])
-                consumed += UInt64(end + 1 - offset)
                 offset = end + 1
                 return line
             }
             if isAtEnd {
                 guard offset < buffer.count else { return nil }
                 let line = Array(buffer[offset...])
-                consumed += UInt64(line.count)
                 offset = buffer.count
                 return line
             }
@@ -51,21 +54,29 @@ package struct LineFile: ~Copyable {
             buffer.removeFirst(offset)
             searched = buffer.count
             offset = 0
-            let chunk = try await Self.read(file)
-            isAtEnd = chunk.isEmpty
-            buffer += chunk
-            skipByteOrderMark()
+            buffer += try await nextPiece() ?? []
         }
     }
 
-    /// Skips a byte order mark, with which some editors begin a UTF-8 file.
-    private mutating func skipByteOrderMark() {
-        let mark: [UInt8] = [0xef, 0xbb, 0xbf]
-        guard !hasBegun, buffer.count >= mark.count || isAtEnd else { return }
-        hasBegun = true
-        guard buffer.starts(with: mark) else { return }
-        buffer.removeFirst(mark.count)
-        consumed = UInt64(mark.count)
+    /// The next part of the text, which may be empty; nil after the last. Use either this or `next`.
+    package mutating func nextPiece() async throws(CommandFailure) -> [UInt8]? {
+        guard !isAtEnd else { return nil }
+        let chunk = try await Self.read(file)
+        isAtEnd = chunk.isEmpty
+        consumed += UInt64(chunk.count)
+        let text: [UInt8]
+        do {
+            text = try decoder.decode(chunk, isLast: isAtEnd)
+        } catch {
+            throw .usage(error.message)
+        }
+        if !text.isEmpty, !decoder.isUTF8 { isPlain = false }
+        guard endedWithReturn || text.contains(0x0d) else { return text }
+        return text.compactMap { byte in
+            defer { endedWithReturn = byte == 0x0d }
+            if endedWithReturn, byte != 0x0a { isPlain = false }
+            return byte == 0x0d ? 0x0a : byte == 0x0a && endedWithReturn ? nil : byte
+        }
     }
 
     /// Reads on a thread that may block, since standard input can take its time.

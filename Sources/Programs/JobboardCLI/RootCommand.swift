@@ -28,8 +28,7 @@ struct RootCommand: AsyncParsableCommand {
                 subcommands: [
                     PostCommand.self, ListCommand.self, ShowCommand.self, ClaimCommand.self, ExtendCommand.self,
                     AbandonCommand.self, ConsumeCommand.self, OwnerCommand.self, HistoryCommand.self, CountCommand.self,
-                    ExplainCommand.self,
-                    ExplainClaimCommand.self,
+                    WaitCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
                 ]),
             CommandGroup(
                 name: "Maintenance",

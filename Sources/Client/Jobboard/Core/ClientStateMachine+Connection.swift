@@ -39,7 +39,10 @@ extension ClientStateMachine {
             if case .greeting = state { directory.hungUp(node) }
             if currentNode == nil { directory.missed(node, now: now) }
             directory.failed(node, now: now)
-            attempts.trouble = "\(node): \(reason)"
+            // A node that can't serve yet says so and then closes the connection.
+            if attempts.trouble != "\(node) has no known leader" || reason != "connection closed" {
+                attempts.trouble = "\(node): \(reason)"
+            }
             reclaim(actions: &actions)
             reconnect(now: now, actions: &actions)
         case .idle, .backingOff, .closed:

@@ -42,7 +42,6 @@ struct NodeConnector: Sendable {
             return
         }
         var bootstrap = ClientBootstrap(group: eventLoop)
-            .connectTimeout(timeout)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelInitializer { channel in
@@ -55,13 +54,7 @@ struct NodeConnector: Sendable {
             let name = NIOBSDSocket.Option(rawValue: option)
             bootstrap = bootstrap.channelOption(ChannelOptions.Types.SocketOption(level: .tcp, name: name), value: value)
         }
-        // Skip the resolver for a numeric address: its thread would delay a fail-over by some milliseconds.
-        let attempt =
-            if let numeric = try? SocketAddress(ipAddress: address.host, port: address.port) {
-                bootstrap.connect(to: numeric)
-            } else {
-                bootstrap.connect(host: address.host, port: address.port)
-            }
+        let attempt = bootstrap.connect(toHost: address.host, port: address.port, within: timeout, on: eventLoop)
         attempt.hop(to: eventLoop).whenFailure { error in
             bound.value.disconnected(connection, because: ConnectionTrouble.text(error))
         }

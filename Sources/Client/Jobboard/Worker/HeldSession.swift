@@ -17,6 +17,10 @@ final class HeldSession: Sendable {
         var end: End?
         /// By the fence of the claim.
         var waiters: [UInt64: AsyncStream<End>.Continuation] = [:]
+        /// Claims that the last heartbeat named and no handler has.
+        var unknown: Set<UInt64> = []
+        /// The latest of those that were abandoned for it. Their answer may still arrive.
+        var disowned: [UInt64] = []
     }
 
     init(_ session: JobSession) {
@@ -25,6 +29,18 @@ final class HeldSession: Sendable {
 
     /// The fences of the claims that are waited for.
     var fences: Set<UInt64> { state.withLockedValue { Set($0.waiters.keys) } }
+
+    /// The claims that two heartbeats in a row have named, and that no handler has: their answer was lost.
+    func strays(among named: [UInt64]) -> Set<UInt64> {
+        state.withLockedValue { state in
+            let unknown = Set(named).subtracting(state.waiters.keys)
+            let strays = unknown.intersection(state.unknown)
+            (state.unknown, state.disowned) = (unknown, (state.disowned + strays).suffix(10_000))
+            return strays
+        }
+    }
+
+    func hasDisowned(_ fence: UInt64) -> Bool { state.withLockedValue { $0.disowned.contains(fence) } }
 
     /// The session has ended, and all its claims with it.
     func end(_ end: End) {

@@ -112,11 +112,9 @@ extension JobLoop {
         try await cancelWhenGracefulShutdown {
             guard let session = await sessions.current() else { return .retryClaim }
             do throws(JobboardError) {
-                let jobs = try await board.claimNext(
-                    worker: worker, count: count, wait: configuration.wait, session: session.session,
-                    priorities: configuration.priorities, name: jobName, board: configuration.board, timeout: nil)
+                let jobs = try await claimNext(count, session.session)
                 // A claim whose answer was lost may be answered again when its job is gone already.
-                return .claimed(jobs.filter { !$0.isGone }, session)
+                return .claimed(jobs.filter { !$0.isGone && !session.hasDisowned($0.fence ?? 0) }, session)
             } catch {
                 if error.code == .cancelled { return .retryClaim }
                 guard error.isRetriable else { throw error }

@@ -2,12 +2,12 @@ import BoardRules
 import Logging
 import ServiceLifecycle
 
-/// Claims jobs and runs a handler for each: the jobs of one name, or all.
+/// Claims jobs and runs a handler for each: the jobs of some names, or all.
 struct JobLoop: Sendable {
     let board: any JobBoard
     let worker: String
-    /// Only jobs of this name; nil for all.
-    let jobName: String?
+    /// Only jobs of these names; empty for all.
+    let jobNames: [String]
     let configuration: JobboardWorker.Configuration
     /// Owns the claims. Shared by all loops of the worker.
     let sessions: SessionKeeper

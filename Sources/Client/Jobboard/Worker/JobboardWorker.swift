@@ -25,8 +25,8 @@ public final class JobboardWorker: Service, Sendable {
     public typealias Handler = @Sendable (_ context: Context) async throws -> Verdict
 
     private struct Registered {
-        /// Nil for jobs of any name.
-        var name: String?
+        /// Empty for jobs of any name.
+        var names: [String]
         var handler: Handler
     }
 
@@ -84,11 +84,17 @@ public final class JobboardWorker: Service, Sendable {
     /// Registers a handler that decides what happens to each job.
     /// - Parameter name: only jobs of this name; nil for all jobs, and then there can be no other handler.
     public func register(_ name: String? = nil, handler: @escaping Handler) {
+        register(names: name.map { [$0] } ?? [], handler: handler)
+    }
+
+    /// Registers one handler for the jobs of several names, which share `Configuration.concurrency`.
+    /// - Parameter names: empty for all jobs.
+    public func register(names: [String], handler: @escaping Handler) {
         registered.withLockedValue { registered in
             precondition(
-                !registered.contains { $0.name == name || $0.name == nil || name == nil },
-                "two handlers for jobs named \(name ?? "anything")")
-            registered.append(Registered(name: name, handler: handler))
+                !registered.contains { $0.names.isEmpty || names.isEmpty || $0.names.contains(where: names.contains) },
+                "two handlers for jobs named \(names.first ?? "anything")")
+            registered.append(Registered(names: names, handler: handler))
         }
     }
 
@@ -100,11 +106,11 @@ public final class JobboardWorker: Service, Sendable {
     public func run() async throws {
         let registered = registered.withLockedValue { $0 }
         let sessions = SessionKeeper(
-            board: board, ttl: configuration.lease, entity: entity(names: registered.compactMap(\.name)), clock: clock,
+            board: board, ttl: configuration.lease, entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
         let loops = registered.map { registered in
             JobLoop(
-                board: board, worker: name, jobName: registered.name, configuration: configuration, sessions: sessions,
+                board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger,
                 handler: middleware.reversed().reduce(registered.handler) { next, middleware in
                     { context in try await middleware.handle(context, next: next) }
@@ -146,6 +152,7 @@ public final class JobboardWorker: Service, Sendable {
         }
         let details = Details(jobs: names.isEmpty ? nil : names, concurrency: configuration.concurrency)
         let json = try? JSONCoding.encode(details, what: "the worker's details")
-        return NewEntity(kind: "worker", name: name, board: configuration.board ?? board.name, details: json ?? [])
+        let only = configuration.otherBoards.isEmpty ? configuration.board ?? board.name : nil
+        return NewEntity(kind: "worker", name: name, board: only, details: json ?? [])
     }
 }

@@ -97,6 +97,27 @@ final class SessionKeeper: Sendable {
         }
     }
 
+    /// Only a real cluster can lose an answer, and only its client names the jobs.
+    private func heartbeat(of session: JobSession, timeout: Duration) async throws(JobboardError) -> ([UInt64], [ClaimedJob]) {
+        guard let client = board as? JobboardClient else {
+            return (try await board.sendHeartbeat(of: session, timeout: timeout), [])
+        }
+        let answer = try await client.sendHeartbeat(of: session.token, timeout: timeout)
+        return (answer.fences, answer.jobs)
+    }
+
+    /// The next heartbeat names those again for which this fails.
+    private func abandon(_ strays: [(fence: UInt64, job: ClaimedJob)], timeout: Duration) async {
+        await withDiscardingTaskGroup { group in
+            for (fence, job) in strays {
+                group.addTask { [board, entity] in
+                    _ = try? await board.abandon(
+                        job.id, worker: entity.name, fence: fence, delay: nil, failure: nil, board: job.board, timeout: timeout)
+                }
+            }
+        }
+    }
+
     /// Sends a heartbeat every quarter of the time to live, until the session has ended. Nil if the task was cancelled.
     /// - Parameter end: when the session may end by our clock unless a heartbeat is answered.
     private func keep(_ held: HeldSession, until end: Duration) async -> HeldSession.End? {
@@ -112,11 +133,13 @@ final class SessionKeeper: Sendable {
             }
             let known = held.fences
             do {
-                let fences = try await board.sendHeartbeat(of: held.session, timeout: min(end - asked, pause))
+                let (fences, jobs) = try await heartbeat(of: held.session, timeout: min(end - asked, pause))
                 (end, rest, trouble) = (asked + ttl, pause, "")
                 for fence in known.subtracting(fences) {
                     held.end(HeldSession.End(reason: "the claim was released or has expired", isCertain: false), of: fence)
                 }
+                let strays = held.strays(among: jobs.isEmpty ? [] : fences)
+                await abandon(zip(fences, jobs).filter { strays.contains($0.0) }, timeout: pause)
             } catch {
                 if error.code == .cancelled { return nil }
                 if error.code == .sessionExpired { return HeldSession.End(reason: "\(error)", isCertain: true) }

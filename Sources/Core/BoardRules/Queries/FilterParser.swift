@@ -49,14 +49,27 @@ struct FilterParser {
         _ = take(while: Self.isBlank)
         start = offset
         guard offset < text.count else { return nil }
-        let name = take { !Self.isBlank($0) && !Self.isOperator($0) && $0 != "\"" }
+        let name = take { !Self.isBlank($0) && !Self.isOperator($0) && $0 != "\"" }.lowercased()
         let symbol = name + take(while: Self.isOperator)
+        if let term = try strictTerm(symbol) { return term }
         guard let field = JobFilter.Field.allCases.first(where: { $0.symbol == symbol }) else {
             throw error(Self.hint(name: name, symbol: symbol))
         }
         let value = try value()
         guard !value.isEmpty else { throw error("missing value after \(symbol)") }
         return try term(field, value)
+    }
+
+    /// `failures>0` stands for `failures>=1`.
+    private mutating func strictTerm(_ symbol: String) throws(JobboardError) -> JobFilter.Term? {
+        func next(_ number: UInt64) -> UInt64 { number == .max ? number : number + 1 }
+        switch symbol {
+        case "failures>": return .failures(atLeast: next(try number(value())))
+        case "claims>": return .claims(atLeast: next(try number(value())))
+        case "age>": return .age(atLeastMilliseconds: next(try age(value())))
+        case "position<": return .position(atMost: max(try number(value()), 1) - 1)
+        default: return nil
+        }
     }
 
     private static func hint(name: String, symbol: String) -> String {
@@ -92,8 +105,8 @@ struct FilterParser {
 
     private func term(_ field: JobFilter.Field, _ value: String) throws(JobboardError) -> JobFilter.Term {
         switch field {
-        case .state: .state(JobStates(try words(value, "state", JobState.allCases.map { ($0.name, $0) })))
-        case .priority: .priority(JobPriorities(try words(value, "priority", JobPriority.allCases.map { ($0.name, $0) })))
+        case .state: .state(JobStates(try words(value, "state")))
+        case .priority: .priority(JobPriorities(try words(value, "priority")))
         case .failures: .failures(atLeast: try number(value))
         case .claims: .claims(atLeast: try number(value))
         case .position: .position(atMost: try number(value))
@@ -109,14 +122,11 @@ struct FilterParser {
     }
 
     /// Words with commas between them, in any case and with `-` for `_`.
-    private func words<Value>(_ value: String, _ what: String, _ all: [(name: String, value: Value)]) throws(JobboardError)
-        -> [Value]
-    {
+    private func words<Value: NamedCase>(_ value: String, _ what: String) throws(JobboardError) -> [Value] {
         var found: [Value] = []
         for piece in value.split(separator: ",", omittingEmptySubsequences: false) {
-            let word = String(piece.uppercased().map { $0 == "-" ? "_" : $0 })
-            guard let value = all.first(where: { $0.name == word })?.value else {
-                throw error("\(what) must be one of \(all.map(\.name).joined(separator: ", "))")
+            guard let value = Value(spelled: piece) else {
+                throw error("\(what) must be one of \(Value.allCases.map(\.name).joined(separator: ", "))")
             }
             found.append(value)
         }
@@ -124,16 +134,12 @@ struct FilterParser {
     }
 
     private func number(_ value: String) throws(JobboardError) -> UInt64 {
-        guard value.utf8.allSatisfy({ (UInt8(ascii: "0")...UInt8(ascii: "9")).contains($0) }), let number = UInt64(value) else {
-            throw error("the value must be a whole number")
-        }
+        guard let number = Spelling.wholeNumber(value) else { throw error("the value must be a whole number") }
         return number
     }
 
     private func age(_ value: String) throws(JobboardError) -> UInt64 {
-        guard let milliseconds = FilterAge.parse(value) else {
-            throw error("an age must be a whole number followed by s, m, h or d, such as 90s")
-        }
+        guard let milliseconds = Spelling.milliseconds(value) else { throw error("an age must be \(Spelling.durationForms)") }
         return milliseconds
     }
 

@@ -55,17 +55,6 @@ enum FilterAge {
         ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1),
     ]
 
-    /// In milliseconds; nil if the text is no age.
-    static func parse(_ text: some StringProtocol) -> UInt64? {
-        let digits = text.prefix { $0.isASCII && $0.isNumber }
-        let unit = text.dropFirst(digits.count)
-        guard let number = UInt64(digits),
-            let milliseconds = units.first(where: { $0.name == unit })?.milliseconds
-        else { return nil }
-        let (product, isTooLarge) = number.multipliedReportingOverflow(by: milliseconds)
-        return isTooLarge ? nil : product
-    }
-
     static func text(of milliseconds: UInt64) -> String {
         let unit = units.first { milliseconds.isMultiple(of: $0.milliseconds) && milliseconds > 0 } ?? ("s", 1000)
         return String(milliseconds / unit.milliseconds) + unit.name

@@ -8,6 +8,10 @@ public struct JobsQuery: Sendable, Equatable {
     public var limit: Int
     /// The cursor of the previous page; nil for the first one.
     public var cursor: Cursor?
+    /// Lists the most recently posted job first, whatever its priority. Nodes of 0.1.0 refuse this as `unsupported`.
+    public var isNewestFirst = false
+    /// Only jobs whose id starts with these 32 bits.
+    package var shortID: UInt32?
 
     /// Creates a query for the jobs of one board that meet a filter.
     public init(board: String, filter: JobFilter, limit: Int = 100, cursor: Cursor? = nil) {

@@ -26,6 +26,9 @@ extension BoardMachine {
             summary: summary(of: Int(index)), pauses: policy?.values.pauses ?? [], settings: policy?.settings ?? BoardSettings())
     }
 
+    /// For each priority. Only jobs that were given back, changed or delayed make the search go beyond the first.
+    private static let mostExaminedForAge = 256
+
     private func summary(of index: Int) -> BoardsPage.Board {
         var summary = BoardsPage.Board(name: boards[index].name)
         summary.stopped = boards[index].policy?.stopped ?? []
@@ -38,11 +41,16 @@ extension BoardMachine {
         summary.trashed = UInt64(counts.trashed)
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
-            guard let first = lanes[lane(Int32(index), priority)].ready.first else { continue }
-            let job = slots[first.slot].job
-            // A job is ready since it was posted or given back, or since its delay ended.
-            let since = max(job.lastModified, job.notBefore ?? job.lastModified)
-            summary.readySince = min(summary.readySince ?? since, since)
+            var walk = JobWalk(lanes[lane(Int32(index), priority)].ready, after: 0, wanted: true)
+            for _ in 0..<Self.mostExaminedForAge {
+                guard let next = walk.take() else { break }
+                let job = slots[next.slot].job
+                // The rest were posted even later, so none of them has waited longer.
+                if let longest = summary.readySince, job.createdOn >= longest { break }
+                // A job is ready since it was posted or given back, or since its delay ended.
+                let since = max(job.lastModified, job.notBefore ?? job.lastModified)
+                summary.readySince = min(summary.readySince ?? since, since)
+            }
         }
         return summary
     }

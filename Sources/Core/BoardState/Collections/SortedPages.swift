@@ -135,6 +135,13 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
         return nil
     }
 
+    /// The last element before a location; nil at the start.
+    func element(before location: Location) -> Element? {
+        guard !isEmpty else { return nil }
+        if location.index > (location.page == 0 ? Int(taken) : 0) { return pages[location.page][location.index - 1] }
+        return location.page > 0 ? pages[location.page - 1].last : nil
+    }
+
     /// Calls `body` with each element, in order.
     @inlinable package func forEach(_ body: (Element) -> Void) {
         for page in pages.indices {

@@ -17,7 +17,12 @@ extension BoardMachine {
         var page = PageBuilder(query: query, limits, position: lastPosition, now: max(now, time ?? now))
         guard let board = boards.indexes[query.board] else { return page.page }
         let (priorities, last) = (query.filter.priorities, query.filter.lastPosition)
-        for priority in JobPriority.allCases where priorities.isEmpty || priorities.contains(priority) {
+        let wanted = JobPriority.allCases.filter { priorities.isEmpty || priorities.contains($0) }
+        guard !query.isNewestFirst else {
+            listBackwards(wanted.map { lane(board, $0) }, through: min(last, end.map { max($0.position, 1) - 1 } ?? .max), &page)
+            return page.page
+        }
+        for priority in wanted {
             var after: UInt64 = 0
             if let end {
                 guard priority >= end.priority else { continue }
@@ -26,6 +31,21 @@ extension BoardMachine {
             guard list(lane(board, priority), after: after, through: last, into: &page) else { break }
         }
         return page.page
+    }
+
+    /// Merges all orders of these lanes, from a position down.
+    private func listBackwards(_ wanted: [Int], through last: UInt64, _ page: inout PageBuilder) {
+        var orders: [JobOrder] = []
+        for lane in wanted {
+            if page.wants(.unclaimed) || page.wants(.claimed) { orders.append(lanes[lane].onBoard) }
+            if page.wants(.trashed) { orders.append(lanes[lane].trash) }
+            if page.wants(.complete) { orders.append(lanes[lane].complete) }
+        }
+        var heads = orders.map { $0.element(before: $0.location(after: last)) }
+        while let index = heads.indices.max(by: { heads[$0]?.position ?? 0 < heads[$1]?.position ?? 0 }), let job = heads[index] {
+            guard page.consider(slots[job.slot].job) else { return }
+            heads[index] = orders[index].element(before: orders[index].location(after: job.position - 1))
+        }
     }
 
     /// Merges the jobs on the board, in the trash and remembered, by position. False if the page is complete.
@@ -73,7 +93,9 @@ private struct PageBuilder {
 
     /// Adds the job if it matches the query. False if the page ends before this job; the cursor is then set.
     mutating func consider(_ job: Job) -> Bool {
-        let matches = scansLeft > 0 && wants(job.state) && matcher.takes(job)
+        let matches =
+            scansLeft > 0 && wants(job.state) && query.shortID ?? job.id.shortForm == job.id.shortForm
+            && matcher.takes(job)
         if scansLeft <= 0 || bytesLeft <= 0 || (matches && page.jobs.count == query.limit) {
             page.cursor = last?.cursor(of: query)
             return false

@@ -104,6 +104,8 @@ extension BoardMachine {
                 passed.position = entry.position
                 guard slots[entry.slot].isReady else { continue }
                 let name = slots[entry.slot].job.name
+                // Text that is not ASCII is normalised to be hashed, which is slow for combining marks.
+                looked += name.utf8.count { $0 >= 0x80 } / 4
                 let named = NamedEntry(position: entry.position, slot: entry.slot, priority: walked.priority)
                 boards[Int(board)][index]?.pass(named, of: name)
             }

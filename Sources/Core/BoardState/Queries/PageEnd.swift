@@ -41,6 +41,7 @@ struct PageEnd: Equatable {
         var mixer = Mixer()
         mixer.combine(query.board)
         mixer.combine(query.filter.description)
+        if query.isNewestFirst { mixer.combine("newest") }
         let digits = String(UInt32(truncatingIfNeeded: mixer.value), radix: 16)
         return String(repeating: "0", count: digestDigits - digits.utf8.count) + digits
     }

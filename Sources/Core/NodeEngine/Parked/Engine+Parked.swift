@@ -130,6 +130,8 @@ extension Engine {
         }
         if let shared = leader.claims.joinCopy(write) { return perform(shared, of: write) }
         if state.machine.wasAnswered(write.call) { return answerAgain(write) }
+        // A copy may have taken a job, and its outcome is gone with the session.
+        guard state.machine.hasSession(write.call.session) else { return effects.append(.reply(client, Self.sessionEnded)) }
         remember(.claimed([]), of: write.call)
         effects.append(.reply(client, .outcome(.claimed([]))))
     }

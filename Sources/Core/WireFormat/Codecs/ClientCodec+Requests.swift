@@ -257,17 +257,21 @@ extension ClientCodec {
     }
 
     private static func append(_ query: JobsQuery, to writer: inout ByteWriter) {
-        writer.varint(flag(query.cursor != nil, 0))
+        writer.varint(flag(query.cursor != nil, 0) | flag(query.isNewestFirst, 1) | flag(query.shortID != nil, 2))
         writer.string(query.board)
         writer.varint(UInt64(UInt32(clamping: query.limit)))
         if let cursor = query.cursor { writer.string(cursor.text) }
         writer.filter(query.filter)
+        if let digits = query.shortID { writer.varint(UInt64(digits)) }
     }
 
     private static func decodeJobsQuery(_ reader: inout ByteReader) throws(WireError) -> JobsQuery {
-        let flags = try reader.flags(known: 0b1)
+        let flags = try reader.flags(known: 0b111)
         let (board, limit) = (try reader.name(), Int(try reader.varint32()))
         let cursor = try flags.has(0) ? JobsQuery.Cursor(text: reader.string(maximum: RequestBounds.cursorBytes)) : nil
-        return JobsQuery(board: board, filter: try reader.filter(), limit: limit, cursor: cursor)
+        var query = JobsQuery(board: board, filter: try reader.filter(), limit: limit, cursor: cursor)
+        query.isNewestFirst = flags.has(1)
+        query.shortID = try flags.has(2) ? reader.varint32() : nil
+        return query
     }
 }

@@ -1,3 +1,5 @@
+import BoardRules
+
 /// A JSON value (RFC 8259) with its location in the text that it was read from.
 package struct JSONValue: Sendable, Equatable {
     package enum Content: Sendable, Equatable {
@@ -26,9 +28,9 @@ package struct JSONValue: Sendable, Equatable {
         if case .string(let text) = content { text } else { nil }
     }
 
-    /// The value of a whole number without sign, fraction or exponent that fits into 64 bits; otherwise nil.
+    /// The value of a whole number without a sign that fits into 64 bits, such as `1500` or `1.5e3`; otherwise nil.
     package var unsigned: UInt64? {
-        if case .number(let text) = content, !text.hasPrefix("-") { UInt64(text) } else { nil }
+        if case .number(let text) = content { Spelling.decimal(text) } else { nil }
     }
 
     package var members: [Member]? {

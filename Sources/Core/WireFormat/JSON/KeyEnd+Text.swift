@@ -11,7 +11,7 @@ extension KeyEnd {
     }
 
     package init?(text: String) {
-        switch text {
+        switch Spelling.word(text) {
         case "claimed": self = .claimed
         case "ended": self = .ended
         default:

@@ -92,14 +92,14 @@ package enum NewJobJSON {
     }
 
     private static func uuid(_ key: String, _ value: JSONValue) throws(JobboardError) -> JobID {
-        guard let text = value.string, let id = JobID(text) else {
-            throw invalid("\"\(key)\" must be a UUID of 36 characters")
+        guard let text = value.string, let id = JobID(spelled: text) else {
+            throw invalid("\"\(key)\" must be a UUID")
         }
         return id
     }
 
     private static func priority(_ value: JSONValue) throws(JobboardError) -> JobPriority {
-        guard let text = value.string, let priority = JobPriority(name: text) else {
+        guard let text = value.string, let priority = JobPriority(spelled: text) else {
             let words = JobPriority.allCases.map(\.name).joined(separator: ", ")
             throw invalid("\"priority\" must be one of \(words)")
         }
@@ -108,13 +108,13 @@ package enum NewJobJSON {
 
     private static func keyEnd(_ value: JSONValue) throws(JobboardError) -> KeyEnd {
         guard let end = value.string.flatMap({ KeyEnd(text: $0) }) else {
-            throw invalid("\"key_until\" must be claimed, ended, or a time such as \"2026-03-01T12:00:00.250Z\"")
+            throw invalid("\"key_until\" must be claimed, ended, or \(RFC3339.requirement(for: value.string ?? ""))")
         }
         return end
     }
 
     private static func conflict(_ value: JSONValue) throws(JobboardError) -> KeyConflict {
-        guard let conflict = value.string.flatMap({ KeyConflict(name: $0) }) else {
+        guard let conflict = value.string.flatMap({ KeyConflict(spelled: $0) }) else {
             let words = KeyConflict.allCases.map(\.name).joined(separator: ", ")
             throw invalid("\"on_conflict\" must be one of \(words)")
         }
@@ -123,7 +123,7 @@ package enum NewJobJSON {
 
     private static func moment(_ key: String, _ value: JSONValue) throws(JobboardError) -> JobTimestamp {
         guard let text = value.string, let time = RFC3339.parse(text) else {
-            throw invalid("\"\(key)\" must be a time such as \"2026-03-01T12:00:00.250Z\"")
+            throw invalid("\"\(key)\" must be \(RFC3339.requirement(for: value.string ?? (value.unsigned == nil ? "" : "0")))")
         }
         return time
     }

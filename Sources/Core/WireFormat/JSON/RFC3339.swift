@@ -10,16 +10,27 @@ package enum RFC3339 {
     /// The time in UTC with milliseconds, clamped to the years 0 to 9999.
     package static func text(_ time: JobTimestamp) -> String { time.rfc3339 }
 
-    /// Reads any RFC 3339 date-time, with any offset; nil for other text. Digits beyond milliseconds are dropped, and a leap
+    /// What a time must look like, and why this text is refused if there is a usual reason.
+    package static func requirement(for text: String) -> String {
+        let form = "a time such as \"2026-03-01T12:00:00Z\""
+        let text = Spelling.trimmed(text)
+        if parse(text + "Z") != nil { return "\(form); this one has no time zone, so add Z or an offset such as +02:00" }
+        if parse(text + "T00:00Z") != nil { return "\(form); this date has no time of day and no time zone" }
+        if Double(text) != nil { return "\(form); a number could be seconds or milliseconds since 1970" }
+        return text.prefix(10).contains { $0 == "/" || $0 == "." } ? "\(form), with the date as year-month-day" : form
+    }
+
+    /// Reads an RFC 3339 date-time, or one with a space for the T, no seconds, or a zone such as `+0200`, `+02` or `UTC`.
+    /// Digits beyond milliseconds are dropped, and a leap
     /// second becomes the second after it.
     package static func parse(_ text: String) -> JobTimestamp? {
-        var rest = Substring(text).utf8
+        var rest = Spelling.trimmed(text).uppercased()[...].utf8
         guard let year = digits(4, &rest), take("-", &rest),
             let month = digits(2, &rest), (1...12).contains(month), take("-", &rest),
-            let day = digits(2, &rest), (1...daysOf(month, year)).contains(day), take("T", &rest) || take("t", &rest),
+            let day = digits(2, &rest), (1...daysOf(month, year)).contains(day), take("T", &rest) || take(" ", &rest),
             let hour = digits(2, &rest), hour < 24, take(":", &rest),
-            let minute = digits(2, &rest), minute < 60, take(":", &rest),
-            let second = digits(2, &rest), second <= 60,
+            let minute = digits(2, &rest), minute < 60,
+            let second = take(":", &rest) ? digits(2, &rest) : isAtZone(rest) ? 0 : nil, second <= 60,
             let fraction = fraction(&rest), let offset = offset(&rest), rest.isEmpty
         else { return nil }
         let seconds =
@@ -68,7 +79,7 @@ package enum RFC3339 {
 
     /// The milliseconds of a fraction of a second; 0 if there is none, nil if no digit follows the point.
     private static func fraction(_ rest: inout Substring.UTF8View) -> Int64? {
-        guard take(".", &rest) else { return 0 }
+        guard take(".", &rest) || take(",", &rest) else { return 0 }
         guard var value = digit(&rest) else { return nil }
         var kept = 1
         while let digit = digit(&rest) {
@@ -82,11 +93,18 @@ package enum RFC3339 {
         return value
     }
 
+    /// A fraction here would be one of a minute.
+    private static func isAtZone(_ rest: Substring.UTF8View) -> Bool { rest.first.map { !".,".utf8.contains($0) } ?? false }
+
     private static func offset(_ rest: inout Substring.UTF8View) -> (hours: Int64, minutes: Int64)? {
-        if take("Z", &rest) || take("z", &rest) { return (0, 0) }
+        _ = take(" ", &rest)
+        for name in ["Z", "UTC", "GMT"] where rest.elementsEqual(name.utf8) {
+            rest.removeFirst(name.count)
+            return (0, 0)
+        }
         let isBehind = take("-", &rest)
-        guard isBehind || take("+", &rest), let hours = digits(2, &rest), hours < 24, take(":", &rest),
-            let minutes = digits(2, &rest), minutes < 60
+        guard isBehind || take("+", &rest), let hours = digits(2, &rest), hours < 24,
+            let minutes = take(":", &rest) || !rest.isEmpty ? digits(2, &rest) : 0, minutes < 60
         else { return nil }
         return isBehind ? (-hours, -minutes) : (hours, minutes)
     }

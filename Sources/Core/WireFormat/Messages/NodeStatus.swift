@@ -139,3 +139,15 @@ package struct RepairStatus: Sendable, Equatable {
 
     package init() {}
 }
+
+extension RepairStatus {
+    /// The `reason` of a node that doesn't know yet whether its cluster is new.
+    package static let emptyLog = "its log is empty"
+
+    /// What a node of a new cluster is waiting for; nil for any other node.
+    package var awaitedStart: String? {
+        guard reason == Self.emptyLog, !waitsFor.isEmpty else { return nil }
+        let nodes = waitsFor.map { "\($0)" }.joined(separator: " and ")
+        return "a new cluster starts when all its nodes are up; waiting for node\(waitsFor.count > 1 ? "s" : "") \(nodes)"
+    }
+}

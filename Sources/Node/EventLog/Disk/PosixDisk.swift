@@ -1,7 +1,7 @@
 import Glibc
 import Synchronization
 
-/// A data folder on a real disk. The only file of the log that makes system calls.
+/// A data folder on a real disk. With `CopyOnWrite`, the only part of the log that makes system calls.
 package final class PosixDisk: Disk {
     /// What the folder is opened for.
     package enum Access: Sendable {
@@ -15,6 +15,7 @@ package final class PosixDisk: Disk {
         case reader
     }
 
+    /// This file is the ballast too, since every version ignores its size.
     private static let lockName = "lock"
     private let path: String
     private let access: Access
@@ -44,6 +45,8 @@ package final class PosixDisk: Disk {
             if code == EWOULDBLOCK { throw DiskError(.locked, "\(path) is in use by another process") }
             throw Self.failure("flock", path + "/" + Self.lockName, code)
         }
+        CopyOnWrite.turnOff(in: folder)
+        _ = try? freeSpace()
     }
 
     deinit {
@@ -141,7 +144,14 @@ package final class PosixDisk: Disk {
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
             let put = try Self.waiting("pwrite", full(file)) {
-                pwrite(file.rawValue, rest.baseAddress, rest.count, off_t(offset) + off_t(done))
+                while true {
+                    let put = pwrite(file.rawValue, rest.baseAddress, rest.count, off_t(offset) + off_t(done))
+                    guard put < 0, errno == ENOSPC else { return put }
+                    let end = off_t(offset) + off_t(bytes.count)
+                    if CopyOnWrite.makeRoom(for: file.rawValue, upTo: end, ballast: Self.lockName, in: folder) { continue }
+                    errno = ENOSPC
+                    return put
+                }
             }
             guard put > 0 else { throw DiskError(.failed, "pwrite \(full(file)): nothing was written") }
             done += put
@@ -168,6 +178,9 @@ package final class PosixDisk: Disk {
     package func freeSpace() throws(DiskError) -> UInt64 {
         var status = statvfs()
         try Self.asking("fstatvfs", path) { fstatvfs(folder, &status) }
+        // ramfs and some network file systems report no size. Only a failed write then shows that they are full.
+        guard status.f_blocks > 0 else { return 1 << 50 }
+        if lock >= 0 { CopyOnWrite.reserve(in: lock, status) }
         return UInt64(status.f_bavail) * UInt64(status.f_frsize)
     }
 

@@ -21,7 +21,17 @@ enum BoardMetrics {
         }
         text.head("board_ready", "gauge", "Jobs that can be claimed now, by board.")
         for board in rows { text.line("board_ready", labels + [("board", board.name)], Double(board.ready)) }
-        text.head("board_oldest_ready_seconds", "gauge", "How long a board's first ready job has been claimable.")
+        text.head("board_paused", "gauge", "1 if a board's posts, its claims, or some job names are paused.")
+        for board in rows {
+            let kinds = [
+                ("posts", board.stopped.contains(.posts)), ("claims", board.stopped.contains(.claims)),
+                ("names", board.pausedNames > 0),
+            ]
+            for (kind, isPaused) in kinds {
+                text.line("board_paused", labels + [("board", board.name), ("what", kind)], isPaused ? 1 : 0)
+            }
+        }
+        text.head("board_oldest_ready_seconds", "gauge", "How long a board's longest-waiting ready job has been claimable.")
         for board in rows {
             let age = board.readySince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
             text.line("board_oldest_ready_seconds", labels + [("board", board.name)], age)
@@ -39,6 +49,8 @@ enum BoardMetrics {
             rest.claimed += board.claimed
             rest.complete += board.complete
             rest.trashed += board.trashed
+            rest.stopped.formUnion(board.stopped)
+            rest.pausedNames += board.pausedNames
             if let since = board.readySince { rest.readySince = min(rest.readySince ?? since, since) }
         }
         return sorted[..<most].sorted { $0.name < $1.name } + [rest]

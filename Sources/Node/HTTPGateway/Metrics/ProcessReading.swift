@@ -9,11 +9,16 @@ struct ProcessReading {
     var openFiles: UInt64 = 0
     var startedAt = 0.0
 
+    /// Computed once: a start time that moves looks like a restart.
+    private static let bootTime: Double = {
+        var uptime = timespec()
+        clock_gettime(CLOCK_BOOTTIME, &uptime)
+        return Date().timeIntervalSince1970 - Double(uptime.tv_sec) - Double(uptime.tv_nsec) / 1e9
+    }()
+
     init() {
         openFiles = UInt64((try? FileManager.default.contentsOfDirectory(atPath: "/proc/self/fd").count) ?? 0)
         guard let stat = try? String(contentsOfFile: "/proc/self/stat", encoding: .utf8),
-            let uptime = try? String(contentsOfFile: "/proc/uptime", encoding: .utf8),
-            let up = uptime.split(separator: " ").first.flatMap({ Double($0) }),
             let end = stat.lastIndex(of: ")")
         else { return }
         // proc(5): the parenthesis ends the second field, which may have spaces in it.
@@ -22,7 +27,7 @@ struct ProcessReading {
         let ticks = Double(sysconf(Int32(_SC_CLK_TCK)))
         cpuSeconds = (field(14) + field(15)) / ticks
         threads = UInt64(field(20))
-        startedAt = Date().timeIntervalSince1970 - up + field(22) / ticks
+        startedAt = Self.bootTime + field(22) / ticks
         residentBytes = UInt64(field(24)) * UInt64(sysconf(Int32(_SC_PAGESIZE)))
     }
 }

@@ -21,12 +21,12 @@ struct ClaimEnding: Sendable {
 
     init(_ value: JSONValue, at index: Int, in request: RouteRequest) throws {
         let item = RequestJSON(text: request.body.text, value: value)
-        let word = item.string("action")
+        let word = item.string("action").map(Spelling.word)
         for (key, action) in Self.actionOfKey where action != word && item.has(key) {
             throw Problem.invalid("\"\(key)\" is only allowed with the action \(action)", key: "jobs[\(index)].\(key)")
         }
         board = item.string("board") ?? ""
-        id = item.string("uuid").flatMap { JobID($0) } ?? JobID(high: 0, low: 0)
+        id = item.string("uuid").flatMap { JobID(spelled: $0) } ?? JobID(high: 0, low: 0)
         fence = item.number("fence")
         switch word {
         case "consume": action = .consume(result: item.json("result"), followUps: try request.followUps(in: item, of: id))

@@ -39,7 +39,7 @@ struct RequestJSON: Sendable {
     /// Changes to a job, as `Schemas.set` has them.
     var jobChanges: JobChanges {
         var changes = JobChanges()
-        changes.priority = string("priority").flatMap { JobPriority(name: $0) }
+        changes.priority = string("priority").flatMap { JobPriority(spelled: $0) }
         changes.notBefore = string("not_before").flatMap { RFC3339.parse($0) }
         changes.tags = has("tags") ? strings("tags") : nil
         changes.maxFailures = number("max_failures").map { Int(clamping: $0) }

@@ -12,10 +12,16 @@ extension RouteRequest {
 
     /// The trace context of the request. An invalid one is ignored, as the W3C specification requires.
     private var traceparent: String? {
-        guard let name = HTTPField.Name("traceparent"), let text = headers[name], (1...255).contains(text.utf8.count) else {
-            return nil
-        }
-        return text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7f } ? text : nil
+        guard let name = HTTPField.Name("traceparent"), let text = headers[name], text.utf8.count <= 255,
+            text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f })
+        else { return nil }
+        // Version, trace id, parent id and flags. Later versions may add parts.
+        let all = text.split(separator: "-", omittingEmptySubsequences: false)
+        let parts = all.prefix(4)
+        guard parts.map(\.count) == [2, 32, 16, 2], parts.joined().allSatisfy({ $0.isHexDigit && !$0.isUppercase }),
+            parts[0] != "ff", parts[0] != "00" || all.count == 4, parts[1...2].allSatisfy({ $0.contains { $0 != "0" } })
+        else { return nil }
+        return text
     }
 
     /// Reads a job to post from a value in the body.
@@ -77,7 +83,7 @@ extension RouteRequest {
 
     private func bulkAction() throws(Problem) -> BulkAction {
         let changes = body.object("changes")
-        let word = body.string("action") ?? ""
+        let word = Spelling.word(body.string("action") ?? "")
         guard (word == "set") == (changes != nil) else {
             throw .invalid("\"changes\" is required for the action set, and not allowed for others", key: "changes")
         }

@@ -1,5 +1,6 @@
 import BoardRules
 import HTTPTypes
+import Jobboard
 import WireFormat
 
 extension RouteTable {
@@ -37,9 +38,17 @@ extension RouteTable {
         if let refusal = conditions.refusalForEvents { throw Problem.invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
             board: request.path["board"], kinds: (request.query["kinds"] ?? []).compactMap { JobEvent.Kind(name: $0) },
-            job: request.text("job").flatMap { JobID($0) }, matcher: FilterMatcher(conditions, now: Clock.now))
+            job: request.text("job").flatMap { JobID(spelled: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
         let seen = request.headers[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last
+        // This node may lag, so only the leader can say that a position does not exist.
+        let newest =
+            start > last
+            ? try await services.client.leading.boards(from: "", limit: 1, consistency: .linearizable).position : last
+        guard start <= newest else {
+            let message = "position \(start + 1) is in the future; the next event will be at \(newest + 1) or later"
+            throw Problem.invalid(message, key: seen == nil ? "from" : "Last-Event-ID")
+        }
         let beginsWithOldest = seen == nil && request.text("from") == "0"
         let reader = EventReader(after: start, beginsWithOldest: beginsWithOldest, filter, services)
         switch request.mediaType {

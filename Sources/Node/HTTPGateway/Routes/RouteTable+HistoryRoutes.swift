@@ -27,16 +27,19 @@ extension RouteTable {
     private static func history(
         _ request: RouteRequest, _ services: Services, on known: String?
     ) async throws -> RouteResponse {
+        let end = ContinuousClock.now + services.settings.limits.answerTime
         let read = try await services.read(request)
         var board = known ?? ""
         if known == nil { board = try await services.client.job(request.job, on: nil, read).board }
         let limit = Int(min(request.number("limit") ?? 1000, 10_000))
-        guard await services.histories.take() else {
+        guard await services.histories.take(until: end) else {
+            guard .now < end else { throw Problem("unavailable", "timed out waiting behind other history requests") }
             throw Problem.overloaded("too many history requests are pending; retry later")
         }
         defer { services.histories.giveBack() }
         let history = try await services.client.reader(read).history(
-            of: request.job, limit: limit, textBytes: 1 << 20, board: board, consistency: read.consistency, timeout: nil)
+            of: request.job, limit: limit, textBytes: 1 << 20, board: board, consistency: read.consistency,
+            timeout: max(end - .now, .milliseconds(1)))
         return .json(read: read) { json in
             json.beginObject()
             json.key("events")

@@ -23,6 +23,8 @@ extension RouteTable {
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.", isList: true),
                 Parameter("owner", Schemas.name), Parameter("name", Schemas.name), Parameter("tag", Schemas.tag),
                 Parameter("key", Schemas.name), Parameter("priority", Schemas.priority, isList: true),
+                Parameter("uuid_prefix", Schemas.shortID, "Only jobs whose uuid starts with these 8 digits."),
+                Parameter("order", .word(["priority", "newest"]), "newest: the most recently posted job first."),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
                 Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
@@ -156,6 +158,8 @@ extension RouteTable {
             throw Problem.invalid("the filter's board \(board) differs from \(request.board) in the URL", key: "filter")
         }
         var query = JobsQuery(board: request.board, filter: filter, limit: Int(request.pageLimit))
+        query.isNewestFirst = request.text("order") == "newest"
+        query.shortID = request.text("uuid_prefix").flatMap(JobID.shortForm)
         query.cursor = request.text("cursor").map { JobsQuery.Cursor(text: $0) }
         let read = try await services.read(request)
         let page: JobsPage

@@ -91,7 +91,9 @@ extension RouteTable {
                 json.beginObject()
                 json.field("node", node.node)
                 json.field("client_address", node.clientAddress)
-                json.field("http_address", services.settings.others[node.node])
+                json.field(
+                    "http_address",
+                    services.settings.others[node.node] ?? (node.node == known?.node ? services.settings.ownHTTP : nil))
                 json.key("status")
                 if let status = node.status { json.write(status) } else { json.null() }
                 json.endObject()

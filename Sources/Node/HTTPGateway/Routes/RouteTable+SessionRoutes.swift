@@ -113,7 +113,18 @@ extension RouteTable {
             kind: request.path("kind"), name: request.path("name"), board: request.body.string("board"),
             details: request.body.has("details") ? request.body.json("details") ?? [] : [])
         let client = services.client.leading
-        let number = try await client.register(entity, of: JobSession(request.body.session ?? SessionToken(high: 0, low: 0)))
+        let token = request.body.session ?? SessionToken(high: 0, low: 0)
+        let number: UInt64
+        do throws(JobboardError) {
+            number = try await client.register(entity, of: JobSession(token))
+        } catch {
+            guard error.code == .overloaded else { throw error }
+            // The log has one code for this limit and for the cluster's, which may pass.
+            let (own, most) = (try await client.sendHeartbeat(of: token).session, Schemas.limits.sessionEntities)
+            let page = try await client.entities(board: nil, after: own - 1, limit: 1, consistency: .linearizable)
+            guard page.entities.count >= most else { throw error }
+            throw Problem.tooLarge("a session can register at most \(most) entities", limit: most)
+        }
         let page = try await client.entities(board: nil, after: number - 1, limit: 1, consistency: .linearizable)
         let listed = page.entities.first {
             $0.session == number && $0.content.kind == entity.kind && $0.content.name == entity.name

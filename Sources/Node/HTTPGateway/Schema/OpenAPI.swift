@@ -124,25 +124,21 @@ struct OpenAPI {
         writer.endObject()
     }
 
-    private mutating func write(_ schema: Schema) {
-        if case .named(let name, let content) = schema {
-            if !components.contains(where: { $0.name == name }) { components.append((name, content)) }
-            writer.beginObject()
-            writer.field("$ref", "#/components/schemas/\(name)")
-            return writer.endObject()
-        }
+    /// The note stands beside the schema's own keywords: generators make a class of anything that is wrapped in `allOf`.
+    private mutating func write(_ schema: Schema, note: String? = nil) {
         writer.beginObject()
+        var notes = note.map { [$0] } ?? []
         switch schema {
         case .text(let bytes):
             writer.field("type", "string")
             writer.field("minLength", UInt64(bytes.lowerBound))
             writer.field("maxLength", UInt64(bytes.upperBound))
             writer.field("pattern", "^[^\\u0000-\\u001f\\u007f-\\u009f]*$")
-            writer.field("description", "At most \(bytes.upperBound) bytes of UTF-8.")
+            notes.append("At most \(bytes.upperBound) bytes of UTF-8.")
         case .free(let bytes):
             writer.field("type", "string")
             writer.field("maxLength", UInt64(bytes))
-        case .pattern(let pattern, let example, _):
+        case .pattern(let pattern, let example, _, _):
             writer.field("type", "string")
             writer.field("pattern", pattern)
             writer.key("examples")
@@ -171,8 +167,11 @@ struct OpenAPI {
         case .either(let first, let second): writeAny(of: [first, second])
         case .nullable(.json): break
         case .nullable(let schema): writeAny(of: [schema, nil])
-        case .named: break
+        case .named(let name, let content):
+            if !components.contains(where: { $0.name == name }) { components.append((name, content)) }
+            writer.field("$ref", "#/components/schemas/\(name)")
         }
+        if !notes.isEmpty { writer.field("description", notes.joined(separator: " ")) }
         writer.endObject()
     }
 
@@ -182,17 +181,7 @@ struct OpenAPI {
         writer.beginObject()
         for field in fields {
             writer.key(field.name)
-            guard let note = field.note else {
-                write(field.schema)
-                continue
-            }
-            writer.beginObject()
-            writer.field("description", note)
-            writer.key("allOf")
-            writer.beginArray()
-            write(field.schema)
-            writer.endArray()
-            writer.endObject()
+            write(field.schema, note: field.note)
         }
         writer.endObject()
         writer.key("required")

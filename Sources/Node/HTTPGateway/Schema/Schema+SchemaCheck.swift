@@ -1,3 +1,4 @@
+import BoardRules
 import WireFormat
 
 extension Schema {
@@ -13,9 +14,8 @@ extension Schema {
             }
         case .bool:
             guard case .bool = value.content else { throw wrong(path) }
-        case .number:
-            guard case .number(let text) = value.content else { throw wrong(path) }
-            try check(text, at: path)
+        case .number(let range):
+            guard let number = value.unsigned, range.contains(number) else { throw wrong(path) }
         case .text, .free, .pattern, .word:
             guard let text = value.string else { throw wrong(path) }
             try check(text, at: path)
@@ -35,10 +35,11 @@ extension Schema {
         }
     }
 
-    /// A parameter of a path or a query, or the text of a JSON value.
-    func check(_ text: String, at path: String) throws(Problem) {
+    /// A parameter of a path or a query, or the text of a JSON value. Returns words and numbers in their standard spelling.
+    @discardableResult
+    func check(_ text: String, at path: String) throws(Problem) -> String {
         switch self {
-        case .named(_, let schema), .nullable(let schema): try schema.check(text, at: path)
+        case .named(_, let schema), .nullable(let schema): return try schema.check(text, at: path)
         case .text(let bytes):
             let hasControl = text.unicodeScalars.contains { $0.properties.generalCategory == .control }
             guard bytes.contains(text.utf8.count), !hasControl else { throw wrong(path) }
@@ -46,17 +47,21 @@ extension Schema {
             guard text.utf8.count <= bytes else {
                 throw .tooLarge("\(Self.quoted(path)) is \(text.utf8.count) bytes; the limit is \(bytes)", limit: bytes)
             }
-        case .pattern(_, _, let isRight):
-            guard isRight(text) else { throw wrong(path) }
+        case .pattern(_, _, let rule, let isRight):
+            guard isRight(text) else { throw wrong(path, rule?(text)) }
         case .word(let words):
-            guard words.contains(text) else { throw wrong(path) }
+            let exact = words.first { $0 == text }
+            guard let word = exact ?? words.first(where: { $0.lowercased() == Spelling.word(text) }) else { throw wrong(path) }
+            return word
         case .number(let range):
-            // As JSON writes it: no sign, no leading zero.
-            guard let number = UInt64(text), range.contains(number), "\(number)" == text else { throw wrong(path) }
+            guard let number = Spelling.wholeNumber(text), range.contains(number) else { throw wrong(path) }
+            return "\(number)"
         case .bool:
-            guard text == "true" || text == "false" else { throw wrong(path) }
+            guard let flag = Spelling.flag(text) else { throw wrong(path) }
+            return "\(flag)"
         case .json, .array, .object, .either: preconditionFailure("a parameter has no such schema")
         }
+        return text
     }
 
     private func check(_ value: JSONValue, _ fields: [Field], at path: String) throws(Problem) {
@@ -85,8 +90,9 @@ extension Schema {
         }
     }
 
-    private func wrong(_ path: String) -> Problem {
-        path.isEmpty ? .invalid("the body must be \(words)") : .invalid("\(Self.quoted(path)) must be \(words)", key: path)
+    private func wrong(_ path: String, _ rule: String? = nil) -> Problem {
+        guard !path.isEmpty else { return .invalid("the body must be \(words)") }
+        return .invalid("\(Self.quoted(path)) must be \(rule ?? words)", key: path)
     }
 
     /// What it asks for, in words.
@@ -94,7 +100,7 @@ extension Schema {
         switch self {
         case .text(let bytes): "a string of \(bytes.lowerBound) to \(bytes.upperBound) bytes without control characters"
         case .free: "a string"
-        case .pattern(_, let example, _): "a string such as \"\(example)\""
+        case .pattern(_, let example, _, _): "a string such as \"\(example)\""
         case .word(let words): "one of \(words.joined(separator: ", "))"
         case .number(let range): "an integer from \(range.lowerBound) to \(range.upperBound)"
         case .bool: "true or false"

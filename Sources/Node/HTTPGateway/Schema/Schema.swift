@@ -4,8 +4,9 @@ indirect enum Schema: Sendable {
     case text(bytes: ClosedRange<Int>)
     /// Any text, line breaks included, up to this many bytes.
     case free(bytes: Int)
-    /// A text that matches a regular expression of JSON Schema; `check` is the same rule.
-    case pattern(String, example: String, check: @Sendable (String) -> Bool)
+    /// A text that matches a regular expression of JSON Schema; `check` also accepts its other spellings. `rule` says what
+    /// a refused text should have been.
+    case pattern(String, example: String, rule: (@Sendable (String) -> String)? = nil, check: @Sendable (String) -> Bool)
     /// One of these words.
     case word([String])
     /// A whole number.

@@ -10,8 +10,7 @@ extension Schemas {
 
     private static let keyEnd = Schema.pattern(
         "^(claimed|ended|[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2}))$",
-        example: "claimed"
-    ) { KeyEnd(text: $0) != nil }
+        example: "claimed", rule: { "claimed, ended, or \(RFC3339.requirement(for: $0))" }, check: { KeyEnd(text: $0) != nil })
 
     private static func posted(_ field: JobField) -> Schema.Field {
         var value = schema(of: field.kind)

@@ -22,21 +22,26 @@ enum Schemas {
 
     // MARK: Words
 
-    static let board = Schema.pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", example: "default") { name in
+    static let board = Schema.pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", example: "default") { _ in
+        "1 to 128 ASCII letters, digits, '.', '_' or '-', starting with a letter or digit"
+    } check: { name in
         guard (1...128).contains(name.utf8.count), let first = name.utf8.first, isLetterOrDigit(first) else { return false }
         return name.utf8.allSatisfy { isLetterOrDigit($0) || $0 == 0x2e || $0 == 0x5f || $0 == 0x2d }
     }
 
     static let uuid = Schema.pattern(
         "^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$", example: "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
-    ) { text in
-        JobID(text)?.description == text
+    ) { _ in
+        "a UUID such as \"0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21\""
+    } check: {
+        JobID(spelled: $0) != nil
     }
+
+    static let shortID = Schema.pattern("^[0-9a-fA-F]{8}$", example: "0192f0c1", check: { JobID.shortForm($0) != nil })
 
     static let moment = Schema.pattern(
         "^[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2})$",
-        example: "2026-03-01T12:00:00.250Z"
-    ) { RFC3339.parse($0) != nil }
+        example: "2026-03-01T12:00:00.250Z", rule: { RFC3339.requirement(for: $0) }, check: { RFC3339.parse($0) != nil })
 
     static let cursor = Schema.pattern("^(a0\\.)?[0-9]{1,16}$", example: "a0.812") { text in
         text.utf8.count < 20 && (RouteRequest.position(text) ?? .max) <= largestNumber
@@ -67,7 +72,9 @@ enum Schemas {
 
     // MARK: Requests
 
-    static let tag = Schema.pattern("^[A-Za-z0-9._:=/-]{1,64}$", example: "customer:7") { tag in
+    static let tag = Schema.pattern("^[A-Za-z0-9._:=/-]{1,64}$", example: "customer:7") { _ in
+        "1 to \(limits.tagBytes) ASCII letters, digits, '.', '_', ':', '=', '/' or '-'"
+    } check: { tag in
         (1...limits.tagBytes).contains(tag.utf8.count)
             && tag.utf8.allSatisfy { isLetterOrDigit($0) || [0x2d, 0x2e, 0x2f, 0x3a, 0x3d, 0x5f].contains($0) }
     }
@@ -187,7 +194,7 @@ enum Schemas {
         .required("board", name), .required("unclaimed", anyNumber),
         .required("ready", anyNumber, "How many of the unclaimed jobs can be claimed now."), .required("claimed", anyNumber),
         .required("complete", anyNumber, "The total number of jobs ever consumed."), .required("trashed", anyNumber),
-        .required("ready_since", .nullable(moment), "When the first ready job became claimable."),
+        .required("ready_since", .nullable(moment), "Since when the longest-waiting ready job is claimable."),
         .required("paused_names", anyNumber, "The number of job names that are paused individually."),
         .required("paused", .nullable(.object(flow)), "What is paused for the whole board; null if nothing is."),
     ]

@@ -10,8 +10,23 @@ struct CallerRules: Sendable {
     let origins: Set<String>
 
     init(_ settings: GatewaySettings) {
-        hosts = Set((settings.hosts + [settings.host]).map { $0.lowercased() })
-        origins = Set(settings.origins.map { $0.lowercased() })
+        hosts = Set(
+            (settings.hosts + [settings.host]).flatMap { [$0.lowercased(), Self.host(of: Self.origin(of: $0).authority)] })
+        origins = Set(
+            settings.origins.flatMap { text in
+                let (scheme, authority) = Self.origin(of: text)
+                return [text.lowercased()] + (scheme.map { [$0] } ?? ["http", "https"]).map { "\($0)://\(authority)" }
+            }.filter { !$0.hasSuffix("://null") })
+    }
+
+    /// The parts of a URL that a browser sends as its origin: no path, and no default port.
+    private static func origin(of url: String) -> (scheme: String?, authority: String) {
+        let text = url.lowercased().filter { !$0.isWhitespace }
+        let mark = text.firstRange(of: "://")
+        let scheme = mark.map { String(text[..<$0.lowerBound]) }
+        let authority = text[(mark?.upperBound ?? text.startIndex)...].prefix { $0 != "/" }
+        let usual = scheme == "https" ? ":443" : ":80"
+        return (scheme, String(authority.dropLast(authority.hasSuffix(usual) ? usual.count : 0)))
     }
 
     func check(_ request: HTTPRequest) throws(Problem) {

@@ -79,7 +79,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
         case .head(let head):
             isArriving = true
             if isWaiting(head) { sendContinue(context) }
-        case .body: break
+        case .body: guard !isDiscarding else { return }
         case .end:
             isArriving = false
             unanswered += 1
@@ -87,6 +87,14 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
             arrival = nil
         }
         context.fireChannelRead(data)
+    }
+
+    /// The request was refused before it had arrived. Many clients read nothing until they have sent all of it.
+    private var isDiscarding: Bool { isArriving && unanswered < 0 }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        if isDiscarding { context.read() }
+        context.fireChannelReadComplete()
     }
 
     /// Whether the client holds its body back until it hears that it may send it.
@@ -101,7 +109,10 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         let part = unwrapOutboundIn(data)
-        if case .end = part { unanswered -= 1 }
+        if case .end = part {
+            unanswered -= 1
+            if isDiscarding { context.read() }
+        }
         guard case .body(let buffer) = part else { return context.write(data, promise: promise) }
         let bytes = buffer.readableBytes
         let written = promise ?? context.eventLoop.makePromise(of: Void.self)

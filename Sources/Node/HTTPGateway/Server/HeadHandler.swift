@@ -3,13 +3,27 @@ import NIOHTTP1
 
 /// Puts the heads of requests into one form, before anything else reads them: the host in `Host`, the path alone as the address,
 /// and `Connection: close` where the client does not expect to go on.
-final class HeadHandler: ChannelInboundHandler {
+final class HeadHandler: ChannelDuplexHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias InboundOut = HTTPServerRequestPart
+    typealias OutboundIn = HTTPServerResponsePart
+    typealias OutboundOut = HTTPServerResponsePart
+
+    /// The request, which is the connection's last, is of HTTP/1.0.
+    private var isOld = false
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard case .head(let head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
+        isOld = head.version == .http1_0
         context.fireChannelRead(wrapInboundOut(.head(Self.normalized(head))))
+    }
+
+    /// HTTP/1.0 has no chunks, and NIO uses none in a response of that version. It has no informational responses either.
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        guard isOld, case .head(var head) = unwrapOutboundIn(data) else { return context.write(data, promise: promise) }
+        guard head.status.code >= 200 else { return promise?.succeed() ?? () }
+        head.version = .http1_0
+        context.write(wrapOutboundOut(.head(head)), promise: promise)
     }
 
     static func normalized(_ original: HTTPRequestHead) -> HTTPRequestHead {
@@ -21,7 +35,9 @@ final class HeadHandler: ChannelInboundHandler {
         }
         // Browsers speak HTTP/1.1; the health checks of some load balancers don't, and name no host.
         if head.version == .http1_0, !head.headers.contains(name: "Host") { head.headers.add(name: "Host", value: "localhost") }
-        if !head.isKeepAlive { head.headers.replaceOrAdd(name: "Connection", value: "close") }
+        // After an offer to upgrade, which Java and `curl --http2` make, NIO parses nothing more on the connection.
+        let isLast = head.version == .http1_0 || head.headers.contains(name: "Upgrade") || head.method == .CONNECT
+        if isLast || !head.isKeepAlive { head.headers.replaceOrAdd(name: "Connection", value: "close") }
         return head
     }
 

@@ -12,8 +12,9 @@ struct RequestParser: Sendable {
         _ request: HummingbirdCore.Request, _ address: Address, _ route: Route, _ path: [String: String],
         _ connection: Connection
     ) async throws(Problem) -> RouteRequest {
+        var path = path
         for parameter in route.pathParameters {
-            try parameter.schema.check(path[parameter.name] ?? "", at: parameter.name)
+            path[parameter.name] = try parameter.schema.check(path[parameter.name] ?? "", at: parameter.name)
         }
         let query = try Self.query(address, route)
         for header in route.headers {
@@ -41,8 +42,7 @@ struct RequestParser: Sendable {
             }
             let values =
                 parameter.isList ? value.split(separator: ",", omittingEmptySubsequences: false).map(String.init) : [value]
-            for value in values { try parameter.schema.check(value, at: name) }
-            found[name, default: []] += values
+            for value in values { found[name, default: []].append(try parameter.schema.check(value, at: name)) }
             guard found[name, default: []].count <= Parameter.mostValues else {
                 throw .invalid("the parameter \(Schema.quoted(name)) has more than \(Parameter.mostValues) values", key: name)
             }
@@ -50,14 +50,17 @@ struct RequestParser: Sendable {
         return found
     }
 
-    /// The first type that the client names and the route has; the route's first one for a client that takes any.
+    /// The type that the client prefers, of those that the route has; the route's first one for a client that takes any.
     private static func mediaType(_ headers: HTTPFields, _ route: Route) throws(Problem) -> String {
         // An answer without a body can still be a problem with one.
         let own = route.mediaTypes.isEmpty ? ["application/json"] : route.mediaTypes
         let first = own.first ?? "application/json"
         guard let accept = headers[.accept], !accept.isEmpty else { return first }
-        for part in accept.split(separator: ",") {
-            let wanted = part.prefix { $0 != ";" }.trimmed.lowercased()
+        let ranges = accept.split(separator: ",").map { part in
+            let weight = part.firstRange(of: "q=").flatMap { Double(part[$0.upperBound...].prefix { $0 != ";" }.trimmed) }
+            return (type: part.prefix { $0 != ";" }.trimmed.lowercased(), weight: weight ?? 1)
+        }
+        for (wanted, weight) in ranges.sorted(by: { $0.weight > $1.weight }) where weight > 0 {
             if wanted == "*/*" || wanted == "application/problem+json" { return first }
             if let type = own.first(where: { $0 == wanted || wanted == $0.prefix { $0 != "/" } + "/*" }) { return type }
         }
@@ -79,15 +82,28 @@ struct RequestParser: Sendable {
         }
         let most = route.waits ? min(GatewayLimits.waitingBodyBytes, limits.bodyBytes) : limits.bodyBytes
         if let length = request.headers[.contentLength].flatMap({ Int($0) }), length > most { throw Self.tooLarge(most) }
-        let text = try await read(request.body, most: most)
+        if let coding = request.headers[.contentEncoding], coding.lowercased() != "identity" {
+            throw Problem("invalid_argument", "compressed bodies are not supported", key: "Content-Encoding", status: 415)
+        }
+        var text = try await read(request.body, most: most)
         let value: JSONValue
         do throws(WireError) {
+            text = try TextDecoder.utf8(text, otherwise: Self.encoding(of: text, request.headers))
             value = try JSONReader.read(text, deepest: limits.jsonDepth, most: limits.jsonValues, opaque: Self.opaque)
         } catch {
             throw .invalid("the body is not valid JSON: \(error.message)")
         }
         try schema.check(value, at: "")
         return RequestJSON(text: text, value: value)
+    }
+
+    /// A declared charset counts only if the body is not UTF-8, since clients often declare one that they don't use.
+    private static func encoding(of text: [UInt8], _ headers: HTTPFields) -> TextDecoder.Encoding {
+        guard let type = headers[.contentType], let name = type.split(separator: "=").dropFirst().first,
+            let declared = TextDecoder.Encoding(name: String(name)), declared != .utf8,
+            String(validating: text, as: UTF8.self) == nil
+        else { return .utf8 }
+        return declared
     }
 
     private static func hasBody(_ request: HummingbirdCore.Request) -> Bool {

@@ -34,6 +34,12 @@ struct Responder: Sendable {
             response = Self.response(to: error, request, requestID)
         }
         if response.hasTag { addTag(to: &response, request) }
+        // So that a shell's prompt starts on its own line.
+        if response.mediaType.hasSuffix("json"), case .bytes(var bytes) = response.body, !bytes.isEmpty {
+            response.body = .bytes([])
+            bytes.append(UInt8(ascii: "\n"))
+            response.body = .bytes(bytes)
+        }
         let time = ContinuousClock.now - began
         services.meters.answered(response.status, operation: operation, in: time)
         let head = head(of: response, request, requestID, time)
@@ -182,6 +188,10 @@ struct Responder: Sendable {
     private func connection(closesAfter request: HummingbirdCore.Request) -> Bool { request.headers[.connection] == "close" }
 
     private static func response(to problem: Problem, _ request: HummingbirdCore.Request, _ requestID: String) -> RouteResponse {
+        // EventSource gives up for good after any other status, and connects again after an empty stream.
+        if [429, 503, 504].contains(problem.status), request.method == .get, request.headers[.accept] == "text/event-stream" {
+            return .text(": \(problem.code)\nretry: \(Int.random(in: 1000...2500))\n\n", type: "text/event-stream; charset=utf-8")
+        }
         var response = RouteResponse(
             status: problem.status, mediaType: "application/problem+json", headers: problem.headers,
             body: .bytes(problem.body(path: request.head.path ?? "", requestID: requestID)))
@@ -194,7 +204,10 @@ struct Responder: Sendable {
             status: 204,
             headers: [
                 ("Access-Control-Allow-Methods", methods.joined(separator: ", ")),
-                ("Access-Control-Allow-Headers", "Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id"),
+                (
+                    "Access-Control-Allow-Headers",
+                    "Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, traceparent, tracestate"
+                ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))
     }
@@ -214,7 +227,8 @@ struct Responder: Sendable {
         guard case .bytes(let bytes) = response.body, response.status == 200 else { return }
         let tag = "\"\(TextDigest.of(bytes))\""
         response.headers.append(("ETag", tag))
-        if request.headers[.ifNoneMatch] == tag {
+        // A list, in which a proxy that compresses has made the tags weak (RFC 9110, section 13.1.2).
+        if let known = request.headers[.ifNoneMatch], known == "*" || known.contains(tag) {
             response.status = 304
             response.body = .bytes([])
         }

@@ -45,6 +45,23 @@ final class Turns: Sendable {
         }
     }
 
+    /// Like `take`, but also false once the deadline has passed.
+    func take(until deadline: ContinuousClock.Instant) async -> Bool {
+        await withTaskGroup(of: Bool.self) { group in
+            group.addTask { await self.take() }
+            group.addTask {
+                try? await Task.sleep(until: deadline)
+                return false
+            }
+            var hasTurn = false
+            for await result in group {
+                hasTurn = hasTurn || result
+                group.cancelAll()
+            }
+            return hasTurn
+        }
+    }
+
     /// Nil when it has to wait.
     private func enter(_ ticket: UInt64, _ continuation: CheckedContinuation<Bool, Never>) -> Bool? {
         state.withLockedValue { state in

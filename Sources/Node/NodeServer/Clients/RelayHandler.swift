@@ -1,5 +1,6 @@
 import NIOCore
 import NIOPosix
+import Transport
 import WireFormat
 
 /// One of the two ends of a connection that a follower relays between a client and the leader.
@@ -34,9 +35,9 @@ final class RelayHandler: ChannelDuplexHandler {
             (try? client.pipeline.syncOperations.addHandler(near, position: .first)) != nil
         else { return registry.endRelay(of: accepted) }
         let attempt = ClientBootstrap(group: client.eventLoop)
-            .connectTimeout(.seconds(1))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .connect(host: leader[..<colon].filter { $0 != "[" && $0 != "]" }, port: port)
+            .connect(
+                toHost: leader[..<colon].filter { !"[]".contains($0) }, port: port, within: .seconds(1), on: client.eventLoop)
         attempt.assumeIsolated().whenComplete { result in
             guard case .success(let channel) = result else { return registry.endRelay(of: accepted) }
             client.closeFuture.whenComplete { _ in channel.close(promise: nil) }

@@ -1,3 +1,4 @@
+import BoardRules
 import FoundationEssentials
 import Logging
 import WireFormat
@@ -5,13 +6,7 @@ import WireFormat
 extension ClusterConfiguration {
     /// Reads a cluster file (JSON). Every mistake is a one-line error that names the file and the key.
     package static func load(file path: String) throws(ConfigurationError) -> ClusterConfiguration {
-        let text: [UInt8]
-        do {
-            text = Array(try Data(contentsOf: URL(filePath: path)))
-        } catch {
-            let missing = !FileManager.default.fileExists(atPath: path)
-            throw ConfigurationError("\(path): \(missing ? "no such file" : "can't be read")")
-        }
+        let text = try TextFile.read(path, limit: 1 << 20)
         do {
             return try read(text, file: path)
         } catch {
@@ -23,16 +18,16 @@ extension ClusterConfiguration {
     package static func read(_ text: [UInt8], file: String? = nil) throws(ConfigurationError) -> ClusterConfiguration {
         let value: JSONValue
         do {
-            value = try JSONReader.read(text)
+            value = try JSONReader.readFile(JSONReader.withoutComments(text))
         } catch {
             throw ConfigurationError("not JSON: \(error.message)")
         }
         var section = try Section(value, name: "the file")
         var configuration = ClusterConfiguration(cluster: try section.name("cluster"), nodes: try nodes(&section))
         configuration.secret = try secret(&section, file)
-        configuration.dataFolder = try section.optionalText("data")
+        configuration.dataFolder = try section.optionalText("data").map(expandingHome)
         if let level = try section.optionalText("log_level") {
-            guard let known = Logger.Level(rawValue: level) else {
+            guard let known = Logger.Level(rawValue: Spelling.word(level)) else {
                 throw ConfigurationError(
                     "\"log_level\" must be trace, debug, info, notice, warning, error or critical, not \"\(level)\"")
             }
@@ -62,8 +57,15 @@ extension ClusterConfiguration {
         let text = try section.optionalText("secret")
         guard let name = try section.optionalText("secret_file") else { return text.map { .text($0, file: file) } }
         guard text == nil else { throw ConfigurationError("\"secret\" and \"secret_file\" can't be used together") }
-        guard !name.hasPrefix("/"), let end = file?.lastIndex(of: "/"), let file else { return .file(name) }
-        return .file(file[...end] + name)
+        guard !name.hasPrefix("/"), let end = file?.lastIndex(of: "/"), let file else { return .file(expandingHome(name)) }
+        let beside = String(file[...end] + name)
+        return .file(name.hasPrefix("~/") && !FileManager.default.fileExists(atPath: beside) ? expandingHome(name) : beside)
+    }
+
+    /// `~` stands for the home folder, unless the path exists as it is written: 0.1.0 created a folder of that name.
+    private static func expandingHome(_ path: String) -> String {
+        guard path == "~" || path.hasPrefix("~/"), !FileManager.default.fileExists(atPath: path) else { return path }
+        return (ProcessInfo.processInfo.environment["HOME"] ?? URL.homeDirectory.path) + path.dropFirst()
     }
 
     private static func nodes(_ section: inout Section) throws(ConfigurationError) -> [Node] {
@@ -74,8 +76,11 @@ extension ClusterConfiguration {
             let httpPort = try node.port("http_port", isOptional: true)
             nodes.append(
                 Node(
-                    id: try node.number("id", in: 1...UInt64(Int64.max)), host: try node.name("host"),
+                    id: try node.number("id", in: 1...UInt64(Int64.max)), host: Spelling.trimmed(try node.name("host")),
                     peerPort: try node.port("peer_port")!, clientPort: try node.port("client_port")!, httpPort: httpPort))
+            if nodes[offset].host.contains("/") || nodes[offset].host.count(where: { $0 == ":" }) == 1 {
+                throw ConfigurationError("\"host\" in nodes[\(offset)] must be a name or an address, without scheme or port")
+            }
             nodes[offset].listen = try node.optionalText("listen")
             // The resolver would take "*" for loopback.
             if let listen = nodes[offset].listen,
@@ -157,6 +162,7 @@ private struct Section {
 
     mutating func optionalBool(_ key: String) throws(ConfigurationError) -> Bool? {
         guard let value = take(key) else { return nil }
+        if let flag = value.string.flatMap(Spelling.flag) { return flag }
         guard case .bool(let bool) = value.content else {
             throw ConfigurationError("\"\(key)\" in \(title) must be true or false")
         }
@@ -170,7 +176,7 @@ private struct Section {
             if let otherwise { return otherwise }
             throw ConfigurationError("\"\(key)\" is missing in \(title)")
         }
-        guard let number = value.unsigned, range.contains(number) else {
+        guard let number = value.unsigned ?? value.string.flatMap(Spelling.wholeNumber), range.contains(number) else {
             throw ConfigurationError(
                 "\"\(key)\" in \(title) must be a whole number from \(range.lowerBound) to \(range.upperBound)")
         }

@@ -4,6 +4,7 @@ import Glibc
 package import NIOCore
 import NIOPosix
 import PeerProtocol
+import Transport
 import WireFormat
 
 /// Checks a cluster file against a node's data folder and the running nodes, without changing either: the folder is only read,
@@ -25,13 +26,31 @@ package struct FileCheck: Sendable {
     private let configuration: ClusterConfiguration
     private let own: ClusterConfiguration.Node
     private let context: PeerContext
+    private let network: NodeNetwork
 
     /// Throws if the file itself is invalid for this node.
     package init(configuration: ClusterConfiguration, node: UInt64) throws(ConfigurationError) {
         own = try configuration.node(node)
-        _ = try NodeNetwork(configuration, own: own)
+        network = try NodeNetwork(configuration, own: own)
         context = try PeerContext(configuration, own: own)
         self.configuration = configuration
+    }
+
+    /// Checks that the node could listen here, and that its peers could reach it. Finds only what is wrong.
+    /// - Parameter isRunning: the node itself has its ports.
+    package func machine(isRunning: Bool) -> [Finding] {
+        var faults = network.unreachable.map { [$0] } ?? []
+        do {
+            try ThisMachine.checkAddress(of: own)
+            let ports = [("peer_port", own.peerPort), ("client_port", own.clientPort), ("http_port", own.httpPort)]
+            for case (let key, let port?) in ports where !isRunning {
+                guard let trouble = ThisMachine.trouble(listeningAt: network.peerAddress.with(port: port)) else { continue }
+                faults.append("port \(port) on \(own.listenHost) (\(key) of node \(own.id)): \(trouble)")
+            }
+        } catch {
+            faults.append(error.description)
+        }
+        return faults.map { Finding(verdict: .wrong, line: $0) }
     }
 
     /// Checks the data folder, which may be that of a running node.
@@ -57,6 +76,13 @@ package struct FileCheck: Sendable {
                 )
             }
         } catch let error as DiskError where error.reason == .notFound {
+            var parent = path
+            while !parent.isEmpty, access(parent, F_OK) != 0 {
+                parent = String(parent[..<(parent.lastIndex(of: "/") ?? parent.startIndex)])
+            }
+            guard access(parent.isEmpty ? (path.hasPrefix("/") ? "/" : ".") : parent, W_OK) == 0 else {
+                return Finding(verdict: .wrong, line: "data folder \(path): does not exist, and this user can't create it")
+            }
             return Finding(verdict: .unknown, line: "data folder \(path): does not exist yet; `serve` will create it")
         } catch {
             return Finding(verdict: .wrong, line: "data folder \(path): \(error)")
@@ -76,7 +102,7 @@ package struct FileCheck: Sendable {
         let answer = loop.makePromise(of: String?.self)
         let (context, id) = (context, NodeID(peer.id))
         let late = loop.scheduleTask(in: time) { answer.fail(ChannelError.connectTimeout(time)) }
-        ClientBootstrap(group: loop).connectTimeout(time)
+        ClientBootstrap(group: loop)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let handshake = DialingHandshake(context: context, peer: id, nonce: PeerContext.nonce(), isCheck: true)
@@ -89,15 +115,17 @@ package struct FileCheck: Sendable {
                         })
                 }
             }
-            .connect(host: peer.host, port: peer.peerPort).cascadeFailure(to: answer)
+            .connect(toHost: peer.host, port: peer.peerPort, within: time, on: loop).cascadeFailure(to: answer)
         defer { late.cancel() }
         do {
             guard let refusal = try await answer.futureResult.get() else {
                 return Finding(verdict: .right, line: "\(name): has the same secret and lists the same nodes")
             }
-            return Finding(verdict: .wrong, line: "\(name): \(refusal)")
+            let note = configuration.secret?.invisiblePart.map { "; \($0)" } ?? ""
+            return Finding(verdict: .wrong, line: "\(name): \(refusal)\(note)")
         } catch {
-            return Finding(verdict: .unknown, line: "\(name): no response")
+            let reason = NameResolver.isFailing(peer.host) ? "can't resolve its name" : "no response"
+            return Finding(verdict: .unknown, line: "\(name): \(reason)")
         }
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import WireFormat
 
 /// Where the cluster secret is found. Only nodes read it: a client uses the same cluster file and needs no secret.
 package enum SecretSource: Sendable, Equatable {
@@ -14,7 +15,9 @@ package enum SecretSource: Sendable, Equatable {
         case .text(let secret, _): return secret
         case .file(let path):
             let bytes = try PrivateFile.read(path, as: "the \"secret_file\"")
-            guard var secret = String(validating: bytes, as: UTF8.self) else {
+            // A UTF-8 byte order mark stays part of the secret, as in 0.1.0: an upgrade must not split the cluster.
+            let decoded = (try? TextDecoder.utf8(bytes)).flatMap { String(validating: $0, as: UTF8.self) }
+            guard var secret = String(validating: bytes, as: UTF8.self) ?? decoded else {
                 throw ConfigurationError("\(path): the secret is not UTF-8 text")
             }
             while let last = secret.last, last.isNewline { secret.removeLast() }
@@ -24,6 +27,14 @@ package enum SecretSource: Sendable, Equatable {
             if let refusal = ClusterSecret.refusal(of: secret) { throw ConfigurationError("\(path): the secret \(refusal)") }
             return secret
         }
+    }
+
+    /// Names the characters of the secret that people can't see, and that may make it differ from the other nodes'.
+    package var invisiblePart: String? {
+        guard let scalars = try? read().unicodeScalars, let first = scalars.first, let last = scalars.last else { return nil }
+        if first == "\u{feff}" { return "the secret starts with a byte order mark, which is part of it" }
+        guard first.properties.isWhitespace || last.properties.isWhitespace else { return nil }
+        return "the secret \(last.properties.isWhitespace ? "ends" : "starts") with white space, which is part of it"
     }
 }
 
@@ -54,8 +65,7 @@ enum PrivateFile {
             let remedy = status.st_uid == geteuid() ? "chmod 600 \(path)" : sharing(path)
             throw ConfigurationError("\(path): \(role) is accessible to other users (mode \(mode)); run: \(remedy)")
         }
-        guard status.st_size <= mostBytes else { throw ConfigurationError("\(path): larger than \(mostBytes) bytes") }
-        return try read(file, path)
+        return try TextFile.bytes(of: file, named: path, limit: mostBytes)
     }
 
     /// Root may let a group read the file. That is how Kubernetes and systemd give a secret to a service: the permissions of an
@@ -64,19 +74,6 @@ enum PrivateFile {
 
     /// Root can read and replace everything anyway.
     private static func isTrusted(_ user: uid_t) -> Bool { user == geteuid() || user == 0 }
-
-    private static func read(_ file: Int32, _ path: String) throws(ConfigurationError) -> [UInt8] {
-        var bytes: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 4096)
-        while bytes.count <= mostBytes {
-            let count = Glibc.read(file, &piece, piece.count)
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw failure(path) }
-            guard count > 0 else { break }
-            bytes += piece[..<count]
-        }
-        return bytes
-    }
 
     /// The commands by which root lets this process read a file.
     private static func sharing(_ path: String) -> String { "chown 0:\(getegid()) \(path) && chmod 640 \(path)" }

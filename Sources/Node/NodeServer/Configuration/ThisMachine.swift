@@ -62,5 +62,15 @@ package struct ThisMachine: Sendable {
         }
     }
 
+    /// Why a TCP socket can't be bound there; nil if it can. A service may have the right to low ports that this process lacks.
+    static func trouble(listeningAt address: SocketAddress) -> String? {
+        let file = socket(address.protocol.rawValue, Int32(SOCK_STREAM.rawValue), 0)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        var reuses: Int32 = 1
+        setsockopt(file, SOL_SOCKET, SO_REUSEADDR, &reuses, 4)
+        return address.withSockAddr { bind(file, $0, socklen_t($1)) != 0 && errno == EADDRINUSE } ? "already in use" : nil
+    }
+
     private static func label(_ host: String) -> String { host.prefix { $0 != "." }.lowercased() }
 }

@@ -154,9 +154,9 @@ final class PeerDialHandler: ChannelInboundHandler {
 
 /// Messages that both sides of a stream use.
 enum StreamText {
-    static let ownFolderIsOld = "this node's data folder is an old copy: the peer has seen a newer state"
+    static let ownFolderIsOld = "this node's data folder is empty or an old copy: the peer has seen a newer state"
     static let ownDiskIsSlow = "this node's disk was too slow to record the handshake"
-    static let folderIsOld = "its data folder is an old copy: this node has seen a newer state"
+    static let folderIsOld = "its data folder is empty or an old copy: this node has seen a newer state"
 
     static func dead(inRecord: Bool) -> String {
         inRecord ? "it sent an incomplete record" : "it has been silent for too long"

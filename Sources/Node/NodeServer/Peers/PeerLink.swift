@@ -4,6 +4,7 @@ import NIOCore
 import NIOPosix
 import NodeEngine
 import PeerProtocol
+import Transport
 import WireFormat
 
 /// The streams between this node and one peer: one that this node dials and sends on, and one that the peer dials and this node
@@ -26,6 +27,7 @@ final class PeerLink {
     private var state = State.waiting(until: .now())
     /// Consecutive failures; a stream that lasted for more than 5 s resets the count.
     private var failures: Int64 = 0
+    private var isNameFailing = false
     private var output: [UInt8] = []
     /// Bytes written to the channel that the system has not accepted yet.
     private(set) var unsent = 0
@@ -70,8 +72,6 @@ final class PeerLink {
         let bound = NIOLoopBound(self, eventLoop: node.loop)
         let (context, peer, node) = (context, peer, node)
         ClientBootstrap(group: node.loop)
-            // The system repeats a lost request for a connection after 1 s.
-            .connectTimeout(.milliseconds(1500))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelOption(PeerContext.userTimeout, value: PeerContext.deadAfterMilliseconds)
@@ -81,8 +81,20 @@ final class PeerLink {
                         PeerDialHandler(link: bound.value, peer: peer, context: context, node: node))
                 }
             }
-            .connect(host: host, port: port)
-            .whenFailure { _ in bound.value.closed(announce: false) }
+            // The system repeats a lost request for a connection after 1 s.
+            .connect(toHost: host, port: port, within: .milliseconds(1500), on: node.loop)
+            .whenComplete { result in
+                bound.value.reportName()
+                if case .failure = result { bound.value.closed(announce: false) }
+            }
+    }
+
+    private func reportName() {
+        guard NameResolver.isFailing(host) != isNameFailing else { return }
+        isNameFailing.toggle()
+        let metadata: Logger.Metadata = [LogKey.peer: "\(peer)", LogKey.address: "\(host)"]
+        guard isNameFailing else { return node.logger.info("a peer's name resolves again", metadata: metadata) }
+        node.logger.warning("DNS does not resolve a peer's name: using its last address, if any", metadata: metadata)
     }
 
     /// The handshake is complete.

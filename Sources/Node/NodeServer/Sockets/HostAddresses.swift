@@ -1,5 +1,5 @@
-import Glibc
 import NIOCore
+import Transport
 
 /// The addresses of a host, which is given as an address or a name, according to the system's resolver.
 ///
@@ -14,35 +14,9 @@ package struct HostAddresses: Sendable {
     private let addresses: [SocketAddress]
 
     /// Asks the resolver, which may take seconds.
-    package init(of host: String, port: Int) {
-        var hints = addrinfo()
-        hints.ai_family = AF_UNSPEC
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var first: UnsafeMutablePointer<addrinfo>?
-        // An IPv6 address has no brackets here; those belong to "host:port".
-        guard getaddrinfo(host, "\(port)", &hints, &first) == 0 else {
-            addresses = []
-            return
-        }
-        defer { freeaddrinfo(first) }
-        var found: [SocketAddress] = []
-        var next = first
-        while let info = next?.pointee {
-            next = info.ai_next
-            guard let address = Self.address(info), !found.contains(address) else { continue }
-            found.append(address)
-        }
-        addresses = found
-    }
+    package init(of host: String, port: Int) { self.init(NameResolver.lookUp(host), port: port) }
 
-    private static func address(_ info: addrinfo) -> SocketAddress? {
-        guard let pointer = UnsafeRawPointer(info.ai_addr) else { return nil }
-        switch info.ai_family {
-        case AF_INET: return SocketAddress(pointer.load(as: sockaddr_in.self))
-        case AF_INET6: return SocketAddress(pointer.load(as: sockaddr_in6.self))
-        default: return nil
-        }
-    }
+    init(_ addresses: [SocketAddress], port: Int) { self.addresses = addresses.map { $0.with(port: port) } }
 
     package var isKnown: Bool { !addresses.isEmpty }
 

@@ -1,4 +1,6 @@
 package import ArgumentParser
+import BoardRules
+import FoundationEssentials
 package import Jobboard
 package import NIOCore
 import NIOPosix
@@ -43,11 +45,19 @@ package struct ClusterOptions: ParsableArguments {
         }
         let addresses = Self.split(nodes ?? Self.defaultNode)
         guard !addresses.isEmpty else { throw CommandFailure.usage("at least one node address is required") }
+        if let url = addresses.first(where: { $0.contains("://") }) {
+            throw CommandFailure.usage("'\(url)' is a URL: use the host and client_port (7201 by default), not http_port")
+        }
         return (addresses, "")
     }
 
+    /// Adds the default port to addresses that have none.
     package static func split(_ list: String) -> [String] {
-        list.split { $0 == "," || $0.isWhitespace }.map(String.init)
+        list.split { $0 == "," || $0 == ";" || $0.isWhitespace }.map { address in
+            let port = JobboardClient.Endpoint.defaultPort
+            if !address.contains(":") || address.last == "]" { return "\(address):\(port)" }
+            return (try? SocketAddress(ipAddress: String(address), port: port)) == nil ? String(address) : "[\(address)]:\(port)"
+        }
     }
 
     package func makeClient(board: String = "default") throws -> JobboardClient {
@@ -77,9 +87,20 @@ package struct ClusterOptions: ParsableArguments {
             await client.shutdown()
             return result
         } catch {
+            let explained = await explained(error, client)
             await client.shutdown()
-            throw error
+            throw explained
         }
+    }
+
+    /// A new cluster that waits for a node looks like any other without a leader; only its status tells.
+    private func explained(_ error: any Error, _ client: JobboardClient) async -> any Error {
+        guard var failure = error as? JobboardError, failure.code == .unavailable, failure.message.contains("no known leader"),
+            let first = try? addresses().addresses.first(where: failure.message.contains),
+            let wait = try? await client.status(of: first, timeout: .seconds(1)).repair.awaitedStart
+        else { return error }
+        failure.message = wait
+        return failure
     }
 }
 
@@ -89,6 +110,10 @@ package struct BoardOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("The board.", valueName: "name", variable: "JOBBOARD_BOARD"))
     package var board = "default"
+
+    /// The parsed option can't tell `--board default` from no option.
+    package static var isTyped: Bool { CommandLine.arguments.contains { $0 == "--board" || $0.hasPrefix("--board=") } }
+    package static var isGiven: Bool { isTyped || !ProcessInfo.processInfo.environment["JOBBOARD_BOARD", default: ""].isEmpty }
 }
 
 /// The option `--idempotency-key`.

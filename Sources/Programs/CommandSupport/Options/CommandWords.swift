@@ -22,11 +22,24 @@ package struct CommandWords {
         }
     }
 
+    /// What other tools call these commands. The nearest spelling would suggest something else, or nothing.
+    private static let synonyms = [
+        "ls": "list", "jobs": "list", "get": "show", "inspect": "show", "describe": "show", "info": "status", "stats": "status",
+        "retry": "restore", "requeue": "restore", "cancel": "release --trash", "kill": "release --trash", "delete": "trash",
+        "rm": "trash", "remove": "trash", "pause": "board pause", "resume": "board resume", "boards": "board list",
+        "queues": "board list", "workers": "entities", "worker": "work", "run": "work", "add": "post", "put": "post",
+        "push": "post", "enqueue": "post", "submit": "post", "create": "post", "ack": "consume", "complete": "consume",
+        "done": "consume", "nack": "abandon", "fail": "abandon", "start": "serve", "server": "serve", "tail": "watch",
+        "events": "watch", "update": "set", "edit": "set", "health": "check",
+    ]
+
     /// Refuses a command that does not exist, and names the one that was probably meant.
     package func check(program: String) throws(CommandFailure) {
         guard let unknown else { return }
         let names = command.configuration.subcommands.map { $0._commandName }
-        let near = Self.nearest(to: unknown, in: names).map { ". Did you mean '\((words + [$0]).joined(separator: " "))'?" } ?? ""
+        let known = Self.synonyms[unknown.lowercased()].flatMap { names.contains(String($0.prefix { $0 != " " })) ? $0 : nil }
+        let meant = known ?? Self.nearest(to: unknown.lowercased(), in: names)
+        let near = meant.map { ". Did you mean '\((words + [$0]).joined(separator: " "))'?" } ?? ""
         let help = ([program] + words + ["--help"]).joined(separator: " ")
         throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (see '\(help)')")
     }

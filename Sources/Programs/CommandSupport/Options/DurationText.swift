@@ -1,31 +1,10 @@
 public import ArgumentParser
+import BoardRules
 
-/// Durations as users type them: `500ms`, `5s`, `1.5m`, `1h`, `7d`; a plain number means seconds.
+/// Durations as arguments and in tables.
 package enum DurationText {
-    /// Ten years. A longer duration is taken for a typing error.
-    private static let longest: Duration = .seconds(3650 * 86_400)
-
     package static func parse(_ text: String) -> Duration? {
-        let digits = text.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-        guard let number = Double(digits), number.isFinite, digits.first != ".", digits.last != ".",
-            let unit = milliseconds(of: text[digits.endIndex...])
-        else { return nil }
-        let milliseconds = (number * unit).rounded()
-        guard milliseconds <= Double(longest.components.seconds) * 1000 else { return nil }
-        // Refuse a duration that would be rounded to zero.
-        guard milliseconds >= 1 || number == 0 else { return nil }
-        return .milliseconds(Int64(milliseconds))
-    }
-
-    private static func milliseconds(of unit: Substring) -> Double? {
-        switch unit {
-        case "ms": 1
-        case "", "s": 1000
-        case "m": 60_000
-        case "h": 3_600_000
-        case "d": 86_400_000
-        default: nil
-        }
+        Spelling.milliseconds(text).flatMap { $0 <= BoardLimits().delayMilliseconds ? .milliseconds(Int64($0)) : nil }
     }
 
     /// For tables: the two largest units at most, such as `4m`, `3h 20m`, `250ms`.

@@ -1,4 +1,5 @@
 package import ArgumentParser
+import BoardRules
 
 /// Takes options that are not typed from the environment.
 ///
@@ -59,14 +60,12 @@ package struct EnvironmentOptions {
         for option: CommandDescription.Argument, _ name: String, _ value: String, of variable: String
     ) throws(CommandFailure) -> [String] {
         guard option.kind == "flag" else {
-            let isList = option.isRepeating && !value.hasPrefix("{")
+            // A job's name may contain commas.
+            let isList = option.isRepeating && name != "name" && !value.hasPrefix("{")
             return (isList ? value.split(separator: ",").map(String.init) : [value]).map { "--\(name)=\($0)" }
         }
-        switch value {
-        case "1", "true": return ["--\(name)"]
-        case "0", "false": return []
-        default: throw .usage("\(variable) must be true, false, 1 or 0")
-        }
+        guard let isSet = Spelling.flag(value) else { throw .usage("\(variable) must be true, false, 1 or 0") }
+        return isSet ? ["--\(name)"] : []
     }
 
     private static func isTyped(_ option: CommandDescription.Argument, in arguments: some Sequence<String>) -> Bool {

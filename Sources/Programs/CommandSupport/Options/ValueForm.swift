@@ -1,12 +1,15 @@
+import BoardRules
+import WireFormat
+
 /// How the values of options are written, for usage errors: the parser only says what kind of value it has refused.
 enum ValueForm {
     private static let uuid = "a uuid, such as 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42"
-    private static let number = "a whole number"
+    private static let number = "a whole number, such as 1500"
     private static let time = "2026-03-01T09:30:00Z"
 
     /// By the name that help gives to the value.
     private static let forms = [
-        "duration": "a number and a unit, such as 500ms, 5s, 1.5m, 1h or 7d", "time": "a time such as \(time)",
+        "duration": Spelling.durationForms,
         "id": uuid, "uuid": uuid, "UUID:NAME": "a uuid, a colon and a name",
         "number": number, "index": number, "bytes": number, "port": "a number up to 65535",
         "id|auto": "a node's id, or auto", "node": "a node's id, such as 2",
@@ -16,6 +19,13 @@ enum ValueForm {
 
     /// The form of the value that a message is about, such as "The value '5x' is invalid for '--delay <duration>'".
     static func hint(for message: String) -> String? {
-        message.firstMatch(of: /is invalid for '(?:.* )?<(.+)>'$/).flatMap { forms[String($0.1)] }
+        guard let (value, name) = refusal(in: message) else { return nil }
+        if name == "time" || name == "when" && value.contains("-") { return RFC3339.requirement(for: value) }
+        return forms[name]
+    }
+
+    /// The value that the parser has refused, and the name that help gives to it.
+    static func refusal(in message: String) -> (value: String, name: String)? {
+        message.firstMatch(of: /(?s)The value '(.*)' is invalid for '(?:.* )?<(.+)>'$/).map { (String($0.1), String($0.2)) }
     }
 }

@@ -60,10 +60,7 @@ package enum Console {
     }
 
     /// Replaces control characters, line ends and invisible characters by spaces.
-    package static func printable(_ text: String) -> String {
-        guard text.unicodeScalars.contains(where: \.isUnseen) else { return text }
-        return String(String.UnicodeScalarView(text.unicodeScalars.map { $0.isUnseen ? " " : $0 }))
-    }
+    package static func printable(_ text: String) -> String { text.replacingUnseen(with: " ") }
 
     /// Writes all bytes. Returns 0, or the error number.
     package static func write(_ bytes: [UInt8], to file: Int32) -> Int32 {

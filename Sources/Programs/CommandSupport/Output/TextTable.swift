@@ -107,6 +107,6 @@ package struct TextTable {
 
     /// Replaces control characters and invisible characters, and truncates the text to `widest`.
     package static func printable(_ text: String) -> String {
-        TextWidth.cut(String(text.unicodeScalars.map { $0.isUnseen ? "\u{FFFD}" : Character($0) }), to: widest)
+        TextWidth.cut(text.replacing("\n", with: " ").replacingUnseen(with: "\u{FFFD}"), to: widest)
     }
 }

@@ -1,30 +1,54 @@
-/// Keeps the last line of a text that arrives in pieces.
+/// Keeps the last lines of a program's output, which arrives in pieces, without its terminal control sequences.
 package struct LineTail {
     /// In bytes. Only the beginning of a longer line is kept.
     package static let longest = 200
+    /// Enough for the message above a stack trace of the usual depth.
+    private static let mostLines = 20
+
+    private enum Escape {
+        case begun
+        /// Colours and cursor movements, which end with a letter.
+        case control
+        /// Titles and links, which end with BEL or another escape.
+        case command
+    }
 
     private var current: [UInt8] = []
-    private var complete: [UInt8] = []
+    private var complete: [[UInt8]] = []
+    private var escape: Escape?
+    /// A progress bar returns to the start of its line and overwrites it.
+    private var hasReturned = false
 
     package init() {}
 
     package mutating func add(_ bytes: [UInt8]) {
         for byte in bytes {
-            if byte == UInt8(ascii: "\n") {
-                if Self.saysSomething(current) { complete = current }
-                current.removeAll(keepingCapacity: true)
-            } else if current.count <= Self.longest {
-                current.append(byte)
+            switch (escape, byte) {
+            case (_, 0x0a):
+                if Self.saysSomething(current) { complete = complete.suffix(Self.mostLines - 1) + [current] }
+                (current, escape, hasReturned) = ([], nil, false)
+            case (_, 0x1b): escape = .begun
+            case (.begun, UInt8(ascii: "[")): escape = .control
+            case (.begun, UInt8(ascii: "]")): escape = .command
+            case (.begun, 0x30...), (.control, 0x40...), (.command, 0x07): escape = nil
+            case (.some, _): break
+            case (nil, 0x0d): hasReturned = true
+            case (nil, _):
+                if hasReturned { (current, hasReturned) = ([], false) }
+                if current.count <= Self.longest { current.append(byte) }
             }
         }
     }
 
-    /// The last line that is not blank, truncated to `longest`; empty if there is none.
-    package var line: String {
-        let last = Self.saysSomething(current) ? current : complete
-        guard last.count > Self.longest else { return Self.text(last) }
-        return Self.text(Self.cut(last)) + "…"
+    /// The last lines that are not blank, each truncated to `longest`.
+    package var lines: [String] {
+        (complete + (Self.saysSomething(current) ? [current] : [])).suffix(Self.mostLines).map { line in
+            line.count > Self.longest ? Self.text(Self.cut(line)) + "…" : Self.text(line)
+        }
     }
+
+    /// The last of them; empty if there is none.
+    package var line: String { lines.last ?? "" }
 
     /// The beginning of a long line, cut between two characters.
     private static func cut(_ line: [UInt8]) -> [UInt8] {

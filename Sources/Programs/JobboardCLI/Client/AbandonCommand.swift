@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard abandon`.
-struct AbandonCommand: AsyncParsableCommand {
+struct AbandonCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "abandon",
         abstract: "Give up a claim; the job keeps its position in the claim order.",

@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard claim`.
-struct ClaimCommand: AsyncParsableCommand {
+struct ClaimCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "claim",
         abstract: "Claim a specific job, or the next available jobs.",

@@ -29,7 +29,11 @@ enum ClusterStatus {
     static func failure(_ reports: [Report]) -> CommandFailure? {
         let serving = reports.compactMap(\.status).filter { $0.role != .repairing }
         guard reports.contains(where: { $0.status != nil }) else {
-            return CommandFailure(.unavailable, code: "unavailable", "no node answered")
+            let port = reports.compactMap(\.error?.message).first { $0.contains("http_port") }
+            return CommandFailure(.unavailable, code: "unavailable", port ?? "no node answered")
+        }
+        if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
+            return CommandFailure(.unavailable, code: "no_majority", wait)
         }
         let count = serving.map(\.members.count).max() ?? reports.count
         let voters = Set(serving.map(\.node)).count
@@ -135,7 +139,8 @@ enum ClusterStatus {
             return [report.node.map { "\($0)" } ?? "-", report.address, trouble] + Array(repeating: "-", count: 15)
         }
         return [
-            "\(status.node)", report.address, status.role.description, "\(status.term)", "\(status.commit)", "\(status.applied)",
+            "\(status.node)", report.address, status.repair.awaitedStart == nil ? status.role.description : "starting",
+            "\(status.term)", "\(status.commit)", "\(status.applied)",
             Figures.bytes(status.rawBytes), Figures.bytes(status.storedBytes), Figures.bytes(status.diskBytes),
             headroom(of: status),
             Figures.fixed(Double(status.syncP99Microseconds) / 1000, 2) + " ms", "\(status.unclaimed)", "\(status.claimed)",
@@ -152,6 +157,7 @@ enum ClusterStatus {
 
     /// The present damage. Completed repairs are counted in the metrics.
     private static func damage(_ repair: RepairStatus) -> String {
+        guard repair.awaitedStart == nil else { return "none" }
         var words: [String] = []
         if repair.missingBlocks > 0 { words.append(count(repair.missingBlocks, "block") + " missing") }
         if repair.unobtainableBlocks > 0 { words.append("\(repair.unobtainableBlocks) of them on no other node") }

@@ -5,7 +5,7 @@ import Jobboard
 import WireFormat
 
 /// `jobboard consume`.
-struct ConsumeCommand: AsyncParsableCommand {
+struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "consume",
         abstract: "Mark a claimed job as complete.",

@@ -10,16 +10,18 @@ struct CountCommand: AsyncParsableCommand {
         commandName: "count",
         abstract: "Count the jobs on a board.",
         discussion: """
-            The count is exact and takes constant time. Without --state it covers unclaimed and claimed jobs. Prints only the \
-            number, unless -o selects JSON.
+            Without a filter, the count is exact and takes constant time; with one, the jobs are read page by page. It covers \
+            unclaimed and claimed jobs unless you specify a state. Prints only the number, unless -o selects JSON.
 
             Examples:
               jobboard count --state unclaimed
-              jobboard count -o json
+              jobboard count 'state=trashed failure~timeout' -o json
             """)
 
-    @Option(help: ArgumentHelp("Only jobs in this state.", valueName: "state"))
-    var state: JobState?
+    @OptionGroup var filter: FilterArgument
+
+    @Option(help: ArgumentHelp("Only jobs in these states, with commas between them.", valueName: "state"))
+    var state: StateList?
 
     @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
@@ -29,8 +31,20 @@ struct CountCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let count = try await cluster.withClient(board: board.board) {
-            try await $0.count(state: state, consistency: stale ? .stale : .linearizable)
+        let states = state?.states ?? []
+        let wanted = try filter.read(adding: [.state(JobStates(states))])
+        let consistency: ReadConsistency = stale ? .stale : .linearizable
+        let count = try await cluster.withClient(board: wanted.board ?? board.board) { client in
+            var count = 0
+            if filter.filter.isEmpty {
+                for state in states.isEmpty ? [nil] : Array(Set(states)) as [JobState?] {
+                    count += try await client.count(state: state, consistency: consistency)
+                }
+            } else {
+                let query = JobsQuery(board: wanted.board ?? board.board, filter: wanted, limit: 1000)
+                for try await _ in client.jobs(matching: query, consistency: consistency) { count += 1 }
+            }
+            return count
         }
         try output.print(["\(count)"]) { $0.field("count", UInt64(count)) }
     }

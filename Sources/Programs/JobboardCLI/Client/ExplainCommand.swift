@@ -5,7 +5,7 @@ import Jobboard
 import WireFormat
 
 /// `jobboard explain`.
-struct ExplainCommand: AsyncParsableCommand {
+struct ExplainCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "explain",
         abstract: "Explain why a job is not running.",

@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard extend`.
-struct ExtendCommand: AsyncParsableCommand {
+struct ExtendCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "extend",
         abstract: "Extend the lease of a claim.",

@@ -5,7 +5,7 @@ import Jobboard
 import WireFormat
 
 /// `jobboard history`.
-struct HistoryCommand: AsyncParsableCommand {
+struct HistoryCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "history",
         abstract: "Show a job's events, oldest first.",

@@ -21,8 +21,8 @@ struct ListCommand: AsyncParsableCommand {
 
     @OptionGroup var filter: FilterArgument
 
-    @Option(help: ArgumentHelp("Only jobs in this state; can be repeated.", valueName: "state"))
-    var state: [JobState] = []
+    @Option(help: ArgumentHelp("Only jobs in these states, with commas between them; can be repeated.", valueName: "state"))
+    var state: [StateList] = []
 
     @Option(help: ArgumentHelp("Only jobs claimed by this owner.", valueName: "name"))
     var owner: String?
@@ -33,6 +33,12 @@ struct ListCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Maximum number of jobs.", valueName: "number"))
     var limit: Int?
 
+    @Flag(help: "List the most recently posted jobs first.")
+    var newest = false
+
+    @Flag(help: "List the jobs of all boards, one board after another.")
+    var allBoards = false
+
     @Flag(help: "Allow a stale read from the contacted node, which may lag behind the leader.")
     var stale = false
 
@@ -42,13 +48,17 @@ struct ListCommand: AsyncParsableCommand {
 
     func validate() throws {
         if let limit, limit < 1 { throw ValidationError("--limit must be at least 1") }
+        if allBoards, BoardOptions.isTyped { throw ValidationError("--all-boards and --board can't be used together") }
     }
 
     /// The jobs wanted. A board that the filter names goes before `--board`.
     func query() throws(JobboardError) -> JobsQuery {
-        let options = [.state(JobStates(state)), owner.map { .owner($0) }, name.map { .name($0) }] as [JobFilter.Term?]
+        let options =
+            [.state(JobStates(state.flatMap(\.states))), owner.map { .owner($0) }, name.map { .name($0) }] as [JobFilter.Term?]
         let filter = try filter.read(adding: options.compactMap(\.self))
-        return JobsQuery(board: filter.board ?? board.board, filter: filter, limit: min(limit ?? .max, Self.pageSize))
+        var query = JobsQuery(board: filter.board ?? board.board, filter: filter, limit: min(limit ?? .max, Self.pageSize))
+        query.isNewestFirst = newest
+        return query
     }
 
     func run() async throws {
@@ -56,12 +66,30 @@ struct ListCommand: AsyncParsableCommand {
         try await cluster.withClient(board: query.board) { client in
             var printer = JobPrinter(output.format, isList: true)
             var count = 0
-            for try await job in client.jobs(matching: query, consistency: stale ? .stale : .linearizable) {
-                try printer.add(job)
-                count += 1
-                if count == most { break }
+            for board in allBoards && query.filter.board == nil ? try await client.boardNames() : [query.board] where count < most
+            {
+                var query = query
+                query.board = board
+                for try await job in client.jobs(matching: query, consistency: stale ? .stale : .linearizable) {
+                    try printer.add(job)
+                    count += 1
+                    if count == most { break }
+                }
             }
             try printer.finish()
+            if count == 0, let hint = await hint(query, client) { Console.note(Console.printable(hint)) }
         }
+    }
+
+    /// Why nothing may have matched.
+    private func hint(_ query: JobsQuery, _ client: JobboardClient) async -> String? {
+        if let listed = query.filter.description.firstMatch(of: /\b(name|tag|owner|key)=\S*,/) {
+            return "no job matches; the comma is part of the \(listed.1), since only state= and priority= take lists"
+        }
+        // Only on a terminal, since cron mails any output.
+        guard Console.isErrorTerminal, !stale, let names = try? await client.boardNames() else { return nil }
+        guard !allBoards, !names.contains(query.board) else { return "no job matches" }
+        let near = CommandWords.nearest(to: query.board, in: names).map { "; did you mean \($0)?" } ?? ""
+        return "there is no board \(query.board)\(near)"
     }
 }

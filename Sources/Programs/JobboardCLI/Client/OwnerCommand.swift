@@ -5,7 +5,7 @@ import Jobboard
 import WireFormat
 
 /// `jobboard owner`.
-struct OwnerCommand: AsyncParsableCommand {
+struct OwnerCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "owner",
         abstract: "Print the owner of a job, or nothing if it is not claimed.",

@@ -17,10 +17,12 @@ struct PostCommand: AsyncParsableCommand {
             Examples:
               jobboard post resize --details '{"width":640}'
               jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m
-              jobboard post --from jobs.ndjson          one job per line; "-" reads standard input
+              jobboard post --from jobs.csv             JSON, CSV or TSV; "-" reads standard input
 
-            Each line of the file is a job in JSON. Required: \(keys(required: true)). Optional: \(keys(required: false)). \
-            The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to another cluster.
+            The file has JSON objects, alone or in arrays, or a table with a header row. Required: \(keys(required: true)). \
+            Optional: \(keys(required: false)), and "board", which --board overrides. A table's other columns become strings in \
+            the details. The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to \
+            another cluster.
 
             Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
             interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
@@ -72,7 +74,9 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Trash the job if it is still unclaimed after this long.", valueName: "duration"))
     var expiresAfter: Duration?
 
-    @Option(help: ArgumentHelp("The lease of claims that don't specify one.", valueName: "duration"))
+    @Option(
+        help: ArgumentHelp(
+            "The lease of claims that don't specify one. It has no effect under 'jobboard work'.", valueName: "duration"))
     var lease: Duration?
 
     @Option(help: ArgumentHelp("Trash the job after this many failures.", valueName: "number"))
@@ -85,7 +89,7 @@ struct PostCommand: AsyncParsableCommand {
     var maxLostClaims: Int?
 
     @Option(
-        help: ArgumentHelp("Post the jobs of this file, one per line (\"-\": standard input).", valueName: "file.ndjson"),
+        help: ArgumentHelp("Post the jobs of this file (\"-\": standard input).", valueName: "file"),
         completion: .file())
     var from: String?
 
@@ -96,6 +100,15 @@ struct PostCommand: AsyncParsableCommand {
         help: ArgumentHelp("With --from: write refused lines to this new file, and continue.", valueName: "file"),
         completion: .file())
     var skipBad: String?
+
+    @Option(help: ArgumentHelp("With --from: pass over this many jobs, to continue after an error.", valueName: "number"))
+    var skip = 0
+
+    @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-8, UTF-16 and UTF-32 are detected.", valueName: "name"))
+    var encoding: String?
+
+    @Flag(help: "With --from: keep listed jobs that were trashed in the trash, and leave out complete ones.")
+    var keepState = false
 
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
@@ -118,6 +131,10 @@ struct PostCommand: AsyncParsableCommand {
         }
         if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
         if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
+        if skip < 0 { throw ValidationError("--skip can't be negative") }
+        if let encoding, TextDecoder.Encoding(name: encoding) == nil, !encoding.lowercased().hasPrefix("utf") {
+            throw ValidationError("--encoding must be utf-8, windows-1252 or latin1; convert others with iconv")
+        }
         if !(1...4096).contains(batch) { throw ValidationError("--batch must be from 1 to 4096") }
     }
 
@@ -126,9 +143,16 @@ struct PostCommand: AsyncParsableCommand {
             let refused = try skipBad.map { path throws(CommandFailure) in try RefusedLines(path: path) }
             return try await cluster.withClient(board: board.board) { client in
                 let printer = output.output.map { JobPrinter($0, isList: true) }
-                let posting = JobFilePosting(
-                    path: from, batchSize: batch, send: { jobs in try await client.post(jobs) }, refused: refused,
-                    printer: printer)
+                let overridesBoard = BoardOptions.isTyped
+                var posting = JobFilePosting(
+                    path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
+                    refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
+                    skipped: skip)
+                if keepState {
+                    posting.trash = {
+                        _ = try await client.trash($0.id, worker: TrashCommand.nobody, reason: $1, board: $0.board)
+                    }
+                }
                 try await posting.run()
             }
         }

@@ -3,7 +3,7 @@ import BoardRules
 import Jobboard
 
 /// `jobboard purge`.
-struct PurgeCommand: AsyncParsableCommand {
+struct PurgeCommand: AsyncParsableCommand, SelectingCommand {
     static let configuration = CommandConfiguration(
         commandName: "purge",
         abstract: "Permanently delete a trashed or complete job, or all matching jobs.",

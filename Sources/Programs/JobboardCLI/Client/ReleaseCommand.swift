@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard release`.
-struct ReleaseCommand: AsyncParsableCommand {
+struct ReleaseCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "release",
         abstract: "Release a job: take the claim away from its owner.",

@@ -3,7 +3,7 @@ import BoardRules
 import Jobboard
 
 /// `jobboard restore`.
-struct RestoreCommand: AsyncParsableCommand {
+struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore",
         abstract: "Restore a job from the trash, or all matching jobs.",

@@ -3,7 +3,7 @@ import BoardRules
 import Jobboard
 
 /// `jobboard set`.
-struct SetCommand: AsyncParsableCommand {
+struct SetCommand: AsyncParsableCommand, SelectingCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
         abstract: "Change an unclaimed job, or all matching jobs.",

@@ -4,7 +4,7 @@ import CommandSupport
 import Jobboard
 
 /// `jobboard show`.
-struct ShowCommand: AsyncParsableCommand {
+struct ShowCommand: AsyncParsableCommand, JobCommand {
     static let configuration = CommandConfiguration(
         commandName: "show",
         abstract: "Show all fields of one job.",

@@ -3,18 +3,21 @@ import BoardRules
 import Jobboard
 
 /// `jobboard trash`.
-struct TrashCommand: AsyncParsableCommand {
+struct TrashCommand: AsyncParsableCommand, SelectingCommand {
     static let configuration = CommandConfiguration(
         commandName: "trash",
         abstract: "Move a job, or all matching jobs, to the trash; 'restore' undoes this.",
         discussion: """
-            The job must be unclaimed, or claimed by --who. To trash a job that has another owner, use 'jobboard release \
+            The job must be unclaimed, or claimed by --who. To cancel a running job, use 'jobboard release \
             --trash'. --where skips claimed jobs. --reason is stored with each job.
 
             Examples:
-              jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --reason 'customer has left'
+              jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --reason 'customer has left'
               jobboard trash --where 'tag=customer:7' --reason 'customer has left'
             """)
+
+    /// The name under which unclaimed jobs are trashed without --who.
+    static let nobody = "command line"
 
     @OptionGroup var jobs: JobSelection
 
@@ -22,13 +25,13 @@ struct TrashCommand: AsyncParsableCommand {
     var fence: UInt64?
 
     func validate() throws {
-        if jobs.job != nil, jobs.options.who == nil { throw ValidationError("--who is required with a job id") }
+        if fence != nil, jobs.job != nil, jobs.options.who == nil { throw ValidationError("--fence requires --who") }
         if jobs.job == nil, fence != nil { throw ValidationError("--fence and --where can't be used together") }
     }
 
     func run() async throws {
         try await jobs.run(.trash) { client, job in
-            try await client.trash(job, worker: jobs.options.who ?? "", fence: fence, reason: jobs.options.reason)
+            try await client.trash(job, worker: jobs.options.who ?? Self.nobody, fence: fence, reason: jobs.options.reason)
         }
     }
 }

@@ -1,18 +1,11 @@
 import BoardRules
 import CommandSupport
-import FoundationEssentials
 import Jobboard
 
 /// Deprecated: finding a job by its id alone, as in 8e58e42, where ids were unique across boards. Use `--board`.
 enum LegacyBoardLookup {
     /// The number of boards that are asked at a time.
     private static let pageSize: UInt32 = 64
-
-    /// Whether the user chose a board. The parsed option can't tell `--board default` from no option.
-    static var isBoardGiven: Bool {
-        CommandLine.arguments.contains { $0 == "--board" || $0.hasPrefix("--board=") }
-            || !ProcessInfo.processInfo.environment["JOBBOARD_BOARD", default: ""].isEmpty
-    }
 
     /// The board that has the job; nil unless exactly one has it.
     static func board(of id: JobID, through client: JobboardClient, consistency: ReadConsistency) async throws -> String? {
@@ -55,7 +48,7 @@ extension ClusterOptions {
     ) async throws -> Result {
         do {
             return try await withClient(board: board, key: key, body)
-        } catch let error as JobboardError where error.code == .notFound && key == nil && !LegacyBoardLookup.isBoardGiven {
+        } catch let error as JobboardError where error.code == .notFound && key == nil && !BoardOptions.isGiven {
             let other = try? await withClient {
                 try await LegacyBoardLookup.board(of: id, through: $0, consistency: stale ? .stale : .linearizable)
             }

@@ -1,3 +1,4 @@
+import CProcess
 import FoundationEssentials
 import Glibc
 
@@ -16,6 +17,8 @@ enum AllocatorTuning {
     /// Starts this program again with the tunables, which glibc reads before `main`. The process and its arguments stay the same.
     /// Returns if tunables are already set, by this function or by the user, or if the program can't be started again.
     static func apply() {
+        // With file capabilities or setuid, glibc removes the variable, and the program would start itself forever.
+        guard !jobboard_is_privileged() else { return }
         guard getenv(variable) == nil, let program = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
         else { return }
         setenv(variable, tunables, 1)

@@ -4,6 +4,7 @@ import CProcess
 import CommandSupport
 import Glibc
 import HTTPGateway
+import Jobboard
 import Logging
 import NIOConcurrencyHelpers
 import NodeServer
@@ -102,6 +103,7 @@ struct ServeCommand: AsyncParsableCommand {
         for weakness in configuration.secret?.weaknesses ?? [] {
             logger.warning("the cluster secret is not safe", metadata: ["error.reason": "\(weakness)"])
         }
+        for doubt in doubts(configuration) { logger.warning("check the cluster file", metadata: ["error.reason": "\(doubt)"]) }
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
         let phases = PhaseReporter()
         let gateway = gateway(configuration, own, phases, connections, logger)
@@ -135,11 +137,16 @@ struct ServeCommand: AsyncParsableCommand {
         settings.hosts = configuration.httpHosts + [own.host]
         settings.origins = configuration.httpOrigins
         settings.others = configuration.nodes.reduce(into: [:]) { others, node in
-            if node.id != own.id, let port = node.httpPort { others[node.id] = "\(node.host):\(port)" }
+            if node.id != own.id, let port = node.httpPort { others[node.id] = Self.address(node.host, port) }
         }
+        settings.ownHTTP = Self.address(own.host, port)
         settings.version = RootCommand.number
         settings.limits.connections = connections
         return Gateway(settings, logger: logger)
+    }
+
+    private static func address(_ host: String, _ port: Int) -> String {
+        JobboardClient.Endpoint.hostname(host, port: port).description
     }
 
     /// SIGHUP reads the log level from the cluster file again; SIGUSR1 and SIGUSR2 would end the process without a word.
@@ -171,17 +178,32 @@ struct ServeCommand: AsyncParsableCommand {
 
     private func checkFiles(_ config: String, _ choice: NodeChoice) async throws {
         let configuration = try ClusterConfiguration.load(file: config)
-        let node = try choice.node(in: configuration).id
+        let own = try choice.node(in: configuration)
+        let node = own.id
         try LegacyDataFolder.refuse(folder(configuration, node))
-        for weakness in configuration.secret?.weaknesses ?? [] { Console.note("jobboard: warning: \(weakness)") }
+        for weakness in (configuration.secret?.weaknesses ?? []) + doubts(configuration) {
+            Console.note("jobboard: warning: \(weakness)")
+        }
         let check = try FileCheck(configuration: configuration, node: node)
         try Console.write("\(config): valid for node \(node) of cluster \"\(configuration.cluster)\"\n")
-        let findings = [check.folder(folder(configuration, node))] + (await check.peers())
+        let address = own.localAddress(port: own.clientPort)
+        let client = try ClusterOptions.makeClient([address], timeout: .seconds(2))
+        let status = try? await client.status(of: address, timeout: .seconds(2))
+        await client.shutdown()
+        let isRunning = status?.node == node && status?.cluster == configuration.cluster
+        let findings = check.machine(isRunning: isRunning) + [check.folder(folder(configuration, node))] + (await check.peers())
         for finding in findings {
             try Console.write("\(finding.verdict == .wrong ? "WRONG " : "")\(finding.line)\n")
         }
         let wrong = findings.count { $0.verdict == .wrong }
         guard wrong == 0 else { throw CommandFailure.usage("\(wrong) of the cluster file checks failed") }
+    }
+
+    /// What works, but probably not as it was meant.
+    private func doubts(_ configuration: ClusterConfiguration) -> [String] {
+        let isLiteral = data == nil && configuration.dataFolder?.prefix { $0 != "/" } == "~"
+        let tilde = "\"data\" stays in the existing folder named ~, not in the home folder; move it while the node is stopped"
+        return [configuration.secret?.invisiblePart, isLiteral ? tilde : nil].compactMap(\.self)
     }
 
     private func folder(_ configuration: ClusterConfiguration, _ number: UInt64) -> String {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BoardRules
+import CommandSupport
 
 /// What `set` changes about a job, or about each of many.
 struct ChangeOptions: ParsableArguments {
@@ -8,6 +9,9 @@ struct ChangeOptions: ParsableArguments {
 
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))
     var notBefore: JobTimestamp?
+
+    @Option(help: ArgumentHelp("Not claimable for this long, by this machine's clock.", valueName: "duration"))
+    var delay: Duration?
 
     @Flag(help: "Make the job claimable now, cancelling any delay.")
     var now = false
@@ -25,6 +29,7 @@ struct ChangeOptions: ParsableArguments {
 
     func validate() throws {
         if now, notBefore != nil { throw ValidationError("--now and --not-before can't be used together") }
+        if delay != nil, now || notBefore != nil { throw ValidationError("--delay can't be used with --now or --not-before") }
         if noTags, !tags.isEmpty { throw ValidationError("--no-tags and --tag can't be used together") }
         if (maxFailures ?? 0) < 0 { throw ValidationError("--max-failures can't be negative") }
         if changes == JobChanges() { throw ValidationError("specify at least one change, such as --priority high") }
@@ -34,6 +39,7 @@ struct ChangeOptions: ParsableArguments {
         var changes = JobChanges()
         changes.priority = priority
         changes.notBefore = now ? JobTimestamp(milliseconds: 0) : notBefore
+        if let delay { changes.notBefore = JobTimestamp(milliseconds: JobTimestamp.now.milliseconds + delay.inMilliseconds) }
         changes.tags = noTags || !tags.isEmpty ? tags : nil
         changes.maxFailures = maxFailures
         return changes

@@ -1,5 +1,6 @@
 import CommandSupport
 import Glibc
+import NodeServer
 import WireFormat
 
 /// JSON given on the command line: the text itself, `@FILE`, or `-` for standard input.
@@ -9,42 +10,24 @@ enum JSONArgument {
 
     /// Reads and validates the JSON, so that a typing error is reported before anything is sent.
     static func read(_ argument: String, option: String) throws(CommandFailure) -> [UInt8] {
-        var bytes: [UInt8]
-        if argument == "-" {
-            bytes = try readAll(STDIN_FILENO, "standard input", option)
-        } else if argument.hasPrefix("@") {
-            let path = String(argument.dropFirst())
-            let file = open(path, O_RDONLY | O_CLOEXEC)
-            guard file >= 0 else { throw unreadable(path, option) }
-            defer { close(file) }
-            bytes = try readAll(file, path, option)
-        } else {
-            bytes = Array(argument.utf8)
+        let isFile = argument == "-" || argument.hasPrefix("@")
+        let bytes: [UInt8]
+        do throws(ConfigurationError) {
+            let path = argument == "-" ? nil : String(argument.dropFirst())
+            bytes = isFile ? try TextFile.read(path, limit: longest) : Array(argument.trimmingPrefix("\u{feff}").utf8)
+        } catch {
+            throw .usage("\(option): \(error.description)")
         }
-        // Some editors begin a file with a byte order mark.
-        if bytes.starts(with: "\u{feff}".utf8) { bytes.removeFirst(3) }
         do {
             // Only the value: a line feed at the end of a file is not part of it.
-            return Array(bytes[try JSONReader.read(bytes).range])
+            return Array(bytes[try JSONReader.readFile(bytes).range])
         } catch {
-            throw .usage("\(option): not JSON: \(error.message); a string needs quotes, such as '\"hello\"'")
+            throw .usage("\(option): not JSON: \(error.message)\(isFile ? "" : advice(for: argument))")
         }
     }
 
-    private static func readAll(_ file: Int32, _ name: String, _ option: String) throws(CommandFailure) -> [UInt8] {
-        var all: [UInt8] = []
-        var piece = [UInt8](repeating: 0, count: 64 << 10)
-        while true {
-            let count = Glibc.read(file, &piece, piece.count)
-            if count < 0, errno == EINTR { continue }
-            guard count >= 0 else { throw unreadable(name, option) }
-            guard count > 0 else { return all }
-            all += piece[..<count]
-            guard all.count <= longest else { throw .usage("\(option): \(name) is longer than \(longest) bytes") }
-        }
-    }
-
-    private static func unreadable(_ name: String, _ option: String) -> CommandFailure {
-        .usage("\(option): can't read \(name): \(String(cString: strerror(errno)))")
+    private static func advice(for argument: String) -> String {
+        if argument.hasSuffix(".json") || access(argument, R_OK) == 0 { return "; for a file, write @\(argument)" }
+        return argument.first?.isLetter == true ? "; a string needs quotes, such as '\"hello\"'" : ""
     }
 }

@@ -2,19 +2,19 @@ public import ArgumentParser
 public import BoardRules
 import WireFormat
 
-// Parses the board's types from command line arguments. Words may be in any case, and have "-" instead of "_".
+// Parses the board's types from command line arguments.
 
 extension JobID: ExpressibleByArgument {
-    /// Reads the 36-character form.
+    /// Reads a uuid.
     public init?(argument: String) {
-        self.init(argument)
+        self.init(spelled: argument)
     }
 }
 
 extension JobState: ExpressibleByArgument {
     /// Reads a word such as `claimed`.
     public init?(argument: String) {
-        self.init(name: constantCase(argument))
+        self.init(spelled: argument)
     }
 
     /// All words that are accepted.
@@ -28,7 +28,7 @@ extension JobState: ExpressibleByArgument {
 extension JobPriority: ExpressibleByArgument {
     /// Reads a word such as `very-high`.
     public init?(argument: String) {
-        self.init(name: constantCase(argument))
+        self.init(spelled: argument)
     }
 
     /// All words that are accepted.
@@ -42,7 +42,7 @@ extension JobPriority: ExpressibleByArgument {
 extension KeyConflict: ExpressibleByArgument {
     /// Reads a word such as `extend-delay`.
     public init?(argument: String) {
-        self.init(name: constantCase(argument).lowercased())
+        self.init(spelled: argument)
     }
 
     /// All words that are accepted.
@@ -56,7 +56,7 @@ extension KeyConflict: ExpressibleByArgument {
 extension JobBook: ExpressibleByArgument {
     /// Reads `UUID:NAME`.
     public init?(argument: String) {
-        guard let colon = argument.firstIndex(of: ":"), let uuid = JobID(argument[..<colon]) else { return nil }
+        guard let colon = argument.firstIndex(of: ":"), let uuid = JobID(spelled: argument[..<colon]) else { return nil }
         let name = argument[argument.index(after: colon)...]
         guard !name.isEmpty else { return nil }
         self.init(uuid: uuid, name: String(name))
@@ -69,8 +69,4 @@ extension JobTimestamp: ExpressibleByArgument {
         guard let time = RFC3339.parse(argument) else { return nil }
         self = time
     }
-}
-
-private func constantCase(_ text: String) -> String {
-    String(text.uppercased().map { $0 == "-" ? "_" : $0 })
 }

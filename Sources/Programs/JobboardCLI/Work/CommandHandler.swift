@@ -84,7 +84,7 @@ struct CommandHandler: Sendable {
         return .abandon(failure: failure(result))
     }
 
-    /// `exit 3` or `signal 9`, and the last line that the command wrote to standard error.
+    /// `exit 3` or `signal 9`, and the last lines that the command wrote to standard error.
     func failure(_ result: JobProcess.Result) -> String {
         let reason =
             if result.stopReason == .ranTooLong, let limit {
@@ -96,6 +96,6 @@ struct CommandHandler: Sendable {
                 case .unknown: "exit status unknown"
                 }
             }
-        return result.lastErrorLine.isEmpty ? reason : "\(reason): \(result.lastErrorLine)"
+        return result.lastErrorLines.isEmpty ? reason : "\(reason): \(result.lastErrorLines)"
     }
 }

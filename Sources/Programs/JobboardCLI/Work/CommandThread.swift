@@ -59,6 +59,7 @@ final class CommandThread: Sendable {
 
     private func run() -> Never {
         var commands: [RunningCommand] = []
+        let isInit = getpid() == 1
         while true {
             for order in mail.withLock({ mail in take(&mail.orders) }) {
                 do {
@@ -70,11 +71,25 @@ final class CommandThread: Sendable {
             var round = PollRound(bell: bell)
             let now = ContinuousClock.now
             for index in commands.indices { commands[index].prepare(&round, now, isStopped: stopOfAll.isPressed) }
+            if isInit { round.add(deadline: now + .seconds(1)) }
             round.wait()
             let later = ContinuousClock.now
             for index in commands.indices { commands[index].advance(round, later) }
             commands.removeAll { $0.isOver }
+            if isInit { reapOrphans(beside: commands) }
             if commands.isEmpty { releaseWaiting() }
+        }
+    }
+
+    /// The first process of a container inherits every process whose parent has ended.
+    private func reapOrphans(beside commands: [RunningCommand]) {
+        var ended = siginfo_t()
+        while waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0, ended.si_signo != 0 {
+            let pid = ended._sifields._sigchld.si_pid
+            // The next round reaps a command, and then continues here.
+            guard !commands.contains(where: { $0.pid == pid }) else { return }
+            _ = waitpid(pid, nil, WNOHANG)
+            ended = siginfo_t()
         }
     }
 

@@ -12,7 +12,7 @@ struct JobProcess: Sendable {
 
     struct Result: Sendable, Equatable {
         var end: RunningProcess.End
-        var lastErrorLine: String
+        var lastErrorLines: String
         var stopReason: StopReason?
     }
 

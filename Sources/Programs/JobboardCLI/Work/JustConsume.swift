@@ -13,23 +13,27 @@ struct JustConsume: Service {
     let concurrency: Int
     let lease: Duration
     let wait: Duration
-    let name: String?
+    let sources: [(board: String, name: String?)]
     let recorder: JobRecorder?
     let idle: IdleMonitor?
 
     func run() async throws {
         try await cancelWhenGracefulShutdown {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                for _ in 0..<concurrency { group.addTask { try await loop() } }
+                for index in 0..<max(concurrency, sources.count) {
+                    group.addTask { try await loop(sources[index % sources.count]) }
+                }
                 try await group.waitForAll()
             }
         }
     }
 
-    private func loop() async throws {
+    private func loop(_ source: (board: String, name: String?)) async throws {
         while !Task.isCancelled {
             do {
-                for job in try await client.claimNext(worker: who, wait: wait, lease: lease, name: name) {
+                for job in try await client.claimNext(
+                    worker: who, wait: wait, lease: lease, name: source.name, board: source.board)
+                {
                     idle?.began()
                     defer { idle?.ended() }
                     // In a separate task, which is not cancelled: the answer decides whether the job is recorded.
@@ -48,7 +52,7 @@ struct JustConsume: Service {
     private func consume(_ job: Job) async throws {
         while true {
             do throws(JobboardError) {
-                _ = try await client.consume(job.id, worker: who, fence: job.fence)
+                _ = try await client.consume(job.id, worker: who, fence: job.fence, board: job.board)
                 break
             } catch {
                 guard error.isRetriable || error.outcome == .unknown else {

@@ -16,7 +16,7 @@ struct RunningCommand {
     private static let pieceBytes = 4096
 
     private let order: CommandThread.Order
-    private let pid: pid_t
+    let pid: pid_t
     /// Becomes readable when the process ends; nil if the system has no such descriptor.
     private var ending: Int32?
     private var input: Int32?
@@ -135,7 +135,7 @@ struct RunningCommand {
         if let ending { close(ending) }
         ending = nil
         if killAt == nil { killAt = now + Self.grace }
-        order.answer(.success(.init(end: end, lastErrorLine: tail.line, stopReason: stopReason)))
+        order.answer(.success(.init(end: end, lastErrorLines: tail.lines.joined(separator: "\n"), stopReason: stopReason)))
     }
 
     /// Reads only what is in the pipe now: a process in the background may continue to write forever.
@@ -172,7 +172,7 @@ struct RunningCommand {
         rest = []
     }
 
-    /// Reads the command's output, keeps the last line, and passes it on.
+    /// Reads the command's output, keeps the last lines, and passes it on.
     private mutating func listen(atMost limit: Int) {
         guard let output else { return }
         var heard = 0

@@ -53,8 +53,8 @@ struct WorkCommand: AsyncParsableCommand {
             variable: "JOBBOARD_WORK_LEASE"))
     var lease: Duration = .seconds(30)
 
-    @Option(help: ArgumentHelp("Only jobs of this name.", valueName: "name", variable: "JOBBOARD_WORK_NAME"))
-    var name: String?
+    @Option(help: ArgumentHelp("Only jobs of this name; can be repeated.", valueName: "name", variable: "JOBBOARD_WORK_NAME"))
+    var name: [String] = []
 
     @Option(
         help: ArgumentHelp(
@@ -84,16 +84,25 @@ struct WorkCommand: AsyncParsableCommand {
         parsing: .postTerminator, help: ArgumentHelp("The program and its arguments.", valueName: "command"), completion: .file())
     var command: [String] = []
 
-    @OptionGroup var board: BoardOptions
+    @Option(help: ArgumentHelp("The board; can be repeated. Default: default.", valueName: "name", variable: "JOBBOARD_BOARD"))
+    var board: [String] = []
+
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var log: LogOptions
 
+    private var boards: [String] { board.isEmpty ? ["default"] : Set(board).sorted() }
+    private var names: [String] { Set(name).sorted() }
+    /// Each board with each name.
+    private var sources: [(board: String, name: String?)] {
+        boards.flatMap { board in names.isEmpty ? [(board, nil)] : names.map { (board, $0) } }
+    }
     private var drains: Bool { drain ?? .zero > .zero }
 
     func validate() throws {
         if command.isEmpty != justConsume { throw ValidationError("specify either a command after -- or --just-consume") }
         if maxRun != nil, justConsume { throw ValidationError("--max-run can't be combined with --just-consume") }
         if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0") }
+        if sources.count > 64 { throw ValidationError("the number of boards times the number of names must be at most 64") }
         if record != nil, !justConsume { throw ValidationError("--record requires --just-consume") }
         if !(1...1000).contains(concurrency), !hasLegacyConcurrency { throw ValidationError("-n must be from 1 to 1000") }
     }
@@ -112,9 +121,15 @@ struct WorkCommand: AsyncParsableCommand {
         let thread = try CommandThread()
         var logger = Logger(label: "jobboard.work", factory: { _ in LineLogHandler() })
         logger.logLevel = .warning
-        let client = try cluster.makeClient(board: board.board)
+        let client = try cluster.makeClient(board: boards[0])
         let idle = untilIdle.map { limit in
-            IdleMonitor(limit: limit) { try await client.explainClaim(worker: who, name: name).job != nil }
+            IdleMonitor(limit: limit) { [sources] in
+                for (board, name) in sources where try await client.explainClaim(worker: who, name: name, board: board).job != nil
+                {
+                    return true
+                }
+                return false
+            }
         }
         let nodes = try cluster.addresses().addresses.joined(separator: ",")
         let handler = CommandHandler(
@@ -160,16 +175,17 @@ struct WorkCommand: AsyncParsableCommand {
             let recorder = try record.map { path throws(CommandFailure) in try JobRecorder(path: path) }
             return .init(
                 service: JustConsume(
-                    client: client, who: who, concurrency: concurrency, lease: lease, wait: .seconds(30), name: name,
+                    client: client, who: who, concurrency: concurrency, lease: lease, wait: .seconds(30), sources: sources,
                     recorder: recorder, idle: idle))
         }
         var configuration = JobboardWorker.Configuration()
+        configuration.otherBoards = Array(boards.dropFirst())
         configuration.concurrency = min(concurrency, 1000)
         configuration.lease = Self.sessionTime(forLease: lease)
         configuration.shutdown = drains ? .finish(within: drain ?? .zero) : .cancel
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
-        worker.register(name, handler: handler.handle)
+        worker.register(names: names, handler: handler.handle)
         return .init(service: worker)
     }
 }

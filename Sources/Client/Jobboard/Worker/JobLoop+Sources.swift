@@ -1,0 +1,51 @@
+import BoardRules
+
+/// A claim is for one board and at most one name, so a loop with several makes several claims.
+extension JobLoop {
+    private typealias Source = (board: String?, name: String?)
+
+    func claimNext(_ count: Int, _ session: JobSession) async throws(JobboardError) -> [Job] {
+        let names: [String?] = jobNames.isEmpty ? [nil] : jobNames
+        let sources = ([configuration.board] + configuration.otherBoards).flatMap { board in names.map { (board, $0) } }
+        guard sources.count > 1 else { return try await claim(count, from: sources[0], wait: configuration.wait, session) }
+        // In random order, so that a busy source starves no other.
+        for source in sources.shuffled() {
+            let jobs = try await claim(count, from: source, wait: .zero, session)
+            if !jobs.isEmpty { return jobs }
+        }
+        return try await firstClaim(count, from: sources, session).get()
+    }
+
+    /// Waits at all sources at once, and gives back the jobs of any but the first to answer.
+    private func firstClaim(_ count: Int, from sources: [Source], _ session: JobSession) async -> Result<[Job], JobboardError> {
+        await withTaskGroup(of: Result<[Job], JobboardError>.self) { group in
+            for source in sources {
+                group.addTask {
+                    do throws(JobboardError) {
+                        return .success(try await claim(count, from: source, wait: configuration.wait, session))
+                    } catch {
+                        return .failure(error)
+                    }
+                }
+            }
+            var first = await group.next() ?? .success([])
+            group.cancelAll()
+            for await case .success(let jobs) in group where !jobs.isEmpty {
+                if (try? first.get())?.isEmpty == false {
+                    for job in jobs { await giveBack(job) }
+                } else {
+                    first = .success(jobs)
+                }
+            }
+            return first
+        }
+    }
+
+    private func claim(_ count: Int, from source: Source, wait: Duration, _ session: JobSession) async throws(JobboardError)
+        -> [Job]
+    {
+        try await board.claimNext(
+            worker: worker, count: count, wait: wait, session: session, priorities: configuration.priorities, name: source.name,
+            board: source.board, timeout: nil)
+    }
+}

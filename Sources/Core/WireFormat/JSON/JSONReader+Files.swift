@@ -1,0 +1,63 @@
+/// JSON that people write by hand.
+extension JSONReader {
+    /// Like `read`, but an error names the line and column, and the usual mistake if it is one.
+    /// - Parameter origin: where the text starts in its file.
+    package static func readFile(_ text: [UInt8], origin: (line: Int, column: Int) = (1, 1)) throws(WireError) -> JSONValue {
+        do {
+            return try read(text)
+        } catch {
+            guard let mark = error.message.firstRange(of: " at byte "), let offset = Int(error.message[mark.upperBound...]),
+                offset <= text.count
+            else { throw error }
+            let lines = text[..<offset].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+            // Continuation bytes of UTF-8 take no column.
+            let column = (lines.last?.count { $0 & 0xc0 != 0x80 } ?? 0) + (lines.count == 1 ? origin.column : 1)
+            let cause = cause(at: offset, of: text) ?? String(error.message[..<mark.lowerBound])
+            throw WireError("line \(origin.line + lines.count - 1), column \(column): \(cause)")
+        }
+    }
+
+    private static func cause(at offset: Int, of text: [UInt8]) -> String? {
+        let rest = String(decoding: text[offset...].prefix(8), as: UTF8.self).unicodeScalars
+        switch rest.first {
+        case nil: return text.allSatisfy { $0 <= 0x20 } ? "the text is empty" : "the text ends too early"
+        case "\u{fffd}": return "the text is not UTF-8; save it as UTF-8"
+        case "'", "“", "”", "„", "‘": return "JSON needs straight double quotes"
+        case "/", "#": return "comments are not allowed"
+        case "}", "]":
+            return text[..<offset].last { $0 > 0x20 } == UInt8(ascii: ",") ? "a comma before \(rest.first!) is not allowed" : nil
+        default: return nil
+        }
+    }
+
+    /// Replaces comments (`//`, `#` and `/* */`) and commas before a closing bracket with spaces, so that nothing else moves.
+    package static func withoutComments(_ text: [UInt8]) -> [UInt8] {
+        var (text, offset, comma, previous) = (text, 0, Int?.none, UInt8(0))
+        func blank(through end: Int) {
+            for index in offset..<end where text[index] != UInt8(ascii: "\n") { text[index] = UInt8(ascii: " ") }
+            offset = end
+        }
+        while offset < text.count {
+            let byte = text[offset]
+            if byte == UInt8(ascii: "#") || text[offset...].starts(with: "//".utf8) {
+                blank(through: text[offset...].firstIndex { $0 == 0x0a || $0 == 0x0d } ?? text.count)
+            } else if text[offset...].starts(with: "/*".utf8) {
+                guard let end = text[(offset + 2)...].firstRange(of: "*/".utf8) else { break }
+                blank(through: end.upperBound)
+            } else {
+                if let comma, "}]".utf8.contains(byte) { text[comma] = UInt8(ascii: " ") }
+                if byte > 0x20 {
+                    (comma, previous) = (byte == UInt8(ascii: ",") && !"{[".utf8.contains(previous) ? offset : nil, byte)
+                }
+                offset = byte == UInt8(ascii: "\"") ? endOfString(at: offset, in: text) : offset + 1
+            }
+        }
+        return text
+    }
+
+    private static func endOfString(at start: Int, in text: [UInt8]) -> Int {
+        var offset = start + 1
+        while offset < text.count, text[offset] != UInt8(ascii: "\"") { offset += text[offset] == UInt8(ascii: "\\") ? 2 : 1 }
+        return offset + 1
+    }
+}

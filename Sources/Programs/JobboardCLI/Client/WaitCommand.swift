@@ -1,0 +1,42 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// `jobboard wait`.
+struct WaitCommand: AsyncParsableCommand, JobCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wait",
+        abstract: "Wait until a job is complete or trashed, and print it.",
+        discussion: """
+            Exits with 0 if the job is complete, with 4 if it is trashed, and with 7 if it is neither within --for.
+
+            Example:
+              jobboard wait "$(jobboard post report -o id)" --for 10m -o json
+            """)
+
+    @Argument(help: ArgumentHelp("The job's uuid.", valueName: "id"))
+    var job: JobID
+
+    @Option(name: .customLong("for"), help: ArgumentHelp("How long to wait. Default: forever.", valueName: "duration"))
+    var limit: Duration?
+
+    @OptionGroup var board: BoardOptions
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let ended = try await cluster.withClient(finding: job, board: board.board) { client in
+            // The wait itself may be answered by a node that has not seen the job yet.
+            _ = try await client.job(job)
+            while true {
+                let ended = try await client.finishedJob(job, within: limit ?? .seconds(3600))
+                if ended != nil || limit != nil { return ended }
+            }
+        }
+        guard let ended else { throw CommandFailure(.nothingToClaim, code: "not_finished", "job \(job) has not finished") }
+        try JobPrinter.printOne(ended, output.format)
+        guard ended.state == .trashed else { return }
+        throw CommandFailure(.refused, code: "trashed", "job \(job) is in the trash")
+    }
+}

@@ -1,0 +1,99 @@
+import BoardRules
+import CommandSupport
+import WireFormat
+
+/// Reads the jobs of a file, whose beginning tells whether it is JSON or a table.
+struct JobFileReader: ~Copyable {
+    /// A job of the file, or why its text is not one.
+    struct Item: Sendable {
+        /// How many come before it.
+        var index: Int
+        var line: Int
+        var text: [UInt8]
+        var job: Result<FiledJob, JobboardError>
+    }
+
+    private enum Format {
+        case unknown(beginning: [UInt8])
+        case json(JSONSplitter)
+        case table(JobTable, RowSplitter)
+    }
+
+    private(set) var file: LineFile
+    private var format = Format.unknown(beginning: [])
+    private var records: ArraySlice<FileRecord> = []
+    private var count = 0
+    private var isAtEnd = false
+
+    init(_ path: String, encoding: TextDecoder.Encoding) throws(CommandFailure) { file = try LineFile(path, encoding: encoding) }
+
+    var table: JobTable? { if case .table(let table, _) = format { table } else { nil } }
+
+    /// Whether the rest of the file, from any job's line on, is a file of jobs too.
+    var hasLinePerJob: Bool { if case .json(let splitter) = format { splitter.hasLinePerJob && file.isPlain } else { false } }
+
+    mutating func next() async throws(CommandFailure) -> Item? {
+        while records.isEmpty, !isAtEnd {
+            let piece = try await file.nextPiece()
+            isAtEnd = piece == nil
+            records = try split(piece ?? [])[...]
+        }
+        guard let record = records.popFirst() else { return nil }
+        count += 1
+        let job = Result { () throws(JobboardError) in try read(record) }
+        return Item(index: count - 1, line: record.line, text: record.text, job: job)
+    }
+
+    private mutating func split(_ piece: [UInt8]) throws(CommandFailure) -> [FileRecord] {
+        switch format {
+        case .json(var splitter):
+            defer { format = .json(splitter) }
+            return try splitter.add(piece) + (isAtEnd ? splitter.finish() : [])
+        case .table(let table, var splitter):
+            defer { format = .table(table, splitter) }
+            let rows = try splitter.add(piece) + (isAtEnd ? splitter.finish() : [])
+            // Files that were joined repeat their header.
+            return rows.filter { $0.cells != table.header.cells }
+        case .unknown(let beginning):
+            let text = beginning + piece
+            format = .unknown(beginning: text)
+            return try chooseFormat(text).map { rest throws(CommandFailure) in try split(rest) } ?? []
+        }
+    }
+
+    /// Returns the text that has the jobs; nil if more of it is needed to tell.
+    private mutating func chooseFormat(_ text: [UInt8]) throws(CommandFailure) -> [UInt8]? {
+        let lines = text.split(separator: 0x0a, maxSplits: JobTable.mostTitleLines + 1, omittingEmptySubsequences: false)
+        var isTable = false
+        for (index, line) in lines.prefix(JobTable.mostTitleLines + 1).enumerated() {
+            let start = Array(line.lazy.filter { $0 > 0x20 }.prefix(2))
+            if start.first == UInt8(ascii: "{") || ["[", "[{", "[]"].contains(String(decoding: start, as: UTF8.self)) {
+                format = .json(JSONSplitter())
+                return text
+            }
+            guard line.endIndex < text.count || isAtEnd || text.count > FileRecord.longest else { return nil }
+            if let table = try JobTable(line: line, number: index + 1) {
+                format = .table(table, RowSplitter(separator: table.separator, firstLine: index + 1))
+                return Array(text[line.endIndex...])
+            }
+            isTable = isTable || !start.isEmpty
+        }
+        // After a long run of broken lines, JSON may still follow.
+        guard !isTable || text.firstRange(of: "\n{".utf8) != nil else {
+            throw .usage("line 1: expected JSON, or CSV with a header row that has a column called \"name\"")
+        }
+        format = .json(JSONSplitter())
+        return text
+    }
+
+    private func read(_ record: FileRecord) throws(JobboardError) -> FiledJob {
+        let text = try table?.json(record) ?? record.text
+        let value: JSONValue
+        do {
+            value = try JSONReader.readFile(text, origin: (record.line, record.column))
+        } catch {
+            throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
+        }
+        return try FiledJob(value, of: text)
+    }
+}

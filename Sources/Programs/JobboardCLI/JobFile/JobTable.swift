@@ -1,0 +1,125 @@
+import BoardRules
+import CommandSupport
+import WireFormat
+
+/// The header of a CSV or TSV file, which turns its rows into jobs as JSON. Columns that are not fields of a job become strings
+/// in the details.
+struct JobTable {
+    private enum Column {
+        case field(key: String, JobField.Kind)
+        /// A field in milliseconds, from a column of durations such as `5m`.
+        case duration(key: String)
+        case detail(String)
+        case unnamed
+    }
+
+    /// The header may have this many lines above it.
+    static let mostTitleLines = 20
+
+    let separator: UInt8
+    let header: FileRecord
+    private let columns: [Column]
+
+    /// Nil unless the line has a column called `name`.
+    init?(line: ArraySlice<UInt8>, number: Int) throws(CommandFailure) {
+        var best: (separator: UInt8, row: FileRecord)?
+        for separator in ",;\t|".utf8 {
+            var splitter = RowSplitter(separator: separator, firstLine: number)
+            guard let row = try splitter.add(line + [0x0a]).first, row.cells.count > best?.row.cells.count ?? 0,
+                row.cells.contains(where: { Spelling.word(String(decoding: $0, as: UTF8.self)) == "name" })
+            else { continue }
+            best = (separator, row)
+        }
+        guard let best else { return nil }
+        (separator, header) = best
+        var keys: Set<String> = []
+        var columns: [Column] = []
+        for cell in header.cells {
+            guard let title = String(validating: cell, as: UTF8.self) else { throw .usage("line \(number): \(Self.notUTF8)") }
+            let (column, key) = Self.column(Spelling.trimmed(title))
+            guard key.isEmpty || keys.insert(key).inserted else { throw .usage("line \(number): two columns are \"\(key)\"") }
+            columns.append(column)
+        }
+        self.columns = columns
+    }
+
+    private static let notUTF8 = "the text is not UTF-8; save it as \"CSV UTF-8\", or pass --encoding windows-1252"
+
+    private static func column(_ title: String) -> (Column, key: String) {
+        let word = Spelling.word(title)
+        if word == "board" { return (.field(key: word, .board), word) }
+        if let field = JobField.inputs.first(where: { $0.key == word }) { return (.field(key: word, field.kind), word) }
+        if JobField.inputs.contains(where: { $0.key == word + "_ms" }) { return (.duration(key: word + "_ms"), word + "_ms") }
+        return (title.isEmpty ? .unnamed : .detail(title), title)
+    }
+
+    /// The titles of the columns that go into the details.
+    var detailColumns: [String] { columns.compactMap { if case .detail(let title) = $0 { title } else { nil } } }
+
+    func json(_ row: FileRecord) throws(JobboardError) -> [UInt8] {
+        var (job, extras, details) = (JSONWriter(), JSONWriter(), [UInt8]?.none)
+        job.beginObject()
+        extras.beginObject()
+        for (index, cell) in row.cells.enumerated() {
+            guard let text = String(validating: cell, as: UTF8.self) else { throw Self.invalid(Self.notUTF8) }
+            switch index < columns.count ? columns[index] : .unnamed {
+            case .detail(let title): extras.field(title, text)
+            case _ where text.isEmpty: break
+            case .unnamed: throw Self.invalid("column \(index + 1) has no header; put quotes around cells with a separator")
+            case .field("details", _): details = try Self.checked(cell, "details")
+            case .field(let key, let kind): try Self.write(text, key, kind, to: &job)
+            case .duration(let key):
+                guard let length = Spelling.milliseconds(text) else {
+                    throw Self.invalid("\"\(key.dropLast(3))\" must be \(Spelling.durationForms)")
+                }
+                job.field(key, length)
+            }
+        }
+        extras.endObject()
+        if let merged = try merged(details, extras.bytes) {
+            job.key("details")
+            job.raw(merged)
+        }
+        job.endObject()
+        return job.bytes
+    }
+
+    private func merged(_ details: [UInt8]?, _ extras: [UInt8]) throws(JobboardError) -> [UInt8]? {
+        guard extras.count > 2 else { return details }
+        guard let details else { return extras }
+        guard let members = (try? JSONReader.read(details))?.members,
+            !members.contains(where: { detailColumns.contains($0.name) })
+        else { throw Self.invalid("\"details\" must be an object whose keys differ from the columns that are added to it") }
+        return members.isEmpty ? extras : details.dropLast() + [UInt8(ascii: ",")] + extras.dropFirst()
+    }
+
+    private static func write(_ text: String, _ key: String, _ kind: JobField.Kind, to job: inout JSONWriter)
+        throws(JobboardError)
+    {
+        job.key(key)
+        switch kind {
+        case .number, .bounded:
+            guard let number = Spelling.wholeNumber(text) else {
+                throw invalid("\"\(key)\" must be a whole number without separators, not \"\(text)\"")
+            }
+            job.number(number)
+        case .book: job.raw(try checked(Array(text.utf8), key))
+        case .tags where text.hasPrefix("["): job.raw(try checked(Array(text.utf8), key))
+        case .tags:
+            job.beginArray()
+            for tag in text.split(whereSeparator: { $0.isWhitespace || ",;|".contains($0) }) { job.string(String(tag)) }
+            job.endArray()
+        default: job.string(text)
+        }
+    }
+
+    private static func checked(_ cell: [UInt8], _ key: String) throws(JobboardError) -> [UInt8] {
+        do {
+            return Array(cell[try JSONReader.read(cell).range])
+        } catch {
+            throw invalid("\"\(key)\" must be JSON: \(error.message)")
+        }
+    }
+
+    private static func invalid(_ message: String) -> JobboardError { JobboardError(.invalidArgument, message) }
+}

@@ -1,0 +1,89 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// Counts what became of a file's jobs, and tells the user.
+struct PostingTally {
+    /// At most this many refused jobs are reported individually.
+    private static let maxListedRefusals = 10
+
+    let path: String
+    let refused: RefusedLines?
+    /// The number of jobs that are dealt with, and the line after them.
+    var done: Int
+    var nextLine = 1
+    var bar = ProgressBar()
+    private var counts = (posted: 0, duplicates: 0, refused: 0)
+    private var losses: [FiledJob.Loss: Int] = [:]
+    private let start = ContinuousClock.now
+
+    init(path: String, refused: RefusedLines?, done: Int) { (self.path, self.refused, self.done) = (path, refused, done) }
+
+    mutating func add(_ answers: [PostedJob], _ lost: [FiledJob.Loss]) {
+        let duplicates = answers.count(where: \.duplicate)
+        counts.posted += answers.count - duplicates
+        counts.duplicates += duplicates
+        for loss in lost { losses[loss, default: 0] += 1 }
+    }
+
+    /// `header`: of a table, without which its rows can't be posted again.
+    mutating func setAside(_ item: JobFileReader.Item, because reason: String, header: [UInt8]?) throws(CommandFailure) {
+        if counts.refused == 0, let header { try refused?.add(header) }
+        try refused?.add(item.text)
+        counts.refused += 1
+        guard counts.refused <= Self.maxListedRefusals else { return }
+        bar.clear()
+        Console.note("jobboard: " + Console.printable("\(path), line \(item.line): \(reason)"))
+        if counts.refused == Self.maxListedRefusals { Console.note("jobboard: further refused lines are not listed") }
+    }
+
+    private var seconds: Double { (ContinuousClock.now - start).inSeconds }
+    private var rate: String { Figures.grouped(Int(Double(counts.posted + counts.duplicates) / max(0.001, seconds))) + "/s" }
+
+    mutating func show(_ bytes: UInt64, of size: UInt64?) {
+        let remark = "\(Figures.grouped(counts.posted)) posted, \(rate)"
+        if let size { bar.draw(done: bytes, of: size, remark) } else { bar.draw(remark) }
+    }
+
+    /// Throws if any job was refused.
+    func finish(detailColumns: [String]) throws(CommandFailure) {
+        let (posted, duplicates) = (Figures.grouped(counts.posted), Figures.grouped(counts.duplicates))
+        Console.note("posted \(posted) jobs (\(duplicates) duplicates) in \(Figures.fixed(seconds, 1)) s, \(rate)")
+        if !detailColumns.isEmpty {
+            Console.note(Console.printable("these columns went into the details: \(detailColumns.joined(separator: ", "))"))
+        }
+        for loss in FiledJob.Loss.allCases {
+            if let count = losses[loss] { Console.note("\(Figures.grouped(count)) of the listed jobs \(loss.rawValue)") }
+        }
+        guard counts.refused > 0, let refused else { return }
+        let count = Figures.grouped(counts.refused)
+        throw CommandFailure(.refused, code: "refused", "\(count) lines were refused; they are in \(refused.path)")
+    }
+
+    /// Adds how to continue after the jobs that were posted.
+    func explained(_ failure: CommandFailure, hasLinePerJob: Bool) -> CommandFailure {
+        var failure = failure
+        if done == 0 {
+            failure.message += "; nothing was posted"
+        } else if hasLinePerJob, nextLine > 1 {
+            failure.message += "; all lines before line \(nextLine) are posted; continue from line \(nextLine)"
+            let command = "tail -n +\(nextLine) \(Self.quoted(path)) | jobboard post --from -"
+            if path != "-" { failure.message += ": \(command) (with the same options)" }
+        } else {
+            failure.message += "; the first \(done) jobs are posted; continue with --skip \(done)"
+        }
+        if refused == nil, [.usage, .refused].contains(failure.status), failure.code != "usage" {
+            failure.message += "; --skip-bad FILE writes refused lines to a file and continues"
+        }
+        // Posted again, a job without a uuid would be there twice.
+        if failure.status == .outcomeUnknown { failure.message += "; this may post lines without a uuid twice" }
+        return failure
+    }
+
+    /// For a shell.
+    private static func quoted(_ path: String) -> String {
+        let word = path.hasPrefix("-") ? "./" + path : path
+        let isPlain = word.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "/._-".contains($0)) }
+        return isPlain ? word : "'" + word.replacing("'", with: #"'\''"#) + "'"
+    }
+}

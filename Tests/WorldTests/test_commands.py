@@ -1,0 +1,120 @@
+"""The command line and its workers."""
+
+import json
+import socket
+import subprocess
+
+import pytest
+
+from jobboard import NewJob
+from world import PATIENCE, cluster_file, wait_for
+
+
+def test_a_job_is_found_by_any_spelling_of_its_id(shell, client):
+    job = client.using(board=f"{client.board}-b").post("x")
+    for form in (job.uuid.upper(), job.uuid.replace("-", ""), f"{{{job.uuid}}}", job.uuid + "\r", job.uuid[:8]):
+        assert shell("show", form, "-o", "id", variables={"JOBBOARD_BOARD": ""}).strip() == job.uuid
+    shell("trash", job.uuid[:8], status=3)
+    shell("trash", job.uuid[:8], "--board", job.board)
+    assert client.get(job).state == "TRASHED"
+    client.post_many(NewJob("x", uuid=f"abcdef01-0000-4000-8000-00000000000{digit}") for digit in "12")
+    assert "several jobs match" in shell("purge", "abcdef01", "--yes", status=2)
+
+
+def test_lists_and_counts(shell, client):
+    jobs = client.post_many(NewJob("ab"[n % 2], priority=("low", "high", "normal")[n % 3]) for n in range(2500))
+    client.trash(jobs[7])
+    newest = shell("list", "--newest", "--state", "unclaimed,Trashed", "-o", "id").split()
+    assert newest == [job.uuid for job in reversed(jobs)]
+    assert shell("count", "name=b").strip() == "1249" and shell("count", "--state", "trashed,unclaimed").strip() == "2500"
+    assert len(shell("list", "--limit", "1e1", "-o", "id").split()) == 10
+    assert "the comma is part of the name" in shell("list", "name=a,b")
+    assert "only the last one counts" in shell("list", "--name", "c", "--name", "d")
+
+
+def test_tables_keep_joiners_and_nothing_else_that_is_invisible(shell, client):
+    client.post_many([NewJob("می\u200cخواهم"), NewJob("👩\u200d💻"), NewJob("a\u202eb\u200dc")])
+    table = shell("list", "-o", "table")
+    assert "می\u200cخواهم" in table and "👩\u200d💻" in table and "a\ufffdb\ufffdc" in table
+
+
+def test_set_delay_and_wait(shell, client):
+    job = client.post("x")
+    shell("set", job.uuid, "--delay", "1h 30m")
+    assert 5300 < (client.get(job).not_before - job.created_on).total_seconds() < 5500
+    shell("wait", job.uuid, "--for", "10ms", status=7)
+    waiting = shell.start("wait", job.uuid, "-o", "json", stdout=subprocess.PIPE)
+    shell("set", job.uuid, "--now")
+    client.consume(client.claim(job), 7)
+    assert json.loads(waiting.communicate(timeout=PATIENCE)[0])["result"] == 7 and waiting.returncode == 0
+    client.trash(trashed := client.post("x"))
+    shell("wait", trashed.uuid, status=4)
+
+
+@pytest.mark.parametrize(("typed", "meant"), [("ls", "list"), ("get", "show"), ("workers", "entities"), ("pause", "board pause")])
+def test_the_commands_of_other_tools_get_a_hint(shell, typed, meant):
+    assert f"Did you mean '{meant}'?" in shell(typed, status=2)
+
+
+def test_the_http_port_is_recognised(shell, client):
+    assert "client_port" in shell("count", "--nodes", client.urls[0], status=2)
+    assert "client_port" in shell("status", "--nodes", client.urls[0].removeprefix("http://"), "--timeout", "1s", status=5)
+
+
+def test_the_oldest_ready_job_counts_even_if_it_is_not_the_first(client):
+    first = client.claim(client.post("a"))
+    second = client.post("b")
+    wait_for(lambda: client.extend(first).last_modified > second.created_on)
+    client.abandon(first)
+    assert client.status().ready_since == second.created_on
+
+
+def test_a_worker_serves_all_its_boards_and_names_within_its_concurrency(shell, client):
+    boards = [client, client.using(board=f"{client.board}-b")]
+    script = 'mkdir lock || exit 1; echo "$JOBBOARD_NAME"; rmdir lock'
+    shell.start(
+        "work", "--who", "w", *(f"--board={each.board}" for each in boards), "--name=a", "--name=b,c", "--", "sh", "-c", script
+    )
+    wait_for(lambda: boards[1].explain_claim().waiting_claims == 2)
+    for board in boards:
+        board.post_many(NewJob(name) for name in ("a", "b,c", "b") * 5)
+    wait_for(lambda: [board.status().complete for board in boards] == [10, 10])
+    assert {(job.name, job.failures) for board in boards for job in board.jobs(state=["unclaimed", "complete"])} == {
+        (name, 0) for name in ("a", "b,c", "b")
+    }
+
+
+def test_a_failure_has_the_last_lines_without_colours(shell, client):
+    job = client.post("x", max_failures=1)
+    script = r"printf '\033[31mError: no file\033[0m\n    at main\n\nNode.js v20\n' >&2; exit 1"
+    shell("work", "--who", "w", "--until-idle", "100ms", "--", "sh", "-c", script)
+    assert client.get(job).last_failure == "exit 1: Error: no file\n    at main\nNode.js v20"
+
+
+def test_check_finds_what_serve_would_fail_on(shell):
+    def check(**options):
+        return shell("serve", "--check", "--node", 1, "--config", "cluster.json", **options)
+
+    (node,) = cluster_file(shell.folder)
+    with socket.create_server(("127.0.0.1", node["http_port"])):
+        assert "(http_port of node 1): already in use" in check(status=2)
+    shell.start("serve", "--node", 1, "--config", "cluster.json", stderr=subprocess.DEVNULL)
+    shell("count", "--config", "cluster.json", "--timeout", "60s")
+    check()
+    cluster_file(shell.folder, ["192.0.2.1"], insecure=True)
+    assert "is not an address of this machine" in check(status=2)
+    cluster_file(shell.folder, ["0.0.0.0", "127.0.0.1", "127.0.0.1"], insecure=True, secret="9f3c1b7e5a2d4c60818f0e6b7d5a3c21")
+    assert "other machines can't connect to" in check(status=2)
+
+
+def test_a_new_cluster_says_which_node_it_waits_for(shell):
+    cluster_file(shell.folder, ["127.0.0.1"] * 3)
+    for node in (1, 2):
+        shell.start("serve", "--node", node, "--config", "cluster.json", stderr=subprocess.DEVNULL)
+
+    def status():
+        output = shell("status", "--config", "cluster.json", "-o", "table", status=5)
+        return output.count("starting") == 2 and "waiting for node 3" in output and output
+
+    assert "repairing" not in wait_for(status)
+    assert "waiting for node 3" in shell("post", "x", "--config", "cluster.json", "--timeout", "1s", status=5)

@@ -1,0 +1,158 @@
+"""Job files, details, cluster files and secrets, as people and their programs save them."""
+
+import json
+
+import pytest
+
+from jobboard.testing import LocalCluster, TestBoard
+from world import cluster_file
+
+JOBS = [{"name": "é", "priority": "HIGH", "details": {"to": 'a, "b"\nc'}}, {"name": "two", "details": {"to": "€"}}]
+LINES = "".join(json.dumps(job, ensure_ascii=False) + "\n" for job in JOBS)
+TEXTS = {
+    "lines": LINES,
+    "array": json.dumps(JOBS),
+    "pretty": "\n".join(json.dumps(job, indent=2) for job in JOBS),
+    "pretty array": json.dumps(JOBS, indent=0),
+    "csv": 'name,priority,to\né,high,"a, ""b""\nc"\ntwo,,€',
+    "spreadsheet": 'sep=;\nJobs, March;;\n;;\n"Name"; PRIORITY ;to;\né;High;"a, ""b""\nc";\n;;;\n two ;;€;\n\n',
+    "tsv": 'to\tname\tpriority\n"a, ""b""\nc"\té\thigh\n€\ttwo\n',
+}
+
+
+@pytest.mark.parametrize("kind", TEXTS)
+def test_every_form_of_a_job_file_gives_the_same_jobs(shell, client, kind):
+    forms = [
+        ("utf-8", "\n"),
+        ("utf-8-sig", "\r\n"),
+        ("utf-16", "\r\n"),
+        ("utf-16-be", "\r"),
+        ("utf-32", "\n"),
+        ("cp1252", "\r\n"),
+    ]
+    for encoding, end in forms:
+        options = ["--encoding", "windows-1252"] * (encoding == "cp1252")
+        shell("post", "--from", "-", *options, stdin=TEXTS[kind].replace("\n", end).encode(encoding))
+    found = [(job.name, job.priority, job.details) for job in client.jobs()]
+    assert found == [("é", "HIGH", JOBS[0]["details"])] * len(forms) + [("two", "NORMAL", JOBS[1]["details"])] * len(forms)
+
+
+def test_a_table_has_typed_fields_and_says_where_its_other_columns_go(shell, client):
+    table = b'name,Max Failures,delay,tags,details,id\nx,3.0,1h30m,a b,"{""n"": 1}",007\n'
+    assert "these columns went into the details: id" in shell("post", "--from", "-", stdin=table)
+    (job,) = client.jobs()
+    assert (job.max_failures, job.tags, job.details) == (3, ("a", "b"), {"n": 1, "id": "007"})
+    assert (job.not_before - job.created_on).total_seconds() == 5400
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        (b'{"name": "a"}\n{\n  "name": "b",\n}\n', "line 4, column 1: a comma before }"),
+        (b'[{"name": "a"}', "ends too early"),
+        (b'{"name": "caf\xe9"}', "not UTF-8"),
+        (b"name\ncaf\xe9", "--encoding windows-1252"),
+        (b'name,x\n"a,b\n', "line 2: a closing quote is missing"),
+        (b"name,x\na,b,c\n", "column 3 has no header"),
+        (b"name,delay_ms\na,1.500\n", "without separators"),
+        (b"name,not_before\na,2027-01-05 09:00\n", "no time zone"),
+        (b"name,Name\na,b\n", 'two columns are "name"'),
+        (b"task,x\na,b\n", 'a column called "name"'),
+        (b"PK\x03\x04", "save the sheet as CSV"),
+    ],
+)
+def test_a_refusal_names_its_cause(shell, client, text, cause):
+    output = shell("post", "--from", "-", stdin=text, status=2)
+    assert cause in output and output.count("\n") == 1 and client.count() == 0, output
+
+
+def test_a_broken_line_does_not_swallow_the_next(shell, client):
+    bad = ["garbage", '{"name": "open"', '{"name": "quote}', '{"name": "a"} extra']
+    shell(
+        "post",
+        "--from",
+        "-",
+        "--skip-bad",
+        "bad",
+        stdin="".join(f'{line}\n{{"name": "ok"}}\n' for line in bad).encode(),
+        status=4,
+    )
+    assert (shell.folder / "bad").read_text().splitlines() == bad and client.count() == 4
+
+
+def test_a_table_can_be_continued_and_its_refused_rows_posted_again(shell, client):
+    table = b"name,priority\na,low\nb,urgent\nc,low\n"
+    assert "continue with --skip 1" in shell("post", "--from", "-", "--batch", 1, stdin=table, status=2)
+    shell("post", "--from", "-", "--skip", 1, "--skip-bad", "bad", stdin=table, status=4)
+    shell("post", "--from", "-", stdin=(shell.folder / "bad").read_bytes().replace(b"urgent", b"low"))
+    assert [job.name for job in client.jobs()] == ["a", "c", "b"]
+
+
+def test_an_array_may_be_longer_than_any_line(shell, client):
+    shell("post", "--from", "-", stdin=json.dumps([{"name": "x", "details": "y" * 100_000}] * 30).encode())
+    assert client.count() == 30
+
+
+def test_moving_jobs_leaves_nothing_behind_silently(shell):
+    with LocalCluster() as old, LocalCluster() as new, TestBoard(old) as source, TestBoard(new) as target:
+        client, mail = source.client, source.client.using(board="mail")
+        client.post("held", key="k", key_for=0.001, delay=3600)
+        client.claim(client.post("running", expires_after=3600))
+        mail.trash(mail.post("bad"), "why")
+        mail.consume(mail.claim(mail.post("done")))
+        listed = shell(
+            "list",
+            "--all-boards",
+            "--state",
+            "unclaimed,claimed,trashed,complete",
+            "-o",
+            "jsonl",
+            "--config",
+            old.folder / "cluster.json",
+        )
+        for _ in range(2):
+            output = shell("post", "--from", "-", "--keep-state", "--config", new.folder / "cluster.json", stdin=listed.encode())
+        for note in ("were claimed", "had an expiry", "no longer held their key", "were complete"):
+            assert f"1 of the listed jobs {note}" in output
+        assert [job.name for job in target.client.using(board=source.name).jobs()] == ["held", "running"]
+        (trashed,) = target.client.using(board="mail").jobs(state=["unclaimed", "trashed"])
+        assert (trashed.state, trashed.last_failure) == ("TRASHED", "why")
+
+
+def test_a_typed_board_overrides_the_file(shell, client):
+    shell("post", "--from", "-", "--board", client.board, stdin=b'{"name": "a", "board": "elsewhere"}')
+    assert client.count() == 1
+
+
+def test_details(shell, client):
+    (shell.folder / "details.json").write_text('{"é": 1}\r\n', "utf-16")
+    shell("post", "x", "--details", "@details.json")
+    assert next(client.jobs()).details == {"é": 1}
+    assert "for a file, write @details.json" in shell("post", "x", "--details", "details.json", status=2)
+    assert "line 1, column 2: JSON needs straight double quotes" in shell("post", "x", "--details", "{'a': 1}", status=2)
+    assert "larger than" in shell("post", "x", "--details", "@/dev/zero", status=2)
+
+
+def check(shell, path="cluster.json", **options):
+    return shell("serve", "--check", "--node", 1, "--config", path, **options)
+
+
+def test_cluster_files(shell):
+    (node,) = cluster_file(shell.folder, log_level="INFO", data="~/jb")
+    text = (shell.folder / "cluster.json").read_text().replace(str(node["peer_port"]), f'"{node["peer_port"]}"')
+    text = "// Orders\r\n" + text.replace("}]", "},] /* one */")
+    for encoding in ("utf-8", "utf-8-sig", "utf-16"):
+        output = check(shell, "/dev/stdin", stdin=text.encode(encoding), variables={"HOME": str(shell.folder)})
+        assert f"data folder {shell.folder}/jb/node-1" in output
+    (shell.folder / "~/jb").mkdir(parents=True)
+    assert "existing folder named ~" in check(shell)
+    assert "line 2, column 3" in check(shell, "/dev/stdin", stdin=b'{\n  cluster: "c"}', status=2)
+    assert "larger than" in check(shell, "/dev/zero", status=2)
+
+
+@pytest.mark.parametrize(("start", "end", "cause"), [("\ufeff", "", "byte order mark"), ("", " ", "ends with white space")])
+def test_an_invisible_part_of_a_secret_is_named(shell, start, end, cause):
+    cluster_file(shell.folder, secret_file="secret")
+    (shell.folder / "secret").write_text(f"{start}9f3c1b7e5a2d4c60818f0e6b7d5a3c21{end}\r\n")
+    (shell.folder / "secret").chmod(0o600)
+    assert cause in check(shell)
