@@ -3,7 +3,6 @@ import os
 import subprocess
 
 import pytest
-
 from jobboard.testing import find_program
 
 

@@ -10,12 +10,11 @@ import sys
 import textwrap
 from pathlib import Path
 
-import pytest
-from selenium import webdriver
-
 import jobboard
+import pytest
 from jobboard import Consume, NewJob
 from jobboard.testing import LocalCluster, _free_ports, find_program
+from selenium import webdriver
 from test_http import ask
 from world import PATIENCE, cluster_file, wait_for
 

@@ -5,7 +5,6 @@ import socket
 import subprocess
 
 import pytest
-
 from jobboard import NewJob
 from world import PATIENCE, cluster_file, wait_for
 

@@ -3,7 +3,6 @@
 import json
 
 import pytest
-
 from jobboard.testing import LocalCluster, TestBoard
 from world import cluster_file
 

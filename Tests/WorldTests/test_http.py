@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
-
 from jobboard import errors
 from jobboard.testing import LocalCluster
 from world import PATIENCE, cluster_file, wait_for
