@@ -1,7 +1,7 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
-import { html, useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, exactly, now, post, settings, useData } from './data.js';
-import { commandLine, count, plural, words } from './format.js';
+import { commandLine, count, html, plural, words } from './format.js';
 import { Command, Field, Problem, note, openDialog, options } from './ui.js';
 
 const lengths = { ms: 1, s: 1000, m: 60000, min: 60000, h: 3600000, d: 86400000 };

@@ -1,7 +1,7 @@
 // The frame around all pages: the strip that says how the cluster stands, navigation, keys.
-import { html, render, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { render, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { go, isPaused, known, lostSince, settings, useCell, useData, useRoute } from './data.js';
-import { commandLine, count, precise } from './format.js';
+import { commandLine, count, html, precise } from './format.js';
 import { Command, Dialogs, Empty, Field, Icon, Notes, copyWithNote, isDialogOpen, openDialog, options } from './ui.js';
 import { Cluster, HealthBanner, LostBanner, health, leaderOf } from './cluster.js';
 import { Boards, Overview } from './overview.js';

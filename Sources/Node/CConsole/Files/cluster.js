@@ -1,8 +1,8 @@
 // How the cluster stands: in the strip above all pages, as a banner where something is wrong, and node by node on a page of its own.
 // And the way to another node when the one that served the page is gone.
-import { html, useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { known, lostSince, useCell, useRecent } from './data.js';
-import { bytes, clock, count, plural, precise } from './format.js';
+import { bytes, clock, count, html, plural, precise } from './format.js';
 import { Facts, Skeleton } from './ui.js';
 import { Chart } from './charts.js';
 

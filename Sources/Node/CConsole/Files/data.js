@@ -182,9 +182,13 @@ export const settings = {
 
 // MARK: The page's address behind `#`, such as `#/jobs/default/UUID`. It works below any path, and filters can be bookmarked.
 
+function decoded(part) {
+  try { return decodeURIComponent(part); } catch { return part; }
+}
+
 function readRoute() {
-  const [path, query] = location.hash.replace(/^#\/?/, '').split('?');
-  const [page = '', ...rest] = path.split('/').map(decodeURIComponent);
+  const [path, query] = location.hash.replace(/^#\/?/, '').split(/\?(.*)/);
+  const [page = '', ...rest] = path.split('/').map(decoded);
   return { page: page || 'overview', rest, query: Object.fromEntries(new URLSearchParams(query)) };
 }
 

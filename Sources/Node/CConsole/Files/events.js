@@ -1,8 +1,7 @@
 // The page of events: the latest that fit, or those from a position on.
-import { html } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
-import { clock, count } from './format.js';
-import { Empty, FilterBar, JobName, Loaded, Table } from './ui.js';
+import { clock, count, html } from './format.js';
+import { Empty, Failure, FilterBar, JobName, Loaded, Table } from './ui.js';
 import { useNews } from './live.js';
 
 const shown = 200, pageLength = 1000;
@@ -48,11 +47,11 @@ const columns = [
   ['Position', (event) => count(event.position), 'number muted'],
   ['Time', (event) => html`<time datetime=${event.at}>${clock(event.at, { milliseconds: true })}</time>`],
   ['Event', (event) => html`<${Kind} of=${event.event} />`],
-  ['Board', (event) => event.board],
+  ['Board', (event) => event.board, 'wraps'],
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
     : html`<span class="muted">${event.name ? `jobs named ${event.name}` : 'the whole board'}</span>`), 'name'],
-  ['Owner', (event) => event.owner],
-  ['Failure', (event) => html`<span title=${event.failure}>${event.failure}</span>`, 'text'],
+  ['Owner', (event) => event.owner, 'wraps'],
+  ['Failure', (event) => html`<${Failure} text=${event.failure} />`, 'text'],
 ];
 
 export function Events({ query }) {

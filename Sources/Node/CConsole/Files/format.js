@@ -1,4 +1,5 @@
-// Numbers, times and commands as text for people.
+// Numbers, times and commands as text for people, and back.
+import { h, html as template } from './preact-10.27.2-htm-3.1.1.min.js';
 import { known } from './data.js';
 
 const numbers = new Intl.NumberFormat('en-US');
@@ -47,15 +48,56 @@ export const plural = (number, one, many = `${one}s`) => `${count(number)} ${num
 /** `VERY_HIGH` as `very high`. */
 export const words = (constant) => constant.toLowerCase().replaceAll('_', ' ');
 
-const quoted = (word) => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+// MARK: Users' text
+
+const invisible = /[[\p{Cc}\p{Cs}\p{DI}\u2028\u2029\ufff9-\ufffb]--[\n\t]]/v;
+/** Where such characters belong: in flags, keycaps, other emoji, scripts such as Persian, and the line ends of Windows. */
+const spelling = [
+  /\u{1f3f4}[\u{e0061}-\u{e007a}]{5}\u{e007f}|[\d#*]\ufe0f\u20e3|\p{ExtPict}\p{EMod}?[\ufe0e\ufe0f]?(?:\u200d(?=\p{ExtPict}))?/v,
+  /[[\p{L}\p{M}]--[\p{sc=Latn}\p{sc=Cyrl}\p{sc=Grek}\p{DI}]][\u200c\u200d\p{VS}]|\r\n/v,
+];
+const hidden = new RegExp(`${spelling.map(({ source }) => source).join('|')}|(${invisible.source})`, 'gv');
+const asJSON = (character) => character.replace(/[^]/g, (unit) => `\\u${pad(unit.charCodeAt().toString(16).toUpperCase(), 4)}`);
+
+/** The text with its invisible characters as escapes, by default those of JSON. */
+export const escaped = (text, escape = asJSON) =>
+  (text && invisible.test(text) ? text.replace(hidden, (all, character) => (character ? escape(character) : all)) : text);
+
+const rightToLeft = '[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]';
+const phrase = new RegExp(`(${rightToLeft}(?:[^a-z'"\\n]*${rightToLeft})?)`, 'iu');
+
+/** Phrases that run from right to left are isolated, or they would take numbers and punctuation around them along. */
+const isolated = (text) => text.split(phrase).map((part, index) => (index % 2 ? h('bdi', null, part) : part));
+
+/** Templates in which no text can hide or reorder anything. Attributes stay as they are: a title needs `escaped`. */
+export const html = (strings, ...values) => template(strings, ...values.map((value, index) => {
+  if (typeof value !== 'string' || !/[^ -~]/.test(value) || /<[^>]*$/.test(strings.slice(0, index + 1).join(''))) return value;
+  const text = escaped(value);
+  return phrase.test(text) ? isolated(text) : text;
+}));
+
+// MARK: Commands
+
+/** Bytes, since bash understands `\u` only in some locales. */
+const asBytes = (character) => [...new TextEncoder().encode(character)].map((byte) => `\\x${pad(byte.toString(16))}`).join('');
+
+function quoted(word) {
+  if (/^\w[\w@%+=:,./-]*$/.test(word)) return word;
+  // Copying and pasting changes tabs, line ends and unusual spaces.
+  const spaces = /[^\S ]/g;
+  if (escaped(word) === word && !word.match(spaces)) return `'${word.replaceAll("'", "'\\''")}'`;
+  return `$'${escaped(word.replace(/[\\']/g, '\\$&').replace(/!/g, asBytes).replaceAll('\n', '\\n').replace(spaces, asBytes), asBytes)}'`;
+}
 
 /** Where the command looks by itself. */
 const usualNode = '127.0.0.1:7201';
 
-/** A command for a shell that does or shows the same; options without a value are left out. */
+/** A command for a shell that does or shows the same; options without a value are left out, and lists repeat theirs. */
 export function commandLine(verb, options = {}) {
   const nodes = known.nodes.map((node) => node.client_address).join();
   const all = { ...options, board: options.board !== 'default' && options.board, nodes: nodes !== usualNode && nodes };
-  return ['jobboard', ...verb.filter(Boolean).map(quoted), ...Object.entries(all).filter(([, value]) => value)
-    .map(([name, value]) => `--${name}${value === true ? '' : ` ${quoted(String(value))}`}`)].join(' ');
+  const given = Object.entries(all).flatMap(([name, values]) =>
+    [values].flat().filter(Boolean).map((value) => `--${name}${value === true ? '' : `=${quoted(String(value))}`}`));
+  const { first = [], last } = Object.groupBy(verb.filter(Boolean), (word) => (word.startsWith('-') ? 'last' : 'first'));
+  return ['jobboard', ...first.map(quoted), ...given, ...(last ? ['--', ...last.map(quoted)] : [])].join(' ');
 }

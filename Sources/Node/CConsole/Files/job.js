@@ -1,8 +1,7 @@
 // One job: what it is, why it isn't running, what happened to it.
-import { html } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, getExactly, now, useData, useRecent } from './data.js';
-import { clock, count, plural, precise, rate, span, words } from './format.js';
-import { Age, Copy, Empty, Facts, JSONText, Loaded, State, withState } from './ui.js';
+import { clock, count, html, plural, precise, rate, span, words } from './format.js';
+import { Age, Copy, Empty, Facts, Failure, JSONText, Loaded, State, withState } from './ui.js';
 import { Kind } from './events.js';
 import { useNews } from './live.js';
 import { actions, openAction, openPost } from './actions.js';
@@ -66,11 +65,11 @@ const Timeline = ({ events, isWhole }) => html`
         return html`<li key=${event.position}>
           <time title="Position ${event.position}">${clock(event.at, { milliseconds: true })}</time>
           <${Kind} of=${event.event} />
-          <span>
+          <div>
             ${event.owner && html`<b>${event.owner}</b> `}
             ${event.event === 'CLAIMED' && html`<span class="muted">fence ${count(event.fence)}</span>`}
-            ${event.failure && html`<span class="failure">${event.failure}</span>`}
-          </span>
+            <${Failure} text=${event.failure} />
+          </div>
           <span class="muted number">${phase && `${phase} ${length < 1000 ? precise(length) : span(length)}`}</span>
         </li>`;
       })}
@@ -130,7 +129,7 @@ export function Job({ board, id }) {
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
         ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
-        ${job.last_failure && html`<p class="failure"><span class="muted">Last failure:</span> ${job.last_failure}</p>`}
+        ${job.last_failure && html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`}
       </section>
       <div class="columns">
         <div>

@@ -1,8 +1,8 @@
 // The jobs of a board: found by a filter that is part of the address, and acted on one by one, several or all at once.
-import { html, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, get, go, isPaused, linkTo, settings, useBoards, useCell, useData } from './data.js';
-import { clock, count, plural, words } from './format.js';
-import { Age, Empty, FilterBar, JobName, Loaded, State, Table, withState } from './ui.js';
+import { clock, count, escaped, html, plural, words } from './format.js';
+import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, withState } from './ui.js';
 import { Operations, actions, openAction, openBulk, openPause, openPost, openResume } from './actions.js';
 
 const pageLength = 100;
@@ -44,11 +44,11 @@ const Tabs = ({ query, board }) => html`
 const columns = [
   ['Job', (job) => html`<${JobName} job=${job} />`, 'name'],
   ['State', (job) => html`<${State} state=${job.shown} />`],
-  ['Owner', (job) => job.owner],
+  ['Owner', (job) => job.owner, 'wraps'],
   ['Priority', (job) => job.priority !== 'NORMAL' && words(job.priority)],
   ['Age', (job) => html`<${Age} at=${job.created_on} />`, 'number'],
   ['Failures', (job) => job.failures > 0 && html`<span class="late">${job.failures}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
-  ['Last failure', (job) => html`<span title=${job.last_failure}>${job.last_failure}</span>`, 'text'],
+  ['Last failure', (job) => html`<${Failure} text=${job.last_failure} />`, 'text'],
 ];
 
 /** What can be done to the selected jobs, or to all that match the filter. */
@@ -92,7 +92,7 @@ function List({ query, pauses }) {
     answer.reload();
   };
   const box = ['', (job) => html`
-    <input type="checkbox" checked=${choice.has(job.uuid)} aria-label="Select ${job.name} ${job.uuid.slice(0, 8)}"
+    <input type="checkbox" checked=${choice.has(job.uuid)} aria-label="Select ${escaped(job.name)} ${job.uuid.slice(0, 8)}"
       onChange=${() => setChoice(choice.symmetricDifference(new Set([job.uuid])))} />`, 'choice', html`
     <input type="checkbox" checked=${isWhole} aria-label="Select all on this page"
       onChange=${() => setChoice(new Set(isWhole ? [] : jobs.map((job) => job.uuid)))} />`];

@@ -1,9 +1,8 @@
 // How things stand at a glance, what needs attention, and all boards with their counters.
-import { html } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, linkTo, useBoards, useData, useRecent, waitOf } from './data.js';
-import { count, plural, rate, span } from './format.js';
+import { count, html, plural, rate, span } from './format.js';
 import { Chart, Sparkline } from './charts.js';
-import { Age, Command, Empty, JobName, Loaded, Sign, Table } from './ui.js';
+import { Age, Command, Empty, Failure, JobName, Loaded, Sign, Table } from './ui.js';
 import { readLatest } from './events.js';
 import { openPause, openPost, openResume } from './actions.js';
 
@@ -123,7 +122,7 @@ function Failures() {
         <ul class="failures">${data.events.slice(-8).reverse().map((event) => html`
           <li key=${event.position}>
             <span><${JobName} job=${event} /></span> <span class="muted"><${Age} at=${event.at} /></span>
-            <span class="failure" title=${event.failure}>${event.event === 'LEASE_EXPIRED' ? `lease of ${event.owner} expired` : event.failure ?? 'trashed'}</span>
+            <${Failure} text=${event.event === 'LEASE_EXPIRED' ? `lease of ${event.owner} expired` : event.failure ?? 'trashed'} />
           </li>`)}
         </ul>` : data && html`<p class="muted">No recent failures.</p>`}
     </section>`;

@@ -1,7 +1,7 @@
 // Pieces that all pages use.
-import { html, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { cell, linkTo, now, useCell, useNow } from './data.js';
-import { clock, span } from './format.js';
+import { clock, escaped, html, span } from './format.js';
 
 /** Each state with its sign, so that colour is never all that tells them apart. */
 const states = {
@@ -26,6 +26,14 @@ export const State = ({ state }) => html`<span class="state ${state.toLowerCase(
 /** A link to a job, with its uuid: shortened for the eye, whole for a selection. */
 export const JobName = ({ job }) => html`
   <a class="job" href=${linkTo(['jobs', job.board, job.uuid])}>${job.name}</a> <code class="uuid" title=${job.uuid}>${job.uuid}</code>`;
+
+/** One line of a failure, which opens to all of it. Python has the cause in the last line. */
+export function Failure({ text }) {
+  if (!text) return null;
+  const lines = text.trim().split(/\r?\n/);
+  return lines.length === 1 && text.length < 60 ? html`<span class="failure">${text}</span>` : html`
+    <details class="failure"><summary>${lines.at(/^Traceback/.test(text) ? -1 : 0)}</summary><pre>${text}</pre></details>`;
+}
 
 /** How long ago something was, or how long it still takes; goes on by itself. */
 export function Age({ at, ahead = false }) {
@@ -150,10 +158,12 @@ export function Dialogs() {
 // MARK: Fields
 
 /** A field of a form with its label; `input` are the attributes of the element. */
-export const Field = ({ label, hint, value, set, tag = 'input', input, children }) => html`
+export const Field = ({ label, hint, problem, value, set, tag = 'input', input, children }) => html`
   <label class="field ${tag}">
     <span>${label}${hint && html` <span class="muted">${hint}</span>`}</span>
-    <${tag} value=${value} onInput=${(event) => set(event.target.value)} autocomplete="off" ...${input}>${children}<//>
+    <${tag} value=${value} onInput=${(event) => set(event.target.value)} autocomplete="off" aria-invalid=${Boolean(problem)}
+      ...${input}>${children}<//>
+    <span class=${problem ? 'late' : 'muted'} aria-live="polite">${problem || (escaped(value) !== value && `Has invisible characters: ${value}`)}</span>
   </label>`;
 
 /** @param {[value: string, label: string][]} of */

@@ -1,7 +1,6 @@
 // Who works here: workers that have announced themselves, idle ones too, and all who hold claims.
-import { html } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, get, now, useData } from './data.js';
-import { count, plural } from './format.js';
+import { count, html, plural } from './format.js';
 import { Age, Empty, JobName, Loaded, Table } from './ui.js';
 
 /** Boards and claims that are looked at, so that the page stays quick however many there are. */
@@ -38,10 +37,10 @@ const columns = [
   ['Claims', ({ jobs, slots }) => (jobs.length ? html`${count(jobs.length)}${slots > 0 && html`<span class="muted"> of ${count(slots)}</span>`}`
     : html`<span class="muted">idle</span>`), 'number'],
   ['Boards', ({ name, boards }) => boards.map((board, index) => html`
-    ${index > 0 && ', '}<a href=${boardLink(board, `owner=${JSON.stringify(name)}`)}>${board}</a>`)],
+    ${index > 0 && ', '}<a href=${boardLink(board, `owner=${JSON.stringify(name)}`)}>${board}</a>`), 'wraps'],
   ['Jobs', ({ jobs }) => html`
     ${jobs.slice(0, shownJobs).map((job) => html`<span class="held"><${JobName} job=${job} /></span>`)}
-    ${jobs.length > shownJobs && html`<span class="muted">and ${count(jobs.length - shownJobs)} more</span>`}`],
+    ${jobs.length > shownJobs && html`<span class="muted">and ${count(jobs.length - shownJobs)} more</span>`}`, 'wraps'],
   ['Last seen', ({ heard }) => html`<${Age} at=${heard} />`, 'number'],
   ['Lease ends in', ({ lease, jobs }) => (lease ? html`<${Age} at=${lease} ahead />` : jobs.length > 0 && 'with its session'), 'number'],
 ];
