@@ -92,9 +92,29 @@ async function ask(path, { method, body, signal } = {}) {
 export const exactly = (text) => JSON.parse(text, (_, value, { source } = {}) =>
   (source && typeof value === 'number' && String(value) !== source ? JSON.rawJSON(source) : value));
 
-export const get = async (path, signal) => JSON.parse(await ask(path, { signal }));
-export const getExactly = async (path, signal) => exactly(await ask(path, { signal }));
-export const post = async (path, body) => JSON.parse(await ask(path, { method: 'POST', body: JSON.stringify(body) }));
+let hasWritten = false, caughtUp;
+
+/** Pages read from their own node, which may not have applied yet what was just done through it. */
+async function catchUp() {
+  const { position } = JSON.parse(await ask('v1/boards?limit=1'));
+  await ask(`v1/boards?limit=1&fresh=false&min_position=${position}`);
+}
+
+async function readText(path, signal) {
+  if (hasWritten) caughtUp = catchUp().catch(() => { /* Old data is better than none. */ });
+  hasWritten = false;
+  await caughtUp;
+  return ask(path, { signal });
+}
+
+export const get = async (path, signal) => JSON.parse(await readText(path, signal));
+export const getExactly = async (path, signal) => exactly(await readText(path, signal));
+
+export async function post(path, body) {
+  const text = await ask(path, { method: 'POST', body: JSON.stringify(body) });
+  hasWritten ||= !body?.dry_run;
+  return JSON.parse(text);
+}
 
 /** Sets parameters in the query of a path; what is empty is left out. */
 export function address(path, query = {}) {
@@ -119,6 +139,8 @@ export function useData(path, seconds = 0, read = get) {
   const draw = useDraw();
   const state = useRef({});
   const reload = useRef(null);
+  // A reload must outlast a change of `seconds`, which ends its request.
+  const isDue = useRef(false);
   if (state.current.path !== path) state.current = { path, ...answers.get(path) };
   useEffect(() => {
     if (!path) return undefined;
@@ -134,6 +156,7 @@ export function useData(path, seconds = 0, read = get) {
         const answer = { data: await read(path, abort.signal, state.current.data), at: Date.now() };
         if (abort.signal.aborted) return;
         failures = 0;
+        isDue.current &&= isLate;
         answers.delete(path);
         answers.set(path, answer);
         if (answers.size > mostAnswers) answers.delete(answers.keys().next().value);
@@ -154,7 +177,8 @@ export function useData(path, seconds = 0, read = get) {
     document.addEventListener('visibilitychange', resume);
     const { data, at = 0 } = state.current;
     // Coming back to a page, or to a list that stood still, what is fresh is not asked for again.
-    if (seconds !== null || !data) timer = setTimeout(load, Date.now() - at < 1000 ? 1000 : 0);
+    if (isDue.current) load();
+    else if (seconds !== null || !data) timer = setTimeout(load, Date.now() - at < 1000 ? 1000 : 0);
     return () => {
       abort.abort();
       clearTimeout(timer);
@@ -162,7 +186,13 @@ export function useData(path, seconds = 0, read = get) {
       document.removeEventListener('visibilitychange', resume);
     };
   }, [path, seconds]);
-  return { ...state.current, reload: () => reload.current?.() };
+  return {
+    ...state.current,
+    reload() {
+      isDue.current = true;
+      reload.current?.();
+    },
+  };
 }
 
 const second = cell(0);
