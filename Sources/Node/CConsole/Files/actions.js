@@ -1,26 +1,26 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
 import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, exactly, now, post, settings, useData } from './data.js';
-import { commandLine, count, html, plural, words } from './format.js';
+import { commandLine, count, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Problem, note, openDialog, options } from './ui.js';
 
-const lengths = { ms: 1, s: 1000, m: 60000, min: 60000, h: 3600000, d: 86400000 };
+// MARK: What is wrong with the text of a field, if anything
 
-/** `30s`, `5 m`, `2h` in ms; a bare number means seconds. Null for anything else. */
-function milliseconds(text) {
-  const match = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h|d)?$/.exec(text.trim());
-  return match && Math.round(Number(match[1]) * lengths[match[2] ?? 's']);
-}
+const checkTime = (text) => milliseconds(text) === null && 'Give a duration such as 90s, 5m or 1h30m: no months, and at most 100 years.';
+const checkNumber = (text) => !wholeNumber(text) && 'Give a whole number from 1 on, such as 5 or 1500.';
+const checkName = (text) => (/\p{Cc}/u.test(text) ? 'Tabs and other control characters are not allowed.'
+  : new Blob([text]).size > 255 && 'At most 255 bytes are allowed.');
+const checkBoard = (text) => !/^[a-z\d][\w.-]{0,127}$/i.test(text) && 'Use up to 128 of A-Z a-z 0-9 . _ - and begin with a letter or digit.';
+const tagsOf = (text) => text?.match(/[^\s,]+/g) ?? undefined;
+const checkTags = (text) => (tagsOf(text)?.length > 8 ? 'A job has at most 8 tags.'
+  : tagsOf(text)?.some((tag) => !/^[\w.:=/-]{1,64}$/.test(tag)) && 'A tag has up to 64 of A-Z a-z 0-9 . _ : = / -');
 
-const isTime = (text) => milliseconds(text) !== null;
-const isNumber = (text) => /^[1-9]\d*$/.test(text);
-
-function isJSON(text) {
+function checkJSON(text) {
   try {
     JSON.parse(text);
-    return true;
-  } catch {
     return false;
+  } catch (error) {
+    return error.message;
   }
 }
 
@@ -29,15 +29,15 @@ function isJSON(text) {
 /**
  * A form that says what will happen, asks for what is needed, and shows the command that does the same.
  *
- * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `fits`: whether a text will do
+ * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `check`: says why a text won't do
  */
 function Form({ label, fields = [], command, send, isDangerous, isReady = true, close, children }) {
   const [typed, setTyped] = useState({});
   const [error, setError] = useState(null);
   const [progress, setProgress] = useState(null);
   const valueOf = ({ name, isKept, initial }) => typed[name] ?? ((isKept && settings.get(name)) || initial || '');
-  const isBad = (field) => Boolean(valueOf(field) && field.fits && !field.fits(valueOf(field)));
-  const isComplete = fields.every((field) => !isBad(field) && (field.isOptional || valueOf(field)));
+  const problemOf = (field) => valueOf(field) && field.check?.(valueOf(field));
+  const isComplete = fields.every((field) => !problemOf(field) && (field.isOptional || valueOf(field)));
   const form = Object.fromEntries(fields.map((field) => [field.name, valueOf(field) || undefined]));
   async function submit(event) {
     event.preventDefault();
@@ -57,7 +57,7 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
       ${children}
       <div class="fields">${fields.map((field) => html`
         <${Field} ...${field} hint=${field.hint ?? (field.isOptional && 'optional')} value=${valueOf(field)}
-          set=${(value) => setTyped({ ...typed, [field.name]: value })} input=${{ ...field.input, 'aria-invalid': isBad(field) }} />`)}</div>
+          set=${(value) => setTyped({ ...typed, [field.name]: value })} problem=${problemOf(field)} />`)}</div>
       <${Command} text=${command(form)} />
       ${error && html`<${Problem} error=${error} />`}
       <div class="buttons">
@@ -68,12 +68,15 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
     </form>`;
 }
 
-const who = { name: 'who', label: 'Your name', isKept: true, initial: 'console' };
+const who = { name: 'who', label: 'Your name', isKept: true, initial: 'console', check: checkName };
 const reason = { name: 'reason', label: 'Reason', isOptional: true };
 const priorities = options(['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].map((priority) => [priority, words(priority)]));
 const priority = { name: 'priority', label: 'Priority', tag: 'select', initial: 'HIGH', children: priorities };
 const priorityOption = (form) => ({ priority: form.priority.toLowerCase().replace('_', '-') });
-const typing = (word) => ({ name: 'sure', label: 'To confirm, type', hint: word, fits: (text) => text === word });
+const typing = (word) => ({
+  name: 'sure', label: 'To confirm, type', hint: word,
+  check: (text) => text.replace(/[\s,]/g, '').toLowerCase() !== word && `This is not ${word} yet.`,
+});
 
 // MARK: Jobs
 
@@ -92,7 +95,7 @@ export const actions = [
   {
     verb: 'claim', label: 'Claim', done: 'claimed', fits: (job) => job.shown === 'READY',
     effect: () => 'You own the job until the lease expires; no worker can claim it in the meantime.',
-    fields: [{ ...who, label: 'Claim as' }, { name: 'lease', label: 'Lease', initial: '15m', fits: isTime }],
+    fields: [{ ...who, label: 'Claim as' }, { name: 'lease', label: 'Lease', initial: '15m', check: checkTime }],
     body: (job, form) => ({ who: form.who, lease_ms: milliseconds(form.lease) }), options: (job, form) => form,
   },
   {
@@ -204,7 +207,7 @@ function BulkForm({ action, board, filter, changed, close }) {
   const counted = filter.includes('position<=') ? filter : `${filter} position<=${preview.position ?? 0}`;
   const fields = [
     ...(action.fields ?? []).filter((field) => field.name === 'priority'), reason,
-    { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, fits: isNumber },
+    { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, check: checkNumber },
     ...(action.isDangerous || number > mostUnconfirmed ? [typing(String(number))] : []),
   ];
   const command = ({ reason: why, rate, ...form }) =>
@@ -257,7 +260,8 @@ export const openPause = (board, changed) => openDialog(`Pause ${board}`, Form, 
   label: 'Pause', children: html`<p>Claimed jobs keep running. Nothing is lost.</p>`,
   fields: [
     { name: 'flow', label: 'What to pause', tag: 'select', initial: 'out', children: options(Object.entries(flows)) },
-    { name: 'name', label: 'Only jobs named', isOptional: true }, { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, fits: isTime },
+    { name: 'name', label: 'Only jobs named', isOptional: true, check: checkName },
+    { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, check: checkTime },
     reason,
   ],
   command: ({ flow, ...form }) => commandLine(['board', 'pause', board], { in: flow !== 'out', out: flow !== 'in', ...form }),
@@ -282,23 +286,30 @@ export const openResume = (board, name, changed) => openDialog(`Resume ${name ? 
 export const openPost = (from = {}) => openDialog('Post a job', Form, {
   label: 'Post',
   fields: [
-    { name: 'name', label: 'Name', initial: from.name }, { name: 'board', label: 'Board', initial: from.board ?? 'default' },
+    { name: 'name', label: 'Name', initial: from.name, check: checkName },
+    { name: 'board', label: 'Board', initial: from.board ?? 'default', check: checkBoard },
     {
-      name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', fits: isJSON,
-      initial: from.details === null ? '' : JSON.stringify(from.details), input: { rows: 5, spellcheck: false },
+      name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
+      initial: from.details === null ? '' : escaped(JSON.stringify(from.details)), input: { rows: 5, spellcheck: false },
     },
     { ...priority, initial: from.priority ?? 'NORMAL' },
-    { name: 'delay', label: 'Delay', hint: 'such as 5m', isOptional: true, fits: isTime },
-    { name: 'failures', label: 'Failures allowed', isOptional: true, fits: isNumber, initial: from.max_failures && String(from.max_failures) },
+    { name: 'delay', label: 'Delay', hint: 'such as 5m', isOptional: true, check: checkTime },
+    { name: 'failures', label: 'Failures allowed', isOptional: true, check: checkNumber, initial: from.max_failures && String(from.max_failures) },
+    { name: 'key', label: 'Key', hint: 'against duplicates, optional', isOptional: true, check: checkName, initial: from.key },
+    { name: 'tags', label: 'Tags', hint: 'such as urgent, customer:7', isOptional: true, check: checkTags, initial: from.tags?.join(', ') },
   ],
   command: (form) => commandLine(['post', form.name ?? 'NAME'], {
-    details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, 'max-failures': form.failures, board: form.board,
+    details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, key: form.key, tag: tagsOf(form.tags),
+    'max-failures': form.failures && wholeNumber(form.failures), 'max-lost-claims': from.max_lost_claims?.toString(),
+    book: from.book && `${from.book.uuid}:${from.book.name}`, board: form.board,
   }),
   send: async (form) => {
     const job = await post(`${boardPath(form.board)}/jobs`, {
       name: form.name, priority: form.priority, details: form.details && exactly(form.details), delay_ms: form.delay && milliseconds(form.delay),
-      max_failures: form.failures && Number(form.failures),
+      key: form.key, tags: tagsOf(form.tags), max_failures: form.failures && wholeNumber(form.failures), max_lost_claims: from.max_lost_claims,
+      book: from.book,
     });
-    note(`${job.name} posted`, { href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });
+    note(job.duplicate ? `Nothing was posted: ${job.name} holds this key` : `${job.name} posted`,
+      { isBad: job.duplicate, href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });
   },
 });

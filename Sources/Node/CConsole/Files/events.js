@@ -1,6 +1,6 @@
 // The page of events: the latest that fit, or those from a position on.
 import { address, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
-import { clock, count, html } from './format.js';
+import { clock, count, html, wholeNumber } from './format.js';
 import { Empty, Failure, FilterBar, JobName, Loaded, Table } from './ui.js';
 import { useNews } from './live.js';
 
@@ -64,6 +64,12 @@ export function Events({ query }) {
   useNews(from ? null : { board, job }, answer.reload);
   const boards = useBoards().data?.boards ?? [];
   const change = (changes) => go(['events'], { ...query, ...changes });
+  const startFrom = ({ target }) => {
+    // This page writes positions with commas.
+    const position = wholeNumber(target.value.replace(/,(?=\d{3})/g, ''));
+    target.setCustomValidity(target.value && position === null ? 'Give a position such as 1500.' : '');
+    if (target.reportValidity()) change({ from: position === null ? null : String(position) });
+  };
   return html`
     <h1>Events</h1>
     <${FilterBar} boards=${boards} query=${query} change=${change} placeholder="name^=re  owner=w1  failure~timeout … or a uuid">
@@ -74,7 +80,7 @@ export function Events({ query }) {
           onClick=${() => change({ show: [...chosen.symmetricDifference(new Set([name]))].join() })}>${name}</button>`)}</div>
       <label><span class="unseen">From position</span>
         <input value=${from ?? ''} inputmode="numeric" placeholder="from position" autocomplete="off"
-          onChange=${(event) => change({ from: /^0*([1-9]\d*)$/.exec(event.target.value.replaceAll(',', ''))?.[1] })} />
+          onChange=${startFrom} />
       </label>
       ${from && html`<a href=${linkTo(['events'], { ...query, from: null })}>Show the latest</a>`}
     </div>

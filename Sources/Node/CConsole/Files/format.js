@@ -48,6 +48,41 @@ export const plural = (number, one, many = `${one}s`) => `${count(number)} ${num
 /** `VERY_HIGH` as `very high`. */
 export const words = (constant) => constant.toLowerCase().replaceAll('_', ' ');
 
+// MARK: What people type, in the grammar of the command line. Each gives null for anything else.
+
+const units = [
+  ['w|wk|weeks?', 604800000], ['d|days?', 86400000], ['h|hrs?|hours?', 3600000], ['m|mins?|minutes?', 60000], ['s|secs?|seconds?', 1000],
+  ['ms|msec|milliseconds?', 1],
+];
+const amount = '(\\d+(?:\\.\\d+)?)';
+/** Each form has a group for each unit. */
+const durations = [
+  units.map(([names]) => `(?:${amount}\\s*(?:${names})\\s*)?`).join(''), `()()()()${amount}`, '()()(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)',
+  'P(?:#W)?(?:#D)?(?:T(?=.)(?:#H)?(?:#M)?(?:#S)?)?'.replaceAll('#', amount),
+].map((form) => new RegExp(`^${form}$`, 'i'));
+const hundredYears = 3155760000000;
+
+/** A duration in ms. A leading `5M` may mean months. */
+export function milliseconds(typed) {
+  const text = typed.trim();
+  const amounts = durations.map((form) => form.exec(text)).find(Boolean)?.slice(1);
+  if (!amounts?.some(Boolean) || /^[\d.]+\s*M(?![a-zA-Z])/.test(text)) return null;
+  const length = Math.round(amounts.reduce((sum, one, index) => sum + (one ?? 0) * units[index][1], 0));
+  return length <= hundredYears ? length : null;
+}
+
+/** `1,500` and `1.500` are left out: each is one and a half in some countries. */
+export function wholeNumber(text) {
+  const match = /^(\d+|\d{1,3}(?:\s\d{3})+|\d{1,3}(?:,\d{3}){2,})(?:\.(?!000$)0+)?$/.exec(text.trim());
+  return match && Number(match[1].replace(/\D/g, ''));
+}
+
+/** A uuid, or at least its first 8 digits, as nodes write it. */
+export function uuidStart(text) {
+  const digits = /^(?:urn:uuid:)?\{?([\da-f]{8}[\da-f-]*)\}?$/.exec(text.trim().toLowerCase())?.[1].replaceAll('-', '');
+  return digits?.length <= 32 ? digits.match(/(.{8})(.{0,4})(.{0,4})(.{0,4})(.*)/).slice(1).filter(Boolean).join('-') : null;
+}
+
 // MARK: Users' text
 
 const invisible = /[[\p{Cc}\p{Cs}\p{DI}\u2028\u2029\ufff9-\ufffb]--[\n\t]]/v;
