@@ -110,8 +110,8 @@ export const actions = [
     body: ({ owner, fence }) => ({ who: owner, fence }), options: ({ owner, fence }) => ({ who: owner, fence }),
   },
   {
-    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'retry', states: ['UNCLAIMED'] },
-    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs in backoff become claimable immediately.'),
+    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'set', states: ['UNCLAIMED'] },
+    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs that are delayed or in backoff become claimable immediately.'),
     body: () => ({ not_before: new Date(0).toISOString() }), options: () => ({ now: true }),
   },
   {
@@ -158,6 +158,15 @@ async function run(action, jobs, form, progress) {
   note(`${plural(done, 'job')} ${action.done}`);
 }
 
+export const [runNow, restore] = ['Run now', 'Restore'].map((label) => actions.find((action) => action.label === label));
+
+/** One click and no question: it only lets a job that has failed run again. */
+export function Retry({ job, changed }) {
+  const action = [restore, job.failures + job.lost_claims > 0 && runNow].find((one) => one && one.fits(job));
+  const retry = () => run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed);
+  return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
+}
+
 function ActionForm({ action, jobs, changed, close }) {
   const [job] = jobs;
   const command = (form) => commandLine([action.command ?? action.verb, job.uuid], { ...action.options(job, form), board: job.board });
@@ -179,30 +188,36 @@ export const openAction = (action, jobs, changed) =>
 const mostUnconfirmed = 100;
 
 /** Counts what would change: the leader looks at the jobs in parts, so this goes on until it has seen all. */
-function usePreview(board, body) {
-  const [preview, setPreview] = useState({ matched: 0, skipped: 0, examined: 0 });
+function usePreview(boards, body) {
+  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [] });
   useEffect(() => {
-    let isOver = false;
-    async function look(sum, cursor) {
+    let isOver = false, sum = preview;
+    async function look(board, cursor) {
       const part = await post(`${boardPath(board)}/bulk`, { ...body, dry_run: true, cursor });
-      const next = { expected: part.expected, position: sum.position ?? part.position, isComplete: !part.cursor };
-      for (const name of ['matched', 'skipped', 'examined']) next[name] = sum[name] + part[name];
-      if (isOver) return;
-      setPreview(next);
-      if (part.cursor) await look(next, part.cursor);
+      const found = part.matched - part.skipped;
+      sum = {
+        number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
+        position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
+      };
+      setPreview(sum);
+      if (part.cursor && !isOver) await look(board, part.cursor);
     }
-    look(preview).catch((error) => setPreview({ ...preview, error }));
+    (async () => {
+      for (const board of boards) if (!isOver) await look(board);
+      setPreview({ ...sum, isComplete: true });
+    })().catch((error) => setPreview({ ...sum, error }));
     return () => { isOver = true; };
   }, []);
   return preview;
 }
 
-function BulkForm({ action, board, filter, changed, close }) {
-  const body = (form) => ({
-    action: action.bulk.action, filter, changes: action.verb === 'set' && form.priority ? { priority: form.priority } : undefined,
-  });
-  const preview = usePreview(board, body({ priority: 'HIGH' }));
-  const number = preview.matched - preview.skipped;
+function BulkForm({ action, boards, filter, changed, close }) {
+  const isChange = action.bulk.action === 'set';
+  const body = ({ priority: chosen }) => ({ action: action.bulk.action, filter, changes: isChange ? action.body(null, { priority: chosen }) : undefined });
+  const preview = usePreview(boards, body({ priority: priority.initial }));
+  const { number } = preview;
+  const affected = number ? preview.boards : boards.slice(0, 1);
+  const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
   const counted = filter.includes('position<=') ? filter : `${filter} position<=${preview.position ?? 0}`;
   const fields = [
@@ -210,12 +225,11 @@ function BulkForm({ action, board, filter, changed, close }) {
     { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, check: checkNumber },
     ...(action.isDangerous || number > mostUnconfirmed ? [typing(String(number))] : []),
   ];
-  const command = ({ reason: why, rate, ...form }) =>
-    commandLine(['bulk', action.bulk.action, counted], { ...(form.priority && priorityOption(form)), rate, reason: why, board });
+  const rest = (form) => ({ rate: form.rate && wholeNumber(form.rate), reason: form.reason, who: settings.get('who') ?? 'console' });
+  const command = (form) => affected.map((board) =>
+    commandLine(['bulk', action.bulk.action, counted], { ...(isChange && action.options(null, form)), ...rest(form), board })).join(' &&\n');
   const send = async (form) => {
-    await post(`${boardPath(board)}/bulk`, {
-      ...body(form), filter: counted, reason: form.reason, rate: form.rate && Number(form.rate), who: settings.get('who') ?? 'console',
-    });
+    for (const board of affected) await post(`${boardPath(board)}/bulk`, { ...body(form), ...rest(form), filter: counted });
     changed();
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
@@ -223,29 +237,31 @@ function BulkForm({ action, board, filter, changed, close }) {
     <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${preview.isComplete && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
-        ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${board} ${number === 1 ? 'matches' : 'match'}. ` : html`
+        ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
           Counting: <b>${count(number)}</b> so far, ${Math.min(99, Math.floor((100 * preview.examined) / (preview.expected || 1)))} % scanned. `}
         ${action.effect({ length: number })}
       </p><//>`;
 }
 
 /** @param {() => void} changed called when it has begun */
-export const openBulk = (action, board, filter, changed) =>
-  openDialog(`${action.label}: everything that matches`, BulkForm, { action, board, filter, changed });
+export const openBulk = (action, boards, filter, changed) =>
+  openDialog(`${action.label}: everything that matches`, BulkForm, { action, boards, filter, changed });
 
 const shownAfterwards = 60000;
 
-/** The operations on all matching jobs that run on a board, or have just ended. */
-export function Operations({ board }) {
+/** The operations on all matching jobs that run on a board or on all, or have just ended; `ended` is told which. */
+export function Operations({ board, ended }) {
   const answer = useData(address('v1/bulk', { board, fresh: false }), 2);
   const operations = (answer.data?.operations ?? []).filter((one) => !one.ended_on || now() - Date.parse(one.ended_on) < shownAfterwards);
+  const over = operations.filter((one) => one.ended_on).map((one) => one.id).join();
+  useEffect(() => ended(over), [over]);
   const cancel = async ({ id }) => {
     try { await post(`v1/bulk/${id}/cancel`); } catch (error) { note(error.message, { isBad: true }); }
     answer.reload();
   };
   return operations.map((one) => html`
     <section class="panel operation" key=${one.id}>
-      <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code>
+      <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code> ${!board && `on ${one.board}`}
       ${!one.ended_on && html`<progress aria-label="Jobs scanned" value=${one.examined} max=${Math.max(one.expected, one.examined, 1)} />`}
       <span class="muted">${one.ended_on && `${words(one.state)}: `}${plural(one.changed, 'job')} changed${one.skipped > 0 && `, ${count(one.skipped)} skipped`}</span>
       ${!one.ended_on && html`<button onClick=${() => cancel(one)}>Cancel</button>`}

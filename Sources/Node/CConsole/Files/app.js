@@ -1,11 +1,11 @@
 // The frame around all pages: the strip that says how the cluster stands, navigation, keys.
 import { render, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { go, isPaused, known, lostSince, settings, useCell, useData, useRoute } from './data.js';
+import { allBoards, go, isPaused, known, lostSince, settings, useCell, useData, useRoute } from './data.js';
 import { commandLine, count, html, precise } from './format.js';
 import { Command, Dialogs, Empty, Field, Icon, Notes, copyWithNote, isDialogOpen, openDialog, options } from './ui.js';
 import { Cluster, HealthBanner, LostBanner, health, leaderOf } from './cluster.js';
 import { Boards, Overview } from './overview.js';
-import { Jobs } from './jobs.js';
+import { Jobs, isNewestFirst } from './jobs.js';
 import { Job } from './job.js';
 import { Workers } from './workers.js';
 import { Events } from './events.js';
@@ -61,8 +61,10 @@ function moveRow(step) {
 
 /** The command that shows the same as a page. */
 function commandOf({ page, rest, query: { board, filter, from, job } }) {
-  if (job) return commandLine(['history', job], { board });
-  if (page === 'jobs') return rest.length ? commandLine(['show', rest[1]], { board: rest[0] }) : commandLine(['list', filter], { board });
+  const isAll = board === allBoards;
+  if (job) return commandLine([page === 'jobs' ? 'show' : 'history', job], { board: !isAll && board });
+  if (page === 'jobs' && rest.length) return commandLine(['show', rest[1]], { board: rest[0] });
+  if (page === 'jobs') return commandLine(['list', filter], { newest: isNewestFirst(filter), 'all-boards': isAll, board: !isAll && board });
   if (page === 'events') return commandLine(['watch', filter], { board, 'all-boards': !board, from });
   return commandLine({ workers: ['entities'], cluster: ['status'] }[page] ?? ['board', 'list']);
 }

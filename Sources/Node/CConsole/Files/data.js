@@ -230,7 +230,17 @@ export function useRoute() {
 
 export const linkTo = (parts, query) => `#${address(`/${parts.map(encodeURIComponent).join('/')}`, query)}`;
 export const go = (parts, query) => { location.hash = linkTo(parts, query); };
-export const boardLink = (board, filter) => linkTo(['jobs'], { board, filter });
+/** In place of a board's name. */
+export const allBoards = '*';
+
+/** @param {?string} only `ready` or `waiting`, which filters can't tell apart */
+export const boardLink = (board, filter, only) => linkTo(['jobs'], { board, filter, only });
+
+/** The list of the jobs that are ready, waiting, claimed, trashed or complete. */
+export function stateLink(board, state, filter = '') {
+  const only = ['ready', 'waiting'].includes(state) && state;
+  return boardLink(board, `${state ? `state=${only ? 'unclaimed' : state}` : ''} ${filter}`.trim(), only || null);
+}
 
 // MARK: What several pages ask for
 

@@ -1,5 +1,5 @@
 // The page of events: the latest that fit, or those from a position on.
-import { address, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
+import { address, allBoards, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
 import { clock, count, html, wholeNumber } from './format.js';
 import { Empty, Failure, FilterBar, JobName, Loaded, Table } from './ui.js';
 import { useNews } from './live.js';
@@ -63,7 +63,8 @@ export function Events({ query }) {
   const answer = useData(path, from ? 0 : 5, from ? get : readLatest);
   useNews(from ? null : { board, job }, answer.reload);
   const boards = useBoards().data?.boards ?? [];
-  const change = (changes) => go(['events'], { ...query, ...changes });
+  const change = (changes) => (changes.job?.length < 36 ? go(['jobs'], { board: allBoards, job: changes.job })
+    : go(['events'], { ...query, ...(changes.job && { board: null }), ...changes }));
   const startFrom = ({ target }) => {
     // This page writes positions with commas.
     const position = wholeNumber(target.value.replace(/,(?=\d{3})/g, ''));

@@ -1,5 +1,6 @@
 // One job: what it is, why it isn't running, what happened to it.
-import { boardLink, boardPath, getExactly, now, useData, useRecent } from './data.js';
+import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
+import { boardLink, boardPath, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
 import { Age, Copy, Empty, Facts, Failure, JSONText, Loaded, State, withState } from './ui.js';
 import { Kind } from './events.js';
@@ -98,7 +99,7 @@ const Document = ({ title, value }) => value !== null && value !== undefined && 
   <section class="panel"><h2>${title} <${Copy} text=${JSON.stringify(value)} what=${title.toLowerCase()} /></h2><${JSONText} value=${value} /></section>`;
 
 export function Job({ board, id }) {
-  const path = `${boardPath(board)}/jobs/${id}`;
+  const path = `${boardPath(board)}/jobs/${encodeURIComponent(id)}`;
   const answer = useData(`${path}?fresh=false`, 5, getExactly);
   const history = useData(`${path}/history?limit=500&fresh=false`, 5);
   const explanation = useData(answer.data?.state === 'UNCLAIMED' && `${path}/explain`, 5);
@@ -107,9 +108,14 @@ export function Job({ board, id }) {
     for (const one of [answer, history, explanation]) one.reload();
   };
   useNews({ board, job: id }, reload);
-  if (answer.error?.code === 'not_found') {
+  const isMissing = answer.error?.code === 'not_found';
+  const elsewhere = useData(isMissing && `v1/jobs/${encodeURIComponent(id)}?fresh=false`, 5);
+  const home = !elsewhere.error && elsewhere.data?.board;
+  useEffect(() => { if (home && home !== board) location.replace(linkTo(['jobs', home, id])); }, [home]);
+  if (isMissing && elsewhere.error?.code !== 'not_found') return html`<${Loaded} from=${{ ...elsewhere, data: null }} />`;
+  if (isMissing) {
     return html`<h1 class="unseen">Job</h1>
-      <${Empty} title="Job not found"><p>It was deleted or is no longer kept. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
+      <${Empty} title="Job not found"><p>No board has it; it may have been deleted. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
       ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}`;
   }
   return html`<${Loaded} from=${answer}>${(plain) => {

@@ -1,21 +1,11 @@
-// The jobs of a board: found by a filter that is part of the address, and acted on one by one, several or all at once.
+// The jobs of a board or of all: found by a filter that is part of the address, and acted on one by one, several or all at once.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, get, go, isPaused, linkTo, settings, useBoards, useCell, useData } from './data.js';
+import { address, allBoards, boardLink, boardPath, get, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
 import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, withState } from './ui.js';
-import { Operations, actions, openAction, openBulk, openPause, openPost, openResume } from './actions.js';
+import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restore, runNow } from './actions.js';
 
 const pageLength = 100;
-
-/** Where few jobs match, a node answers with none and says where it stopped: the search goes on from there, for so long. */
-const searchTime = 10000;
-
-async function search(path, signal) {
-  const end = Date.now() + searchTime;
-  let page = await get(path, signal);
-  while (!page.jobs.length && page.cursor && Date.now() < end) page = await get(address(path, { cursor: page.cursor }), signal);
-  return page;
-}
 
 // MARK: The state is a condition of the filter
 
@@ -25,19 +15,81 @@ const isState = (one) => /^state=/i.test(one);
 const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
 const withoutState = (filter) => terms(filter).filter((one) => !isState(one)).join(' ');
 
-const tabs = [
-  [undefined, 'On the board', (board) => board.unclaimed + board.claimed], ['UNCLAIMED', 'Unclaimed', (board) => board.unclaimed],
-  ['CLAIMED', 'Claimed', (board) => board.claimed], ['TRASHED', 'Trashed', (board) => board.trashed],
-  ['COMPLETE', 'Complete', (board) => board.complete],
-];
+/** Jobs that have left the board are in no line, and the latest matter most. */
+export const isNewestFirst = (filter) => /^((TRASHED|COMPLETE),?)+$/.test(stateOf(filter));
 
-const Tabs = ({ query, board }) => html`
+/** How many jobs a board has in one of the states of the tabs. */
+const sizeOf = (board, state) => ({ '': board.unclaimed + board.claimed, waiting: board.unclaimed - board.ready }[state] ?? board[state]);
+const statesOf = ({ only, filter }) => (only ?? stateOf(filter) ?? '').toLowerCase();
+
+const tabs = ['On the board', 'Ready', 'Waiting', 'Claimed', 'Trashed', 'Complete'];
+
+const Tabs = ({ query, boards, children }) => html`
   <nav class="tabs" aria-label="State">
-    ${tabs.map(([state, label, number]) => html`
-      <a href=${linkTo(['jobs'], { board: query.board, filter: `${state ? `state=${words(state)} ` : ''}${withoutState(query.filter)}`.trim() })}
-        aria-current=${state === stateOf(query.filter) ? 'true' : undefined}>
-        ${label} <span class="muted">${board && count(number(board))}</span></a>`)}
+    ${tabs.map((label, index) => {
+      const state = index ? label.toLowerCase() : '';
+      return html`
+        <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) ? 'true' : undefined}>
+          ${label} <span class="muted">${boards && count(boards.reduce((sum, board) => sum + sizeOf(board, state), 0))}</span></a>`;
+    })}
+    ${children}
   </nav>`;
+
+// MARK: Searching
+
+/** Where few jobs match, a node answers with none and says where it stopped: the search goes on from there, for so long. */
+const searchTime = 10000;
+/** A list that has jobs already is shown after this many ms. */
+const fillTime = 1000;
+const mostBoards = 30;
+
+async function searchBoard(board, { filter, only, cursor }, signal, hasPauses) {
+  const start = Date.now();
+  const status = (only || hasPauses) && await get(`${boardPath(board)}?fresh=false`, signal);
+  // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one.
+  const expected = only ? sizeOf(status, only) : Infinity;
+  const path = address(`${boardPath(board)}/jobs`, { filter, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
+  const jobs = [];
+  let page = { cursor }, limit = pageLength;
+  do {
+    page = await get(address(path, { cursor: page.cursor, limit }), signal);
+    jobs.push(...page.jobs.map((job) => withState(job, status?.pauses)).filter((job) => !only || (job.shown === 'READY') === (only === 'ready')));
+    if (jobs.length >= expected && jobs.length < pageLength) page.cursor = null;
+    if (only && !jobs.length) limit = 1000;
+  } while (page.cursor && jobs.length < pageLength && Date.now() - start < (jobs.length ? fillTime : searchTime));
+  return { ...page, jobs };
+}
+
+/** Of all boards, those that may have jobs for a list. */
+function boardsFor(boards, query) {
+  const named = terms(query.filter).find((one) => /^board=/i.test(one))?.slice(6).replaceAll('"', '');
+  return boards.filter((one) => (named ? one.board === named : statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
+}
+
+/** One page of each board, merged. `more` has the boards with jobs that are not among these. */
+async function searchAll(query, signal) {
+  const { boards, position } = await get('v1/boards?limit=1000&fresh=false', signal);
+  const wanted = boardsFor(boards, query);
+  const pages = await Promise.all(wanted.slice(0, mostBoards).map((one) => searchBoard(one.board, query, signal, one.paused || one.paused_names)));
+  const rank = (job) => ['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].indexOf(job.priority);
+  const jobs = pages.flatMap((page) => page.jobs)
+    .sort(isNewestFirst(query.filter) ? (one, other) => other.position - one.position : (one, other) => rank(one) - rank(other) || one.position - other.position);
+  const cut = new Set(jobs.splice(pageLength).map((job) => job.board));
+  return { jobs, position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
+}
+
+/** The jobs of all boards whose uuid begins like this. */
+async function searchUUID(start, signal) {
+  const found = [];
+  for (const { board } of (await get('v1/boards?limit=1000&fresh=false', signal)).boards) {
+    const path = `${boardPath(board)}/jobs?uuid_prefix=${start.slice(0, 8)}&state=UNCLAIMED,CLAIMED,COMPLETE,TRASHED&fresh=false`;
+    for (let page; page?.cursor !== null;) {
+      page = await get(address(path, { cursor: page?.cursor }), signal);
+      found.push(...page.jobs.filter((job) => job.uuid.startsWith(start)));
+    }
+  }
+  return found;
+}
 
 // MARK: The list
 
@@ -51,38 +103,56 @@ const columns = [
   ['Last failure', (job) => html`<${Failure} text=${job.last_failure} />`, 'text'],
 ];
 
+const boardColumn = ['Board', (job) => html`<a href=${boardLink(job.board)}>${job.board}</a>`, 'wraps'];
+const withBoard = columns.toSpliced(1, 0, boardColumn);
+
+/** Goes to the job whose uuid begins like this, or shows all that do. */
+function Found({ query: { board, job: start } }) {
+  const answer = useData(`uuid/${start}`, 0, (_, signal) => searchUUID(start, signal));
+  const [first, second] = answer.data ?? [];
+  useEffect(() => { if (first && !second) location.replace(linkTo(['jobs', first.board, first.uuid])); }, [answer.data]);
+  return html`<${Loaded} from=${answer}>${(jobs) => (first
+    ? html`<section class="panel"><${Table} columns=${withBoard} rows=${jobs.map((job) => withState(job))} id="uuid" /></section>` : html`
+    <${Empty} title="No board has a job whose uuid begins with ${start}"><p><a href=${boardLink(board, `name^=${start}`)}>Search names instead</a></p><//>`)}<//>`;
+}
+
 /** What can be done to the selected jobs, or to all that match the filter. */
-function ChoiceBar({ chosen, canAll, query, changed, clear }) {
+function ChoiceBar({ chosen, boards, query, changed, clear }) {
   const [isAll, setAll] = useState(false);
   // Said in full, since each operation has states of its own that it takes without one.
   const filter = stateOf(query.filter) ? query.filter : `state=unclaimed ${query.filter ?? ''}`.trim();
   const states = stateOf(filter).split(',');
-  const all = actions.filter(({ bulk }) => bulk && states.every((state) => bulk.states.includes(state)));
+  // An operation takes ready and waiting jobs alike, so these tabs offer only what does no harm to the others.
+  const all = query.only ? [runNow].filter(() => query.only === 'waiting')
+    : actions.filter(({ bulk }) => bulk && states.every((state) => bulk.states.includes(state)));
   const fitting = (action) => chosen.filter(action.fits);
   return html`
     <div class="choice-bar" role="region" aria-label="Selected jobs">
       <b>${isAll ? 'Everything that matches' : `${plural(chosen.length, 'job')} selected`}</b>
       ${isAll ? all.map((action) => html`
-        <button onClick=${() => openBulk(action, query.board, filter, changed)}>${action.label}…</button>`)
+        <button onClick=${() => openBulk(action, boards, filter, changed)}>${action.label}…</button>`)
         : actions.filter((action) => fitting(action).length).map((action) => html`
         <button onClick=${() => openAction(action, fitting(action), changed)}>
           ${action.label}${fitting(action).length < chosen.length && ` (${fitting(action).length})`}…</button>`)}
-      ${!isAll && canAll && all.length > 0 && html`<button class="quiet" onClick=${() => setAll(true)}>Select everything that matches</button>`}
+      ${!isAll && all.length > 0 && html`<button class="quiet" onClick=${() => setAll(true)}>Select everything that matches</button>`}
       <button class="quiet" onClick=${clear}>Clear</button>
     </div>`;
 }
 
 /** Kept up to date, but it stands still while someone points at it or has chosen jobs: rows must not move under a finger. */
-function List({ query, pauses }) {
+function List({ query, pauses, boards, ended, recount }) {
   const [isHeld, setHeld] = useState(false);
   const [choice, setChoice] = useState(new Set());
   const area = useRef(null);
   const isStill = isHeld || choice.size > 0;
   const paused = useCell(isPaused);
-  const answer = useData(address(`${boardPath(query.board)}/jobs`, { ...query, board: null, limit: pageLength, fresh: false }), isStill ? null : 2, search);
+  const isAll = query.board === allBoards;
+  const search = (_, signal) => (isAll ? searchAll(query, signal) : searchBoard(query.board, query, signal));
+  const answer = useData(linkTo(['jobs'], query), isStill ? null : isAll || query.only ? 5 : 2, search);
+  useEffect(() => { if (ended) answer.reload(); }, [ended]);
   if (!answer.data) return html`<${Loaded} from=${answer} />`;
-  const { cursor, position } = answer.data;
-  const jobs = answer.data.jobs.map((job) => withState(job, pauses));
+  const { cursor, position, more = [] } = answer.data;
+  const jobs = isAll ? answer.data.jobs : answer.data.jobs.map((job) => withState(job, pauses));
   const chosen = jobs.filter((job) => choice.has(job.uuid));
   const isWhole = chosen.length > 0 && chosen.length === jobs.length;
   const hold = () => setHeld(area.current?.matches(':hover, :focus-within') ?? false);
@@ -90,7 +160,9 @@ function List({ query, pauses }) {
   const changed = () => {
     clear();
     answer.reload();
+    recount();
   };
+  const retry = ['', (job) => html`<${Retry} job=${job} changed=${changed} />`, 'retry', html`<span class="unseen">Retry</span>`];
   const box = ['', (job) => html`
     <input type="checkbox" checked=${choice.has(job.uuid)} aria-label="Select ${escaped(job.name)} ${job.uuid.slice(0, 8)}"
       onChange=${() => setChoice(choice.symmetricDifference(new Set([job.uuid])))} />`, 'choice', html`
@@ -99,15 +171,16 @@ function List({ query, pauses }) {
   return html`
     ${jobs.length ? html`
       <section class="panel" ref=${area} onPointerEnter=${hold} onPointerLeave=${hold} onFocusIn=${hold} onFocusOut=${() => setTimeout(hold)}>
-        <${Table} columns=${[box, ...columns]} rows=${jobs} id="uuid" /></section>` : html`
-      <${Empty} title=${cursor ? 'No job matches so far' : query.filter ? 'No job matches' : 'No jobs here'}>
-        ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs on this board</a></p>`}<//>`}
+        <${Table} columns=${[box, ...(isAll ? withBoard : columns), retry]} rows=${jobs} id="uuid" /></section>` : html`
+      <${Empty} title=${cursor || more.length ? 'No job matches so far' : query.filter ? 'No job matches' : 'No jobs here'}>
+        ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs</a></p>`}<//>`}
     <p class="more">
       ${query.cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor: null })}>First page</a>`}
       ${cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor })}>${jobs.length ? 'Next page' : 'Keep searching'}</a>`}
-      <span class="muted">${jobs.length > 0 && 'By priority, then posting order'}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
+      ${more.length > 0 && html`<span>More on</span>${more.map((board) => html`<a href=${linkTo(['jobs'], { ...query, board })}>${board}</a>`)}`}
+      <span class="muted">${jobs.length > 0 && (isNewestFirst(query.filter) ? 'Last posted first' : 'By priority, then posting order')}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
     </p>
-    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} canAll=${cursor || query.cursor} query=${query} changed=${changed} clear=${clear} />`}`;
+    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} boards=${boards} query=${query} changed=${changed} clear=${clear} />`}`;
 }
 
 /** What is paused on a board, and the way to let it go on. */
@@ -121,10 +194,13 @@ const Pauses = ({ board, pauses, changed }) => pauses.map((pause) => html`
 export function Jobs({ query }) {
   const boards = useBoards();
   const { board } = query;
-  const status = useData(board && `${boardPath(board)}?fresh=false`, 3);
+  const isAll = board === allBoards;
+  const [ended, setEnded] = useState('');
+  const status = useData(board && !isAll && `${boardPath(board)}?fresh=false`, 3);
   useEffect(() => {
     if (board) return settings.set('board', board);
     if (!boards.data) return undefined;
+    if (settings.get('board') === allBoards) return location.replace(linkTo(['jobs'], { ...query, board: allBoards }));
     // Without one in the address, the last one that was looked at, or the board with the most to show.
     const rank = (one) => (one.board === settings.get('board') ? Infinity : one.unclaimed + one.claimed);
     const [first] = boards.data.boards.toSorted((one, other) => rank(other) - rank(one));
@@ -132,19 +208,29 @@ export function Jobs({ query }) {
   }, [board, boards.data]);
   if (!board) return html`<h1>Jobs</h1><${Loaded} from=${boards}>${() => null}<//>`;
   const pauses = status.data?.pauses ?? [];
-  const change = ({ job, ...changes }) => (job ? go(['jobs', board, job]) : go(['jobs'], { ...query, cursor: null, ...changes }));
+  const counters = isAll ? boards.data?.boards : status.data && [status.data];
+  const names = isAll ? boardsFor(counters ?? [], query).map((one) => one.board) : [board];
+  const recount = (isAll ? boards : status).reload;
+  function change(changes) {
+    const next = { ...query, cursor: null, ...changes };
+    if (next.job?.length === 36) go(['jobs', isAll ? 'default' : board, next.job]);
+    else go(['jobs'], { ...next, only: stateOf(next.filter) === 'UNCLAIMED' ? next.only : null });
+  }
   return html`
     <div class="heading">
       <h1>Jobs</h1>
       <span class="buttons">
         ${status.data && html`<button onClick=${() => openPause(board, status.reload)}>Pause…</button>`}
-        <button class="main" onClick=${() => openPost({ board })}>Post a job</button>
+        <button class="main" onClick=${() => openPost(isAll ? {} : { board })}>Post a job</button>
       </span>
     </div>
     <${Pauses} board=${board} pauses=${pauses} changed=${status.reload} />
-    <${Operations} board=${board} />
+    <${Operations} board=${isAll ? null : board} ended=${setEnded} />
     <${FilterBar} boards=${boards.data?.boards ?? []} query=${query} change=${change}
-      placeholder="name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid" />
-    <${Tabs} query=${query} board=${status.data} />
-    <${List} query=${query} pauses=${pauses} key=${JSON.stringify(query)} />`;
+      placeholder="name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
+      <option value=${allBoards}>All boards</option><//>
+    <${Tabs} query=${query} boards=${counters}>
+      ${stateOf(query.filter) === 'TRASHED' && counters?.some((one) => one.trashed) && html`
+        <button onClick=${() => openBulk({ ...restore, label: 'Retry' }, names, query.filter, recount)}>Retry all…</button>`}<//>
+    <${query.job ? Found : List} query=${query} pauses=${pauses} boards=${names} ended=${ended} recount=${recount} key=${JSON.stringify(query)} />`;
 }

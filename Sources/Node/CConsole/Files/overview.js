@@ -1,5 +1,5 @@
 // How things stand at a glance, what needs attention, and all boards with their counters.
-import { boardLink, linkTo, useBoards, useData, useRecent, waitOf } from './data.js';
+import { allBoards, boardLink, linkTo, stateLink, useBoards, useData, useRecent, waitOf } from './data.js';
 import { count, html, plural, rate, span } from './format.js';
 import { Chart, Sparkline } from './charts.js';
 import { Age, Command, Empty, Failure, JobName, Loaded, Sign, Table } from './ui.js';
@@ -14,8 +14,8 @@ const shownBoards = 12;
 
 const pauseText = ({ paused }) => paused && `${paused.in && paused.out ? 'posts and claims' : paused.in ? 'posts' : 'claims'} paused`;
 
-const number = (label, state, value) => [
-  label, (board) => (value(board) ? html`<a href=${boardLink(board.board, `state=${state}`)}>${count(value(board))}</a>` : html`<span class="muted">0</span>`),
+const number = (label, value) => [
+  label, (board) => (value(board) ? html`<a href=${stateLink(board.board, label.toLowerCase())}>${count(value(board))}</a>` : html`<span class="muted">0</span>`),
   `number ${label.toLowerCase()}`,
 ];
 
@@ -24,10 +24,10 @@ const columns = [
     <a href=${boardLink(board.board)}>${board.board}</a>
     ${board.paused && html` <span class="state paused"><${Sign} state="PAUSED" /> ${pauseText(board)}</span>`}
     ${board.paused_names > 0 && html` <a class="state paused" href=${boardLink(board.board)}><${Sign} state="PAUSED" /> ${plural(board.paused_names, 'name')} paused</a>`}`, 'name'],
-  number('Ready', 'unclaimed', (board) => board.ready),
-  number('Waiting', 'unclaimed', (board) => board.unclaimed - board.ready),
-  number('Claimed', 'claimed', (board) => board.claimed),
-  number('Trashed', 'trashed', (board) => board.trashed),
+  number('Ready', (board) => board.ready),
+  number('Waiting', (board) => board.unclaimed - board.ready),
+  number('Claimed', (board) => board.claimed),
+  number('Trashed', (board) => board.trashed),
   ['Oldest ready', (board) => html`<span class=${waitOf(board) > longWait ? 'late' : ''}>${span(waitOf(board))}</span>`, 'number'],
   ['Posted/s', (board) => rate(board.posted), 'number'],
   ['Consumed/s', (board) => rate(board.consumed), 'number'],
@@ -72,12 +72,11 @@ function findings(boards, nodes, state, recent) {
   for (const board of boards.filter((one) => waitOf(one) > longWait).sort((one, other) => waitOf(other) - waitOf(one)).slice(0, 5)) {
     add(`${board.board}: a job has been ready for ${span(waitOf(board))}`,
       board.paused_names > 0 ? `${plural(board.paused_names, 'job name')} paused`
-        : board.claimed ? `${plural(board.claimed, 'job')} claimed` : 'no job on this board is claimed', boardLink(board.board, 'state=unclaimed'));
+        : board.claimed ? `${plural(board.claimed, 'job')} claimed` : 'no job on this board is claimed', stateLink(board.board, 'ready'));
   }
   const trashed = Math.round((recent.trashed ?? []).reduce((total, value) => total + value, 0) * recent.pause / 1000);
   if (trashed) {
-    const [worst] = boards.toSorted((one, other) => other.trashed - one.trashed);
-    add(`${plural(trashed, 'job')} trashed in the last hour`, 'they failed too often, expired, or were trashed manually', boardLink(worst?.board, 'state=trashed'));
+    add(`${plural(trashed, 'job')} trashed in the last hour`, 'they failed too often, expired, or were trashed manually', stateLink(allBoards, 'trashed'));
   }
   return found;
 }
@@ -98,18 +97,18 @@ function Figures({ boards, recent }) {
     ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, or in backoff after a failure'],
     ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers have claimed'],
     ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or trashed manually'],
-    ['Posted/s', rate(recent.posted?.at(-1)), recent.posted, 'Jobs posted per second'],
-    ['Consumed/s', rate(recent.consumed?.at(-1)), recent.consumed, 'Jobs consumed per second'],
-    ['Oldest ready', span(waits.length ? Math.max(...waits) : null), recent.oldest_ready_ms, 'How long the first job in line has been ready'],
+    ['Posted/s', rate(recent.posted?.at(-1)), recent.posted, 'Jobs posted per second', '#/events?show=Posted'],
+    ['Consumed/s', rate(recent.consumed?.at(-1)), recent.consumed, 'Jobs consumed per second', stateLink(allBoards, 'complete')],
+    ['Oldest ready', span(waits.length ? Math.max(...waits) : null), recent.oldest_ready_ms, 'How long the first job in line has been ready', '#/boards'],
   ];
   return html`
     <section class="figures" aria-label="Jobs on all boards">
-      ${figures.map(([label, value, values, title], index) => html`
-        <div class="figure ${index < 4 ? label.toLowerCase() : 'muted'}" title=${title}>
+      ${figures.map(([label, value, values, title, href = stateLink(allBoards, label.toLowerCase())], index) => html`
+        <a class="figure ${index < 4 ? label.toLowerCase() : 'muted'}" href=${href} title=${title}>
           <span class="label">${index < 4 && html`<${Sign} state=${label.toUpperCase()} />`} ${label}</span>
           <span class="value">${value}</span>
           <${Sparkline} values=${values} />
-        </div>`)}
+        </a>`)}
     </section>`;
 }
 
@@ -117,7 +116,7 @@ function Failures() {
   const { data } = useData('v1/events?kinds=FAILED,LEASE_EXPIRED,TRASHED', 5, readLatest);
   return html`
     <section class="panel">
-      <h2>Latest failures</h2>
+      <h2>Latest failures <a href=${stateLink(allBoards, 'trashed')}>Retry from the trash</a></h2>
       ${data?.events.length ? html`
         <ul class="failures">${data.events.slice(-8).reverse().map((event) => html`
           <li key=${event.position}>

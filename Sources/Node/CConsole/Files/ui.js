@@ -1,7 +1,7 @@
 // Pieces that all pages use.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { cell, linkTo, now, useCell, useNow } from './data.js';
-import { clock, escaped, html, span } from './format.js';
+import { allBoards, cell, linkTo, now, useCell, useNow } from './data.js';
+import { clock, escaped, html, span, uuidStart } from './format.js';
 
 /** Each state with its sign, so that colour is never all that tells them apart. */
 const states = {
@@ -169,19 +169,19 @@ export const Field = ({ label, hint, problem, value, set, tag = 'input', input, 
 /** @param {[value: string, label: string][]} of */
 export const options = (of) => of.map(([value, label]) => html`<option value=${value}>${label}</option>`);
 
-const uuid = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
-
 /** The board of a page, and its filter or job. They are part of its address. */
 export function FilterBar({ boards, query, change, placeholder, children }) {
   const given = query.filter ?? query.job ?? '';
   const [text, setText] = useState(given);
   useEffect(() => setText(given), [given]);
-  const names = new Set([...(query.board ? [query.board] : []), ...boards.map(({ board }) => board)]);
+  const names = new Set([...(query.board && query.board !== allBoards ? [query.board] : []), ...boards.map(({ board }) => board)]);
   const submit = (event) => {
     event.preventDefault();
     const wanted = text.trim();
+    const job = uuidStart(wanted);
     // A word alone is the beginning of a name.
-    change(uuid.test(wanted) ? { job: wanted.toLowerCase(), filter: null } : { job: null, filter: wanted.replace(/^[\w.-]+$/, 'name^=$&') });
+    const named = (word) => `name^=${/^[\w.-]+$/.test(word) ? word : JSON.stringify(word)}`;
+    change({ job, filter: job ? null : wanted.replace(/^[^\s=<>~"]+$/, named) });
   };
   return html`
     <form class="filter" onSubmit=${submit} role="search">
