@@ -118,5 +118,5 @@ class BrowserCase(unittest.TestCase):
         self.press("main button", action)
         if typed:
             self.find("dialog input").send_keys(*typed)
-        self.find("dialog .command", f"--nodes={self.cluster.nodes[0]['host']}:{self.cluster.nodes[0]['client_port']},")
+        self.find("dialog .command", f"--nodes={self.cluster.nodes[0]['host']}:{self.cluster.nodes[0]['client_port']}")
         self.confirm()

@@ -1,0 +1,61 @@
+"""What the tests of actions, lists and texts share: jobs in each state, forms, and a shell for the offered commands."""
+
+import os
+import subprocess
+from pathlib import Path
+from urllib.parse import urlencode
+
+from browser import PROGRAM, BrowserCase
+from cluster import eventually
+from selenium.webdriver.common.by import By
+
+ALL_STATES = "UNCLAIMED,CLAIMED,COMPLETE,TRASHED"
+
+
+class ConsoleCase(BrowserCase):
+    def post(self, board, state="ready", failure="it broke", who="worker", **fields):
+        """Posts a job, brings it to a state (ready, waiting, backoff, claimed, complete or trashed), and returns its uuid."""
+        extra = {"waiting": {"delay_ms": 3_600_000}, "trashed": {"max_failures": 1}}.get(state, {})
+        uuid = self.cluster.post(f"v1/boards/{board}/jobs", {"name": state, **extra, **fields})["uuid"]
+        path = f"v1/boards/{board}/jobs/{uuid}"
+        if state not in ("ready", "waiting"):
+            self.cluster.post(f"{path}/claim", {"who": who, "lease_ms": 3_600_000})
+        if state == "complete":
+            self.cluster.post(f"{path}/consume", {"who": who})
+        if state in ("backoff", "trashed"):
+            self.cluster.post(f"{path}/abandon", {"who": who, "failure": failure, "delay_ms": 3_600_000})
+        return uuid
+
+    def jobs(self, board):
+        return self.cluster.get(f"v1/boards/{board}/jobs?state={ALL_STATES}")["jobs"]
+
+    def show_list(self, board, **query):
+        self.show(f"jobs?{urlencode({'board': board, **query})}")
+
+    def expect(self, selector, texts):
+        eventually(f"{selector} are {texts}", lambda: self.texts(selector) == texts)
+
+    def field(self, label):
+        return self.find("dialog label", label).find_element(By.CSS_SELECTOR, "input, textarea, select")
+
+    def fill(self, label, text):
+        """As a paste does it: the driver can't type all characters."""
+        self.browser.execute_script(
+            "arguments[0].value = arguments[1]; arguments[0].dispatchEvent(new Event('input'))", self.field(label), text)
+
+    def offered(self, place="dialog"):
+        """The command as a selection copies it."""
+        return self.browser.execute_script(
+            "getSelection().selectAllChildren(arguments[0]); return getSelection().toString()",
+            self.find(f"{place} .command", "--nodes=").find_element(By.TAG_NAME, "code"))
+
+    def paste(self, command):
+        """Runs a command in bash, in the locale that understands least, and returns its output."""
+        with_program = Path(self.cluster.folder.name, "jobboard")
+        if not with_program.exists():
+            with_program.symlink_to(Path(PROGRAM).resolve())
+        environment = {"PATH": f"{with_program.parent}:{os.environ['PATH']}", "LC_ALL": "C"}
+        done = subprocess.run(
+            ["bash"], input=command, env=environment, cwd=with_program.parent, capture_output=True, encoding="utf-8", timeout=60)
+        self.assertEqual(done.returncode, 0, f"{command}\n{done.stderr}")
+        return done.stdout
