@@ -1,7 +1,7 @@
 // The page of events: the latest that fit, or those from a position on.
 import { address, allBoards, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
 import { clock, count, html, wholeNumber } from './format.js';
-import { Empty, Failure, FilterBar, JobName, Loaded, Table } from './ui.js';
+import { Empty, Failure, FilterBar, JobName, Loaded, Table, short } from './ui.js';
 import { useNews } from './live.js';
 
 const shown = 200, pageLength = 1000;
@@ -47,10 +47,10 @@ const columns = [
   ['Position', (event) => count(event.position), 'number muted'],
   ['Time', (event) => html`<time datetime=${event.at}>${clock(event.at, { milliseconds: true })}</time>`],
   ['Event', (event) => html`<${Kind} of=${event.event} />`],
-  ['Board', (event) => event.board, 'wraps'],
+  ['Board', (event) => short(event.board), 'wraps'],
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
-    : html`<span class="muted">${event.name ? `jobs named ${event.name}` : 'the whole board'}</span>`), 'name'],
-  ['Owner', (event) => event.owner, 'wraps'],
+    : html`<span class="muted">${event.name ? short(`jobs named ${event.name}`) : 'the whole board'}</span>`), 'name'],
+  ['Owner', (event) => short(event.owner), 'wraps'],
   ['Failure', (event) => html`<${Failure} text=${event.failure} />`, 'text'],
 ];
 

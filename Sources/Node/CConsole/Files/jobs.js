@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, get, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
-import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, withState } from './ui.js';
+import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, short, withState } from './ui.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restore, runNow } from './actions.js';
 
 const pageLength = 100;
@@ -45,9 +45,10 @@ const mostBoards = 30;
 
 async function searchBoard(board, { filter, only, cursor }, signal, hasPauses) {
   const start = Date.now();
-  const status = (only || hasPauses) && await get(`${boardPath(board)}?fresh=false`, signal);
+  // A board without jobs is not found.
+  const status = only || hasPauses ? await get(`${boardPath(board)}?fresh=false`, signal).catch(() => null) : null;
   // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one.
-  const expected = only ? sizeOf(status, only) : Infinity;
+  const expected = only && status ? sizeOf(status, only) : Infinity;
   const path = address(`${boardPath(board)}/jobs`, { filter, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
   const jobs = [];
   let page = { cursor }, limit = pageLength;
@@ -96,14 +97,14 @@ async function searchUUID(start, signal) {
 const columns = [
   ['Job', (job) => html`<${JobName} job=${job} />`, 'name'],
   ['State', (job) => html`<${State} state=${job.shown} />`],
-  ['Owner', (job) => job.owner, 'wraps'],
+  ['Owner', (job) => short(job.owner), 'wraps'],
   ['Priority', (job) => job.priority !== 'NORMAL' && words(job.priority)],
   ['Age', (job) => html`<${Age} at=${job.created_on} />`, 'number'],
   ['Failures', (job) => job.failures > 0 && html`<span class="late">${job.failures}${job.max_failures && `/${job.max_failures}`}</span>`, 'number'],
   ['Last failure', (job) => html`<${Failure} text=${job.last_failure} />`, 'text'],
 ];
 
-const boardColumn = ['Board', (job) => html`<a href=${boardLink(job.board)}>${job.board}</a>`, 'wraps'];
+const boardColumn = ['Board', (job) => html`<a href=${boardLink(job.board)}>${short(job.board)}</a>`, 'wraps'];
 const withBoard = columns.toSpliced(1, 0, boardColumn);
 
 /** Goes to the job whose uuid begins like this, or shows all that do. */
@@ -208,7 +209,7 @@ export function Jobs({ query }) {
   }, [board, boards.data]);
   if (!board) return html`<h1>Jobs</h1><${Loaded} from=${boards}>${() => null}<//>`;
   const pauses = status.data?.pauses ?? [];
-  const counters = isAll ? boards.data?.boards : status.data && [status.data];
+  const counters = isAll ? boards.data?.boards : status.error?.code === 'not_found' ? [] : status.data && [status.data];
   const names = isAll ? boardsFor(counters ?? [], query).map((one) => one.board) : [board];
   const recount = (isAll ? boards : status).reload;
   function change(changes) {

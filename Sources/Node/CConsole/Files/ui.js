@@ -25,7 +25,10 @@ export const State = ({ state }) => html`<span class="state ${state.toLowerCase(
 
 /** A link to a job, with its uuid: shortened for the eye, whole for a selection. */
 export const JobName = ({ job }) => html`
-  <a class="job" href=${linkTo(['jobs', job.board, job.uuid])}>${job.name}</a> <code class="uuid" title=${job.uuid}>${job.uuid}</code>`;
+  <a class="job" href=${linkTo(['jobs', job.board, job.uuid])} title=${escaped(job.name)}>${job.name}</a> <code class="uuid" title=${job.uuid}>${job.uuid}</code>`;
+
+/** At most two lines of a name, so that one row can't fill the screen. */
+export const short = (text) => text && html`<span class="short" title=${escaped(text)}>${text}</span>`;
 
 /** One line of a failure, which opens to all of it. Python has the cause in the last line. */
 export function Failure({ text }) {
