@@ -10,7 +10,7 @@ const pageLength = 100;
 // MARK: The state is a condition of the filter
 
 const term = /(?:[^\s"]|"(?:[^"\\]|\\.)*")+/g;
-const terms = (filter = '') => filter.match(term) ?? [];
+const terms = (filter) => filter?.match(term) ?? [];
 const isState = (one) => /^state=/i.test(one);
 const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
 const withoutState = (filter) => terms(filter).filter((one) => !isState(one)).join(' ');
@@ -47,8 +47,8 @@ async function searchBoard(board, { filter, only, cursor }, signal, hasPauses) {
   const start = Date.now();
   // A board without jobs is not found.
   const status = only || hasPauses ? await get(`${boardPath(board)}?fresh=false`, signal).catch(() => null) : null;
-  // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one.
-  const expected = only && status ? sizeOf(status, only) : Infinity;
+  // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one. A paused name upsets that count.
+  const expected = only && status && !status.pauses.some((pause) => pause.name) ? sizeOf(status, only) : Infinity;
   const path = address(`${boardPath(board)}/jobs`, { filter, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
   const jobs = [];
   let page = { cursor }, limit = pageLength;
@@ -64,7 +64,8 @@ async function searchBoard(board, { filter, only, cursor }, signal, hasPauses) {
 /** Of all boards, those that may have jobs for a list. */
 function boardsFor(boards, query) {
   const named = terms(query.filter).find((one) => /^board=/i.test(one))?.slice(6).replaceAll('"', '');
-  return boards.filter((one) => (named ? one.board === named : statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
+  return boards.filter((one) => (named ? one.board === named
+    : (query.only && one.paused_names) || statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
 }
 
 /** One page of each board, merged. `more` has the boards with jobs that are not among these. */
