@@ -1,26 +1,26 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
-import { html, useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, boardPath, exactly, now, post, settings, useData } from './data.js';
-import { commandLine, count, plural, words } from './format.js';
+import { commandLine, count, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Problem, note, openDialog, options } from './ui.js';
 
-const lengths = { ms: 1, s: 1000, m: 60000, min: 60000, h: 3600000, d: 86400000 };
+// MARK: What is wrong with the text of a field, if anything
 
-/** `30s`, `5 m`, `2h` in ms; a bare number means seconds. Null for anything else. */
-function milliseconds(text) {
-  const match = /^(\d+(?:\.\d+)?)\s*(ms|s|min|m|h|d)?$/.exec(text.trim());
-  return match && Math.round(Number(match[1]) * lengths[match[2] ?? 's']);
-}
+const checkTime = (text) => milliseconds(text) === null && 'Give a duration such as 90s, 5m or 1h30m: no months, and at most 100 years.';
+const checkNumber = (text) => !wholeNumber(text) && 'Give a whole number from 1 on, such as 5 or 1500.';
+const checkName = (text) => (/\p{Cc}/u.test(text) ? 'Tabs and other control characters are not allowed.'
+  : new Blob([text]).size > 255 && 'At most 255 bytes are allowed.');
+const checkBoard = (text) => !/^[a-z\d][\w.-]{0,127}$/i.test(text) && 'Use up to 128 of A-Z a-z 0-9 . _ - and begin with a letter or digit.';
+const tagsOf = (text) => text?.match(/[^\s,]+/g) ?? undefined;
+const checkTags = (text) => (tagsOf(text)?.length > 8 ? 'A job has at most 8 tags.'
+  : tagsOf(text)?.some((tag) => !/^[\w.:=/-]{1,64}$/.test(tag)) && 'A tag has up to 64 of A-Z a-z 0-9 . _ : = / -');
 
-const isTime = (text) => milliseconds(text) !== null;
-const isNumber = (text) => /^[1-9]\d*$/.test(text);
-
-function isJSON(text) {
+function checkJSON(text) {
   try {
     JSON.parse(text);
-    return true;
-  } catch {
     return false;
+  } catch (error) {
+    return error.message;
   }
 }
 
@@ -29,15 +29,15 @@ function isJSON(text) {
 /**
  * A form that says what will happen, asks for what is needed, and shows the command that does the same.
  *
- * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `fits`: whether a text will do
+ * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `check`: says why a text won't do
  */
 function Form({ label, fields = [], command, send, isDangerous, isReady = true, close, children }) {
   const [typed, setTyped] = useState({});
   const [error, setError] = useState(null);
   const [progress, setProgress] = useState(null);
   const valueOf = ({ name, isKept, initial }) => typed[name] ?? ((isKept && settings.get(name)) || initial || '');
-  const isBad = (field) => Boolean(valueOf(field) && field.fits && !field.fits(valueOf(field)));
-  const isComplete = fields.every((field) => !isBad(field) && (field.isOptional || valueOf(field)));
+  const problemOf = (field) => valueOf(field) && field.check?.(valueOf(field));
+  const isComplete = fields.every((field) => !problemOf(field) && (field.isOptional || valueOf(field)));
   const form = Object.fromEntries(fields.map((field) => [field.name, valueOf(field) || undefined]));
   async function submit(event) {
     event.preventDefault();
@@ -57,7 +57,7 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
       ${children}
       <div class="fields">${fields.map((field) => html`
         <${Field} ...${field} hint=${field.hint ?? (field.isOptional && 'optional')} value=${valueOf(field)}
-          set=${(value) => setTyped({ ...typed, [field.name]: value })} input=${{ ...field.input, 'aria-invalid': isBad(field) }} />`)}</div>
+          set=${(value) => setTyped({ ...typed, [field.name]: value })} problem=${problemOf(field)} />`)}</div>
       <${Command} text=${command(form)} />
       ${error && html`<${Problem} error=${error} />`}
       <div class="buttons">
@@ -68,12 +68,15 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
     </form>`;
 }
 
-const who = { name: 'who', label: 'Your name', isKept: true, initial: 'console' };
+const who = { name: 'who', label: 'Your name', isKept: true, initial: 'console', check: checkName };
 const reason = { name: 'reason', label: 'Reason', isOptional: true };
 const priorities = options(['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].map((priority) => [priority, words(priority)]));
 const priority = { name: 'priority', label: 'Priority', tag: 'select', initial: 'HIGH', children: priorities };
 const priorityOption = (form) => ({ priority: form.priority.toLowerCase().replace('_', '-') });
-const typing = (word) => ({ name: 'sure', label: 'To confirm, type', hint: word, fits: (text) => text === word });
+const typing = (word) => ({
+  name: 'sure', label: 'To confirm, type', hint: word,
+  check: (text) => text.replace(/[\s,]/g, '').toLowerCase() !== word && `This is not ${word} yet.`,
+});
 
 // MARK: Jobs
 
@@ -92,7 +95,7 @@ export const actions = [
   {
     verb: 'claim', label: 'Claim', done: 'claimed', fits: (job) => job.shown === 'READY',
     effect: () => 'You own the job until the lease expires; no worker can claim it in the meantime.',
-    fields: [{ ...who, label: 'Claim as' }, { name: 'lease', label: 'Lease', initial: '15m', fits: isTime }],
+    fields: [{ ...who, label: 'Claim as' }, { name: 'lease', label: 'Lease', initial: '15m', check: checkTime }],
     body: (job, form) => ({ who: form.who, lease_ms: milliseconds(form.lease) }), options: (job, form) => form,
   },
   {
@@ -107,8 +110,8 @@ export const actions = [
     body: ({ owner, fence }) => ({ who: owner, fence }), options: ({ owner, fence }) => ({ who: owner, fence }),
   },
   {
-    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'retry', states: ['UNCLAIMED'] },
-    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs in backoff become claimable immediately.'),
+    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'set', states: ['UNCLAIMED'] },
+    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs that are delayed or in backoff become claimable immediately.'),
     body: () => ({ not_before: new Date(0).toISOString() }), options: () => ({ now: true }),
   },
   {
@@ -155,6 +158,15 @@ async function run(action, jobs, form, progress) {
   note(`${plural(done, 'job')} ${action.done}`);
 }
 
+export const [runNow, restore] = ['Run now', 'Restore'].map((label) => actions.find((action) => action.label === label));
+
+/** One click and no question: it only lets a job that has failed run again. */
+export function Retry({ job, changed }) {
+  const action = [restore, job.failures + job.lost_claims > 0 && runNow].find((one) => one && one.fits(job));
+  const retry = () => run(action, [job]).catch((error) => note(error.message, { isBad: true })).then(changed);
+  return action && html`<button class="quiet" aria-label="Retry ${job.uuid.slice(0, 8)}" onClick=${retry}>Retry</button>`;
+}
+
 function ActionForm({ action, jobs, changed, close }) {
   const [job] = jobs;
   const command = (form) => commandLine([action.command ?? action.verb, job.uuid], { ...action.options(job, form), board: job.board });
@@ -176,43 +188,48 @@ export const openAction = (action, jobs, changed) =>
 const mostUnconfirmed = 100;
 
 /** Counts what would change: the leader looks at the jobs in parts, so this goes on until it has seen all. */
-function usePreview(board, body) {
-  const [preview, setPreview] = useState({ matched: 0, skipped: 0, examined: 0 });
+function usePreview(boards, body) {
+  const [preview, setPreview] = useState({ number: 0, examined: 0, expected: 0, boards: [] });
   useEffect(() => {
-    let isOver = false;
-    async function look(sum, cursor) {
+    let isOver = false, sum = preview;
+    async function look(board, cursor) {
       const part = await post(`${boardPath(board)}/bulk`, { ...body, dry_run: true, cursor });
-      const next = { expected: part.expected, position: sum.position ?? part.position, isComplete: !part.cursor };
-      for (const name of ['matched', 'skipped', 'examined']) next[name] = sum[name] + part[name];
-      if (isOver) return;
-      setPreview(next);
-      if (part.cursor) await look(next, part.cursor);
+      const found = part.matched - part.skipped;
+      sum = {
+        number: sum.number + found, examined: sum.examined + part.examined, expected: sum.expected + (cursor ? 0 : part.expected),
+        position: sum.position ?? part.position, boards: [...new Set([...sum.boards, ...(found ? [board] : [])])],
+      };
+      setPreview(sum);
+      if (part.cursor && !isOver) await look(board, part.cursor);
     }
-    look(preview).catch((error) => setPreview({ ...preview, error }));
+    (async () => {
+      for (const board of boards) if (!isOver) await look(board);
+      setPreview({ ...sum, isComplete: true });
+    })().catch((error) => setPreview({ ...sum, error }));
     return () => { isOver = true; };
   }, []);
   return preview;
 }
 
-function BulkForm({ action, board, filter, changed, close }) {
-  const body = (form) => ({
-    action: action.bulk.action, filter, changes: action.verb === 'set' && form.priority ? { priority: form.priority } : undefined,
-  });
-  const preview = usePreview(board, body({ priority: 'HIGH' }));
-  const number = preview.matched - preview.skipped;
+function BulkForm({ action, boards, filter, changed, close }) {
+  const isChange = action.bulk.action === 'set';
+  const body = ({ priority: chosen }) => ({ action: action.bulk.action, filter, changes: isChange ? action.body(null, { priority: chosen }) : undefined });
+  const preview = usePreview(boards, body({ priority: priority.initial }));
+  const { number } = preview;
+  const affected = number ? preview.boards : boards.slice(0, 1);
+  const place = number || boards.length === 1 ? affected.join(', ') : 'any board';
   // What is posted from now on is no part of what the count showed.
   const counted = filter.includes('position<=') ? filter : `${filter} position<=${preview.position ?? 0}`;
   const fields = [
     ...(action.fields ?? []).filter((field) => field.name === 'priority'), reason,
-    { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, fits: isNumber },
+    { name: 'rate', label: 'At most', hint: 'jobs per second, optional', isOptional: true, check: checkNumber },
     ...(action.isDangerous || number > mostUnconfirmed ? [typing(String(number))] : []),
   ];
-  const command = ({ reason: why, rate, ...form }) =>
-    commandLine(['bulk', action.bulk.action, counted], { ...(form.priority && priorityOption(form)), rate, reason: why, board });
+  const rest = (form) => ({ rate: form.rate && wholeNumber(form.rate), reason: form.reason, who: settings.get('who') ?? 'console' });
+  const command = (form) => affected.map((board) =>
+    commandLine(['bulk', action.bulk.action, counted], { ...(isChange && action.options(null, form)), ...rest(form), board })).join(' &&\n');
   const send = async (form) => {
-    await post(`${boardPath(board)}/bulk`, {
-      ...body(form), filter: counted, reason: form.reason, rate: form.rate && Number(form.rate), who: settings.get('who') ?? 'console',
-    });
+    for (const board of affected) await post(`${boardPath(board)}/bulk`, { ...body(form), ...rest(form), filter: counted });
     changed();
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
@@ -220,29 +237,31 @@ function BulkForm({ action, board, filter, changed, close }) {
     <${Form} label=${action.label} isDangerous=${action.isDangerous} isReady=${preview.isComplete && number > 0} fields=${fields}
       command=${command} send=${send} close=${close}>
       <p role="status">
-        ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${board} ${number === 1 ? 'matches' : 'match'}. ` : html`
+        ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
           Counting: <b>${count(number)}</b> so far, ${Math.min(99, Math.floor((100 * preview.examined) / (preview.expected || 1)))} % scanned. `}
         ${action.effect({ length: number })}
       </p><//>`;
 }
 
 /** @param {() => void} changed called when it has begun */
-export const openBulk = (action, board, filter, changed) =>
-  openDialog(`${action.label}: everything that matches`, BulkForm, { action, board, filter, changed });
+export const openBulk = (action, boards, filter, changed) =>
+  openDialog(`${action.label}: everything that matches`, BulkForm, { action, boards, filter, changed });
 
 const shownAfterwards = 60000;
 
-/** The operations on all matching jobs that run on a board, or have just ended. */
-export function Operations({ board }) {
+/** The operations on all matching jobs that run on a board or on all, or have just ended; `ended` is told which. */
+export function Operations({ board, ended }) {
   const answer = useData(address('v1/bulk', { board, fresh: false }), 2);
   const operations = (answer.data?.operations ?? []).filter((one) => !one.ended_on || now() - Date.parse(one.ended_on) < shownAfterwards);
+  const over = operations.filter((one) => one.ended_on).map((one) => one.id).join();
+  useEffect(() => ended(over), [over]);
   const cancel = async ({ id }) => {
     try { await post(`v1/bulk/${id}/cancel`); } catch (error) { note(error.message, { isBad: true }); }
     answer.reload();
   };
   return operations.map((one) => html`
     <section class="panel operation" key=${one.id}>
-      <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code>
+      <b>${words(one.action)}</b> <code>${one.filter || 'all jobs'}</code> ${!board && `on ${one.board}`}
       ${!one.ended_on && html`<progress aria-label="Jobs scanned" value=${one.examined} max=${Math.max(one.expected, one.examined, 1)} />`}
       <span class="muted">${one.ended_on && `${words(one.state)}: `}${plural(one.changed, 'job')} changed${one.skipped > 0 && `, ${count(one.skipped)} skipped`}</span>
       ${!one.ended_on && html`<button onClick=${() => cancel(one)}>Cancel</button>`}
@@ -257,7 +276,8 @@ export const openPause = (board, changed) => openDialog(`Pause ${board}`, Form, 
   label: 'Pause', children: html`<p>Claimed jobs keep running. Nothing is lost.</p>`,
   fields: [
     { name: 'flow', label: 'What to pause', tag: 'select', initial: 'out', children: options(Object.entries(flows)) },
-    { name: 'name', label: 'Only jobs named', isOptional: true }, { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, fits: isTime },
+    { name: 'name', label: 'Only jobs named', isOptional: true, check: checkName },
+    { name: 'for', label: 'For', hint: 'such as 30m, optional', isOptional: true, check: checkTime },
     reason,
   ],
   command: ({ flow, ...form }) => commandLine(['board', 'pause', board], { in: flow !== 'out', out: flow !== 'in', ...form }),
@@ -282,23 +302,30 @@ export const openResume = (board, name, changed) => openDialog(`Resume ${name ? 
 export const openPost = (from = {}) => openDialog('Post a job', Form, {
   label: 'Post',
   fields: [
-    { name: 'name', label: 'Name', initial: from.name }, { name: 'board', label: 'Board', initial: from.board ?? 'default' },
+    { name: 'name', label: 'Name', initial: from.name, check: checkName },
+    { name: 'board', label: 'Board', initial: from.board ?? 'default', check: checkBoard },
     {
-      name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', fits: isJSON,
-      initial: from.details === null ? '' : JSON.stringify(from.details), input: { rows: 5, spellcheck: false },
+      name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
+      initial: from.details === null ? '' : escaped(JSON.stringify(from.details)), input: { rows: 5, spellcheck: false },
     },
     { ...priority, initial: from.priority ?? 'NORMAL' },
-    { name: 'delay', label: 'Delay', hint: 'such as 5m', isOptional: true, fits: isTime },
-    { name: 'failures', label: 'Failures allowed', isOptional: true, fits: isNumber, initial: from.max_failures && String(from.max_failures) },
+    { name: 'delay', label: 'Delay', hint: 'such as 5m', isOptional: true, check: checkTime },
+    { name: 'failures', label: 'Failures allowed', isOptional: true, check: checkNumber, initial: from.max_failures && String(from.max_failures) },
+    { name: 'key', label: 'Key', hint: 'against duplicates, optional', isOptional: true, check: checkName, initial: from.key },
+    { name: 'tags', label: 'Tags', hint: 'such as urgent, customer:7', isOptional: true, check: checkTags, initial: from.tags?.join(', ') },
   ],
   command: (form) => commandLine(['post', form.name ?? 'NAME'], {
-    details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, 'max-failures': form.failures, board: form.board,
+    details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, key: form.key, tag: tagsOf(form.tags),
+    'max-failures': form.failures && wholeNumber(form.failures), 'max-lost-claims': from.max_lost_claims?.toString(),
+    book: from.book && `${from.book.uuid}:${from.book.name}`, board: form.board,
   }),
   send: async (form) => {
     const job = await post(`${boardPath(form.board)}/jobs`, {
       name: form.name, priority: form.priority, details: form.details && exactly(form.details), delay_ms: form.delay && milliseconds(form.delay),
-      max_failures: form.failures && Number(form.failures),
+      key: form.key, tags: tagsOf(form.tags), max_failures: form.failures && wholeNumber(form.failures), max_lost_claims: from.max_lost_claims,
+      book: from.book,
     });
-    note(`${job.name} posted`, { href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });
+    note(job.duplicate ? `Nothing was posted: ${job.name} holds this key` : `${job.name} posted`,
+      { isBad: job.duplicate, href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });
   },
 });

@@ -1,8 +1,7 @@
 // The page of events: the latest that fit, or those from a position on.
-import { html } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
-import { clock, count } from './format.js';
-import { Empty, FilterBar, JobName, Loaded, Table } from './ui.js';
+import { address, allBoards, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
+import { clock, count, html, wholeNumber } from './format.js';
+import { Empty, Failure, FilterBar, JobName, Loaded, Table, short } from './ui.js';
 import { useNews } from './live.js';
 
 const shown = 200, pageLength = 1000;
@@ -48,11 +47,11 @@ const columns = [
   ['Position', (event) => count(event.position), 'number muted'],
   ['Time', (event) => html`<time datetime=${event.at}>${clock(event.at, { milliseconds: true })}</time>`],
   ['Event', (event) => html`<${Kind} of=${event.event} />`],
-  ['Board', (event) => event.board],
+  ['Board', (event) => short(event.board), 'wraps'],
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
-    : html`<span class="muted">${event.name ? `jobs named ${event.name}` : 'the whole board'}</span>`), 'name'],
-  ['Owner', (event) => event.owner],
-  ['Failure', (event) => html`<span title=${event.failure}>${event.failure}</span>`, 'text'],
+    : html`<span class="muted">${event.name ? short(`jobs named ${event.name}`) : 'the whole board'}</span>`), 'name'],
+  ['Owner', (event) => short(event.owner), 'wraps'],
+  ['Failure', (event) => html`<${Failure} text=${event.failure} />`, 'text'],
 ];
 
 export function Events({ query }) {
@@ -64,7 +63,14 @@ export function Events({ query }) {
   const answer = useData(path, from ? 0 : 5, from ? get : readLatest);
   useNews(from ? null : { board, job }, answer.reload);
   const boards = useBoards().data?.boards ?? [];
-  const change = (changes) => go(['events'], { ...query, ...changes });
+  const change = (changes) => (changes.job?.length < 36 ? go(['jobs'], { board: allBoards, job: changes.job })
+    : go(['events'], { ...query, ...(changes.job && { board: null }), ...changes }));
+  const startFrom = ({ target }) => {
+    // This page writes positions with commas.
+    const position = wholeNumber(target.value.replace(/,(?=\d{3})/g, ''));
+    target.setCustomValidity(target.value && position === null ? 'Give a position such as 1500.' : '');
+    if (target.reportValidity()) change({ from: position === null ? null : String(position) });
+  };
   return html`
     <h1>Events</h1>
     <${FilterBar} boards=${boards} query=${query} change=${change} placeholder="name^=re  owner=w1  failure~timeout … or a uuid">
@@ -75,7 +81,7 @@ export function Events({ query }) {
           onClick=${() => change({ show: [...chosen.symmetricDifference(new Set([name]))].join() })}>${name}</button>`)}</div>
       <label><span class="unseen">From position</span>
         <input value=${from ?? ''} inputmode="numeric" placeholder="from position" autocomplete="off"
-          onChange=${(event) => change({ from: /^0*([1-9]\d*)$/.exec(event.target.value.replaceAll(',', ''))?.[1] })} />
+          onChange=${startFrom} />
       </label>
       ${from && html`<a href=${linkTo(['events'], { ...query, from: null })}>Show the latest</a>`}
     </div>
