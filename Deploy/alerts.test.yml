@@ -116,9 +116,9 @@ tests:
         alertname: JobboardMajorityRepairing
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
-            exp_annotations: {summary: "Most nodes of cluster c are repairing or waiting to start, and serve nobody."}
+            exp_annotations: {summary: "Most nodes of cluster c are repairing or waiting to start, and can't serve clients."}
       - eval_time: 62m
         alertname: JobboardBoardPaused
         exp_alerts:
           - exp_labels: {cluster: c, board: mail, severity: warning}
-            exp_annotations: {summary: "Board mail has had a pause for an hour."}
+            exp_annotations: {summary: "Board mail has been paused for an hour."}

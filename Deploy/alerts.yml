@@ -21,7 +21,7 @@ groups:
         expr: avg by (cluster) (jobboard_repairing) > 0.5
         for: 2m
         labels: {severity: critical}
-        annotations: {summary: "Most nodes of cluster {{ $labels.cluster }} are repairing or waiting to start, and serve nobody."}
+        annotations: {summary: "Most nodes of cluster {{ $labels.cluster }} are repairing or waiting to start, and can't serve clients."}
       - alert: JobboardLeaderChanges
         expr: max by (cluster) (sum by (cluster, node) (increase(jobboard_raft_leader_changes_total{reason!="start"}[15m]))) >= 4
         for: 5m
@@ -95,7 +95,7 @@ groups:
         expr: max by (cluster, board) (jobboard_board_paused) == 1
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "Board {{ $labels.board }} has had a pause for an hour."}
+        annotations: {summary: "Board {{ $labels.board }} has been paused for an hour."}
       - alert: JobboardTrashGrows
         expr: max by (cluster, board) (increase(jobboard_events_total{event="TRASHED"}[1h])) > 100
         labels: {severity: warning}

@@ -39,7 +39,7 @@ import WireFormat
         case .array(let schema, let count):
             "[" + Array(repeating: shortest(schema), count: count.lowerBound).joined(separator: ",") + "]"
         case .text, .free: "\"a\""
-        case .pattern(_, let example, _): "\"\(example)\""
+        case .pattern(_, let example, _, _): "\"\(example)\""
         case .word(let words): "\"\(words[0])\""
         case .number(let range): "\(range.lowerBound)"
         case .bool: "false"

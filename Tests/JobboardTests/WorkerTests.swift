@@ -37,6 +37,25 @@ extension FakeNode.Received {
         return Running(client: client, services: services, run: run, requests: requests)
     }
 
+    @Test func `a claim that only heartbeats name is given back`() async throws {
+        var options = JobboardWorker.Configuration()
+        options.lease = .seconds(4)
+        var running = try await start(options) { _ in
+            try await Task.sleep(for: .seconds(3600))
+            return .consume()
+        }
+        let jobs = [2, 3].map { ClaimedJob(board: "b", id: JobID(high: 1, low: $0)) }
+        var received = try await running.next()
+        while case .heartbeat = received.request {
+            received.answer(.alive(session: 1, milliseconds: 4000, fences: [5, 6], jobs: jobs))
+            received = try await running.next()
+        }
+        let stray = ClaimCredential(board: "b", job: jobs[1].id, who: "w", fence: 6)
+        #expect(received.command?.command == .abandon(stray, delayMilliseconds: nil, failure: nil))
+        running.run.cancel()
+        await running.client.shutdown()
+    }
+
     private struct Unexpected: Error {}
 
     private struct Running {

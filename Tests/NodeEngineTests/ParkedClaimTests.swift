@@ -107,6 +107,15 @@ import WireFormat
         #expect(node.takeReplies().filter { $0.claimed != nil }.map(\.client) == [kept.client])
     }
 
+    @Test func `a claim that is cancelled after its session has ended has an unknown outcome`() throws {
+        var node = try LoneEngine()
+        let claim = node.claim()
+        try node.turn([claim])
+        try node.turn([node.write(.closeSession)])
+        try node.turn([node.request(1, .cancel(claim.client.request))])
+        #expect(node.takeReplies().filter { $0.client == claim.client }.map(\.response) == [Engine.sessionEnded])
+    }
+
     @Test func `claims whose time is up are answered with nothing`() throws {
         var node = try LoneEngine()
         let inputs = (0..<20).map { node.claim("name\($0)", board: "b\($0)", wait: 1000) }

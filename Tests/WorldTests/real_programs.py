@@ -36,7 +36,8 @@ def nginx(folder, node):
     temporary = "".join(f"{kind}_temp_path {folder}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     (folder / "nginx.conf").write_text(
         f"daemon off; pid {folder}/pid; user root; events {{}} http {{ access_log off; {temporary} server {{ listen 127.0.0.1:{port};"
-        f"location / {{ proxy_pass {node}; }} {documented.replace('http://127.0.0.1:7301', node)} }} }}"
+        f"location / {{ proxy_pass {node}; }} "
+        f"{documented.replace('http://127.0.0.1:7301', node)} }} }}"
     )
     with subprocess.Popen(["/usr/sbin/nginx", "-e", "stderr", "-c", folder / "nginx.conf"]) as process:
         try:

@@ -32,9 +32,10 @@ def test_lists_and_counts(shell, client):
 
 
 def test_tables_keep_joiners_and_nothing_else_that_is_invisible(shell, client):
-    client.post_many([NewJob("می\u200cخواهم"), NewJob("👩\u200d💻"), NewJob("a\u202eb\u200dc")])
+    persian = "\u0645\u06cc\u200c\u062e\u0648\u0627\u0647\u0645"
+    client.post_many([NewJob(persian), NewJob("👩\u200d💻"), NewJob("a\u202eb\u200dc")])
     table = shell("list", "-o", "table")
-    assert "می\u200cخواهم" in table and "👩\u200d💻" in table and "a\ufffdb\ufffdc" in table
+    assert persian in table and "👩\u200d💻" in table and "a\ufffdb\ufffdc" in table
 
 
 def test_set_delay_and_wait(shell, client):

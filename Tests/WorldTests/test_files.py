@@ -66,7 +66,7 @@ def test_a_refusal_names_its_cause(shell, client, text, cause):
 
 
 def test_a_broken_line_does_not_swallow_the_next(shell, client):
-    bad = ["garbage", '{"name": "open"', '{"name": "quote}', '{"name": "a"} extra']
+    bad = ["garbage", '{"name": "open"', '{"name": "quote}', '{"name": "a"} extra', "[INFO] x", "[1,2", '{"name":', '{"a": 1,']
     shell(
         "post",
         "--from",
@@ -76,7 +76,36 @@ def test_a_broken_line_does_not_swallow_the_next(shell, client):
         stdin="".join(f'{line}\n{{"name": "ok"}}\n' for line in bad).encode(),
         status=4,
     )
-    assert (shell.folder / "bad").read_text().splitlines() == bad and client.count() == 4
+    assert (shell.folder / "bad").read_text().splitlines() == bad and client.count() == len(bad)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        '{\n"name":"a",\n"details":[\n{\n"name":"inner"\n}\n]\n}',
+        '{"name":"a","details":\n{"name":"inner"}\n}',
+        '{"name":"a",\r"details":\r{"x":1}}\n',
+        "\ufeffname,key\n\ufeffName,Key\na,\n",
+        "```\n| name | key |\n|---|:--|\n| a | |\n```\n",
+    ],
+)
+def test_nothing_but_a_job_is_posted(shell, client, text):
+    shell("post", "--from", "-", stdin=text.encode())
+    assert [job.name for job in client.jobs()] == ["a"]
+
+
+@pytest.mark.parametrize(
+    ("text", "cause"),
+    [
+        ('name\tnote\na\t"hello\nb\t5" disk\n', "line 2: text follows a closing quote"),
+        ("Name,Weekly export\n\nname,priority\na,high\n", "line 3: this looks like a header"),
+        ("name,file\na,x\nfile,name\ny,b\n", "line 3: this looks like a header"),
+        ("By owner, name, date\nname;priority\na;high\n", "line 2: this looks like a header"),
+        ('{"name":"a"}\n{"name":""}\n{"name":"c"}\n', "standard input, line 2: "),
+    ],
+)
+def test_a_doubtful_file_posts_nothing(shell, client, text, cause):
+    assert cause in shell("post", "--from", "-", stdin=text.encode(), status=2) and client.count() == 0
 
 
 def test_a_table_can_be_continued_and_its_refused_rows_posted_again(shell, client):
@@ -97,8 +126,10 @@ def test_moving_jobs_leaves_nothing_behind_silently(shell):
         client, mail = source.client, source.client.using(board="mail")
         client.post("held", key="k", key_for=0.001, delay=3600)
         client.claim(client.post("running", expires_after=3600))
-        mail.trash(mail.post("bad"), "why")
+        mail.trash(mail.post("bad", key="shared"), "why")
+        mail.post("live", key="shared", lease=77, delay=3600)
         mail.consume(mail.claim(mail.post("done")))
+        del shell.variables["JOBBOARD_BOARD"]
         listed = shell(
             "list",
             "--all-boards",
@@ -111,15 +142,17 @@ def test_moving_jobs_leaves_nothing_behind_silently(shell):
         )
         for _ in range(2):
             output = shell("post", "--from", "-", "--keep-state", "--config", new.folder / "cluster.json", stdin=listed.encode())
-        for note in ("were claimed", "had an expiry", "no longer held their key", "were complete"):
-            assert f"1 of the listed jobs {note}" in output
+        for note in ("1 job claimed before", "1 job copied without the expiry", "2 jobs copied without a key", "1 job left out"):
+            assert note in output
         assert [job.name for job in target.client.using(board=source.name).jobs()] == ["held", "running"]
-        (trashed,) = target.client.using(board="mail").jobs(state=["unclaimed", "trashed"])
+        (trashed,) = target.client.using(board="mail").jobs(state="trashed")
         assert (trashed.state, trashed.last_failure) == ("TRASHED", "why")
+        live = json.loads(shell("list", "--board", "mail", "--config", new.folder / "cluster.json"))
+        assert (live["name"], live["key"], live["lease_ms"]) == ("live", "shared", 77_000)
 
 
-def test_a_typed_board_overrides_the_file(shell, client):
-    shell("post", "--from", "-", "--board", client.board, stdin=b'{"name": "a", "board": "elsewhere"}')
+def test_a_given_board_overrides_the_file(shell, client):
+    assert "instead of the listed one" in shell("post", "--from", "-", stdin=b'{"name": "a", "board": "elsewhere"}')
     assert client.count() == 1
 
 

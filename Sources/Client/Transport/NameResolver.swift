@@ -60,7 +60,7 @@ package enum NameResolver {
             isOver.withLockedValue { $0 = true }
             if case .failure = result { answer.succeed(names.withLockedValue { $0[host]?.lastGood ?? [] }) }
         }
-        refresh(host) { if !isOver.withLockedValue({ $0 }) { late.cancel() } }
+        refresh(host) { isOver.withLockedValue { if !$0 { loop.execute { late.cancel() } } } }
         return answer.futureResult
     }
 

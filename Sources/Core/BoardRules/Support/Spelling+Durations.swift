@@ -1,6 +1,7 @@
 extension Spelling {
     /// What an error asks for.
-    package static let durationForms = "a duration such as 500ms, 90s, 1.5h, 1h30m or 7d (months and years have no fixed length)"
+    package static let durationForms =
+        "a duration such as 500ms, 5m, 1.5h, 1:30:00 or 7d; months, years, 5M and 1:30 are ambiguous"
 
     /// The largest first.
     private static let units: [(milliseconds: UInt64, names: [String])] = [
@@ -24,7 +25,9 @@ extension Spelling {
 
     private static func terms(of text: String) -> [(number: Substring, unit: String)]? {
         let clock = text.split(separator: ":", omittingEmptySubsequences: false)
-        if clock.count == 3 { return Array(zip(clock, ["h", "m", "s"])) }
+        if clock.count == 3 {
+            return clock.dropFirst().allSatisfy { Double($0) ?? 60 < 60 } ? Array(zip(clock, ["h", "m", "s"])) : nil
+        }
         let isISO = text.first == "P" || text.first == "p"
         var (rest, hasTime) = (text.dropFirst(isISO ? 1 : 0), false)
         var terms: [(number: Substring, unit: String)] = []

@@ -23,6 +23,9 @@ extension JSONReader {
         case nil: return text.allSatisfy { $0 <= 0x20 } ? "the text is empty" : "the text ends too early"
         case "\u{fffd}": return "the text is not UTF-8; save it as UTF-8"
         case "'", "“", "”", "„", "‘": return "JSON needs straight double quotes"
+        case "`": return "a Markdown code fence is not JSON"
+        case "N" where rest.starts(with: "NaN".unicodeScalars), "I" where rest.starts(with: "Inf".unicodeScalars):
+            return "JSON has no NaN or Infinity; use null"
         case "/", "#": return "comments are not allowed"
         case "}", "]":
             return text[..<offset].last { $0 > 0x20 } == UInt8(ascii: ",") ? "a comma before \(rest.first!) is not allowed" : nil

@@ -56,6 +56,9 @@ extension JobField {
             get: .nullable { .text($0.keyUntil?.text) }, set: .keyEnd { $0.keyUntil = $1 }),
         JobField(
             "follow_ups", .uuids, "The jobs that were posted when this one was consumed.", get: .always { .uuids($0.followUps) }),
+        JobField(
+            "lease_ms", .bounded(leases), "The lease of claims that name none. Omitted unless the post set it.",
+            get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(
@@ -70,7 +73,6 @@ extension JobField {
             "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 }),
         JobField("delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 }),
         JobField("expires_after_ms", .bounded(1...limits.delayMilliseconds), set: .uint64 { $0.expiresAfterMilliseconds = $1 }),
-        JobField("lease_ms", .bounded(leases), set: .uint32 { $0.leaseMilliseconds = $1 }),
     ]
 
     /// The fields that a post can set.

@@ -32,6 +32,8 @@ package final class JobField: Sendable {
         case nullable(@Sendable (Job) -> Value)
         /// Null if the job is gone.
         case unlessGone(@Sendable (Job) -> Value)
+        /// Omitted if nil.
+        case ifSet(@Sendable (Job) -> Value?)
         /// Omitted if false.
         case ifTrue(@Sendable (Job) -> Bool)
         /// True in the response to a repeated post, and omitted otherwise.
@@ -79,6 +81,7 @@ package final class JobField: Sendable {
         switch output {
         case .always(let get), .nullable(let get): get(job)
         case .unlessGone(let get): job.isGone ? .text(nil) : get(job)
+        case .ifSet(let get): get(job)
         case .ifTrue(let isTrue): isTrue(job) ? .flag(true) : nil
         case .ifDuplicate: duplicate ? .flag(true) : nil
         case nil: nil

@@ -129,6 +129,9 @@ package enum NewJobJSON {
     }
 
     private static func number(_ key: String, _ value: JSONValue, atMost limit: UInt64) throws(JobboardError) -> UInt64 {
+        guard value.string.flatMap(Spelling.wholeNumber) == nil else {
+            throw invalid("\"\(key)\" must be a number, without quotes")
+        }
         guard let number = value.unsigned, number <= limit else {
             throw invalid("\"\(key)\" must be an integer from 0 to \(limit)")
         }

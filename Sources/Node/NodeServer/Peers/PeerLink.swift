@@ -94,7 +94,7 @@ final class PeerLink {
         isNameFailing.toggle()
         let metadata: Logger.Metadata = [LogKey.peer: "\(peer)", LogKey.address: "\(host)"]
         guard isNameFailing else { return node.logger.info("a peer's name resolves again", metadata: metadata) }
-        node.logger.warning("DNS does not resolve a peer's name: using its last address, if any", metadata: metadata)
+        node.logger.warning("DNS is slow or failing for a peer's name: using its last address, if any", metadata: metadata)
     }
 
     /// The handshake is complete.

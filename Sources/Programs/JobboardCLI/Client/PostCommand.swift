@@ -101,13 +101,13 @@ struct PostCommand: AsyncParsableCommand {
         completion: .file())
     var skipBad: String?
 
-    @Option(help: ArgumentHelp("With --from: pass over this many jobs, to continue after an error.", valueName: "number"))
+    @Option(help: ArgumentHelp("With --from: skip this many jobs, to continue after an error.", valueName: "number"))
     var skip = 0
 
     @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-8, UTF-16 and UTF-32 are detected.", valueName: "name"))
     var encoding: String?
 
-    @Flag(help: "With --from: keep listed jobs that were trashed in the trash, and leave out complete ones.")
+    @Flag(help: "With --from: keep listed jobs that were trashed in the trash, and leave out complete ones. Stop workers first.")
     var keepState = false
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -126,6 +126,8 @@ struct PostCommand: AsyncParsableCommand {
             }
         } else if skipBad != nil {
             throw ValidationError("--skip-bad requires --from")
+        } else if skip != 0 || keepState {
+            throw ValidationError("--skip and --keep-state require --from")
         } else if name == nil {
             throw ValidationError("missing job name; specify one, or a file with --from")
         }
@@ -143,7 +145,7 @@ struct PostCommand: AsyncParsableCommand {
             let refused = try skipBad.map { path throws(CommandFailure) in try RefusedLines(path: path) }
             return try await cluster.withClient(board: board.board) { client in
                 let printer = output.output.map { JobPrinter($0, isList: true) }
-                let overridesBoard = BoardOptions.isTyped
+                let overridesBoard = BoardOptions.isGiven
                 var posting = JobFilePosting(
                     path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,

@@ -6,11 +6,13 @@ import WireFormat
 struct FiledJob: Sendable {
     /// What a listed job had that its copy lacks.
     enum Loss: String, CaseIterable {
-        case claim = "were claimed, and are now unclaimed"
-        case end = "were trashed or complete, and can now be claimed; --keep-state prevents that"
-        case expiry = "had an expiry, which is not copied"
-        case key = "no longer held their key, which is left out"
-        case result = "were complete, and are left out"
+        case claim = "claimed before, now unclaimed"
+        case end = "trashed or complete before, now claimable (--keep-state prevents that)"
+        case expiry = "copied without the expiry"
+        case key = "copied without a key that was released or about to be"
+        case result = "left out because complete"
+        case board = "posted to the board from --board or JOBBOARD_BOARD instead of the listed one"
+        case conflict = "not posted because another job has the key"
     }
 
     var job: NewJob
@@ -31,8 +33,14 @@ struct FiledJob: Sendable {
         guard let state else { return }
         if state == .claimed { losses.append(.claim) }
         if member("expires_on") != nil { losses.append(.expiry) }
-        // A board refuses a key whose time is over. The margin covers the time until the post.
-        if case .time(let end) = job.keyUntil, end.milliseconds < JobTimestamp.now.milliseconds + 5000 {
+        // A board refuses a key whose time is over, and a released key may belong to another listed job by now.
+        let isReleased =
+            if case .time(let end) = job.keyUntil {
+                end.milliseconds < JobTimestamp.now.milliseconds + 5000
+            } else {
+                state == .trashed || state == .complete || job.keyUntil == .claimed && member("claims")?.unsigned ?? 0 > 0
+            }
+        if job.key != nil, isReleased {
             (job.key, job.keyUntil) = (nil, .ended)
             losses.append(.key)
         }

@@ -32,13 +32,13 @@ struct JobFilePosting {
     /// Prints the posted jobs; nil to print none.
     let printer: JobPrinter?
     var encoding = TextDecoder.Encoding.utf8
-    /// The number of jobs at the start of the file that are passed over.
+    /// The number of jobs at the start of the file that are skipped.
     var skipped = 0
     /// Trashes a posted job, with a reason. If it is set, trashed jobs stay trashed and complete ones are left out.
     var trash: (@Sendable (Job, String?) async throws -> Void)?
 
     func run() async throws {
-        var reader = try JobFileReader(path, encoding: encoding)
+        var reader = try JobFileReader(path, encoding: encoding, skipsBad: refused != nil)
         var (tally, printer) = (PostingTally(path: path, refused: refused, done: skipped), printer)
         do {
             try await post(&reader, &tally, &printer)
@@ -88,7 +88,7 @@ struct JobFilePosting {
             }
         } catch {
             let failure = CommandFailure(error)
-            throw CommandFailure(failure.status, code: failure.code, "\(path), \(failure.message)")
+            throw CommandFailure(failure.status, code: failure.code, "\(PostingTally.name(of: path)), \(failure.message)")
         }
         return batch
     }
@@ -122,6 +122,8 @@ struct JobFilePosting {
             let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
             for ((_, filed), answer) in zip(jobs, answers) {
                 posted.losses += filed.losses
+                if let board = filed.board, board != answer.job.board { posted.losses.append(.board) }
+                if filed.state != nil, answer.job.id != filed.job.id { posted.losses.append(.conflict) }
                 guard filed.state == .trashed || filed.state == .complete else { continue }
                 if trash == nil { posted.losses.append(.end) }
                 // A duplicate with another id is the job that holds the key.
@@ -131,8 +133,14 @@ struct JobFilePosting {
             posted.answers += answers
         } catch var error as JobboardError {
             guard refused != nil, Self.isRefusal(error) else {
-                let which = first.item.line == last.line ? "line \(last.line)" : "lines \(first.item.line) to \(last.line)"
-                error.message = "\(path), \(which): \(error.message)"
+                var which = first.item.line == last.line ? "line \(last.line)" : "lines \(first.item.line) to \(last.line)"
+                if let named = error.message.prefixMatch(of: #/job (\d+) of \d+: /#), let number = Int(named.1),
+                    (1...jobs.count).contains(number)
+                {
+                    which = "line \(jobs[jobs.startIndex + number - 1].item.line)"
+                    error.message.removeSubrange(named.range)
+                }
+                error.message = "\(PostingTally.name(of: path)), \(which): \(error.message)"
                 posted.stop = (error, first.item)
                 return
             }

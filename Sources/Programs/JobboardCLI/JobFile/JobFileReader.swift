@@ -24,8 +24,13 @@ struct JobFileReader: ~Copyable {
     private var records: ArraySlice<FileRecord> = []
     private var count = 0
     private var isAtEnd = false
+    private let skipsBad: Bool
 
-    init(_ path: String, encoding: TextDecoder.Encoding) throws(CommandFailure) { file = try LineFile(path, encoding: encoding) }
+    /// `skipsBad`: a file of no known format is a list of bad lines, not an error.
+    init(_ path: String, encoding: TextDecoder.Encoding, skipsBad: Bool) throws(CommandFailure) {
+        self.skipsBad = skipsBad
+        file = try LineFile(path, encoding: encoding)
+    }
 
     var table: JobTable? { if case .table(let table, _) = format { table } else { nil } }
 
@@ -52,8 +57,9 @@ struct JobFileReader: ~Copyable {
         case .table(let table, var splitter):
             defer { format = .table(table, splitter) }
             let rows = try splitter.add(piece) + (isAtEnd ? splitter.finish() : [])
-            // Files that were joined repeat their header.
-            return rows.filter { $0.cells != table.header.cells }
+            var jobs: [FileRecord] = []
+            for row in rows where try table.isJob(row) { jobs.append(row) }
+            return jobs
         case .unknown(let beginning):
             let text = beginning + piece
             format = .unknown(beginning: text)
@@ -79,7 +85,7 @@ struct JobFileReader: ~Copyable {
             isTable = isTable || !start.isEmpty
         }
         // After a long run of broken lines, JSON may still follow.
-        guard !isTable || text.firstRange(of: "\n{".utf8) != nil else {
+        guard !isTable || skipsBad || text.firstRange(of: "\n{".utf8) != nil else {
             throw .usage("line 1: expected JSON, or CSV with a header row that has a column called \"name\"")
         }
         format = .json(JSONSplitter())
@@ -92,7 +98,8 @@ struct JobFileReader: ~Copyable {
         do {
             value = try JSONReader.readFile(text, origin: (record.line, record.column))
         } catch {
-            throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
+            // The caller names the line on which the job starts.
+            throw JobboardError(.invalidArgument, "invalid JSON: \(error.message.trimmingPrefix("line \(record.line), "))")
         }
         return try FiledJob(value, of: text)
     }

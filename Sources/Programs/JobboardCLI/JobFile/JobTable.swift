@@ -25,7 +25,7 @@ struct JobTable {
         var best: (separator: UInt8, row: FileRecord)?
         for separator in ",;\t|".utf8 {
             var splitter = RowSplitter(separator: separator, firstLine: number)
-            guard let row = try splitter.add(line + [0x0a]).first, row.cells.count > best?.row.cells.count ?? 0,
+            guard let row = try? splitter.add(line + [0x0a]).first, row.cells.count > best?.row.cells.count ?? 0,
                 row.cells.contains(where: { Spelling.word(String(decoding: $0, as: UTF8.self)) == "name" })
             else { continue }
             best = (separator, row)
@@ -51,6 +51,25 @@ struct JobTable {
         if let field = JobField.inputs.first(where: { $0.key == word }) { return (.field(key: word, field.kind), word) }
         if JobField.inputs.contains(where: { $0.key == word + "_ms" }) { return (.duration(key: word + "_ms"), word + "_ms") }
         return (title.isEmpty ? .unnamed : .detail(title), title)
+    }
+
+    /// False for a repeated header, as in files that were joined, and for the rules and fences of Markdown.
+    func isJob(_ row: FileRecord) throws(CommandFailure) -> Bool {
+        if row.text.starts(with: "```".utf8) || row.text.count > 2 && row.text.allSatisfy("-:| ".utf8.contains) { return false }
+        // A header with another separator is a single cell.
+        let cells =
+            row.cells.count > 1
+            ? row.cells : row.cells.flatMap { $0.split(whereSeparator: ",;\t|".utf8.contains).map(Array.init) }
+        guard cells.contains(where: { $0.count < 12 && Self.word($0) == "name" }) else { return true }
+        let words = cells.map(Self.word)
+        if words == header.cells.map(Self.word) { return false }
+        let fields = words.count { word in JobField.inputs.contains { $0.key == word || $0.key == word + "_ms" } }
+        guard Set(words).count > 1, fields > 1 || Set(words) == Set(header.cells.map(Self.word)) else { return true }
+        throw .usage("line \(row.line): this looks like a header, but so does line \(header.line); remove one of them")
+    }
+
+    private static func word(_ cell: [UInt8]) -> String {
+        Spelling.word(String(decoding: cell.trimmingPrefix([0xef, 0xbb, 0xbf]), as: UTF8.self))
     }
 
     /// The titles of the columns that go into the details.
@@ -100,7 +119,7 @@ struct JobTable {
         switch kind {
         case .number, .bounded:
             guard let number = Spelling.wholeNumber(text) else {
-                throw invalid("\"\(key)\" must be a whole number without separators, not \"\(text)\"")
+                throw invalid("\"\(key)\" must be a whole number such as 1500, not \"\(text)\"")
             }
             job.number(number)
         case .book: job.raw(try checked(Array(text.utf8), key))

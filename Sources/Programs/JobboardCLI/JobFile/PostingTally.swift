@@ -19,6 +19,12 @@ struct PostingTally {
 
     init(path: String, refused: RefusedLines?, done: Int) { (self.path, self.refused, self.done) = (path, refused, done) }
 
+    static func name(of path: String) -> String { path == "-" ? "standard input" : path }
+
+    private static func count(_ number: Int, _ noun: String) -> String {
+        "\(Figures.grouped(number)) \(noun)\(number == 1 ? "" : "s")"
+    }
+
     mutating func add(_ answers: [PostedJob], _ lost: [FiledJob.Loss]) {
         let duplicates = answers.count(where: \.duplicate)
         counts.posted += answers.count - duplicates
@@ -33,7 +39,7 @@ struct PostingTally {
         counts.refused += 1
         guard counts.refused <= Self.maxListedRefusals else { return }
         bar.clear()
-        Console.note("jobboard: " + Console.printable("\(path), line \(item.line): \(reason)"))
+        Console.note("jobboard: " + Console.printable("\(Self.name(of: path)), line \(item.line): \(reason)"))
         if counts.refused == Self.maxListedRefusals { Console.note("jobboard: further refused lines are not listed") }
     }
 
@@ -47,14 +53,15 @@ struct PostingTally {
 
     /// Throws if any job was refused.
     func finish(detailColumns: [String]) throws(CommandFailure) {
-        let (posted, duplicates) = (Figures.grouped(counts.posted), Figures.grouped(counts.duplicates))
-        Console.note("posted \(posted) jobs (\(duplicates) duplicates) in \(Figures.fixed(seconds, 1)) s, \(rate)")
+        let (posted, duplicates) = (Self.count(counts.posted, "job"), Self.count(counts.duplicates, "duplicate"))
+        Console.note("posted \(posted) (\(duplicates)) in \(Figures.fixed(seconds, 1)) s, \(rate)")
         if !detailColumns.isEmpty {
             Console.note(Console.printable("these columns went into the details: \(detailColumns.joined(separator: ", "))"))
         }
         for loss in FiledJob.Loss.allCases {
-            if let count = losses[loss] { Console.note("\(Figures.grouped(count)) of the listed jobs \(loss.rawValue)") }
+            if let count = losses[loss] { Console.note("\(Self.count(count, "job")) \(loss.rawValue)") }
         }
+        if losses[.conflict] != nil { throw CommandFailure(.refused, code: "duplicate", "not all listed jobs were copied") }
         guard counts.refused > 0, let refused else { return }
         let count = Figures.grouped(counts.refused)
         throw CommandFailure(.refused, code: "refused", "\(count) lines were refused; they are in \(refused.path)")

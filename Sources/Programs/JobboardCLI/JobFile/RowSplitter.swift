@@ -31,7 +31,7 @@ struct RowSplitter {
                 continue
             }
             row.text.append(byte)
-            take(byte)
+            try take(byte)
         }
         guard row.text.count <= FileRecord.longest else {
             throw .usage("line \(row.line): longer than \(FileRecord.longest) bytes; is a closing quote missing?")
@@ -44,7 +44,7 @@ struct RowSplitter {
         return try add([0x0a])
     }
 
-    private mutating func take(_ byte: UInt8) {
+    private mutating func take(_ byte: UInt8) throws(CommandFailure) {
         switch (state, byte) {
         case (.quoted, UInt8(ascii: "\"")): state = .afterQuote
         case (.quoted, _): cell.append(byte)
@@ -54,6 +54,8 @@ struct RowSplitter {
             cell.append(byte)
             state = .quoted
         case (.start, ...0x20), (.afterQuote, ...0x20): break
+        case (.afterQuote, _):
+            throw .usage("line \(row.line): text follows a closing quote; put the whole cell in quotes, and double those in it")
         default:
             cell.append(byte)
             state = .bare

@@ -20,7 +20,10 @@ extension JobCommand {
             }
             return found
         }
-        guard let job = found.first else { throw CommandFailure(.notFound, code: "not_found", "no job's id starts like that") }
+        guard let job = found.first else {
+            let start = JobID(high: UInt64(digits) << 32, low: 0).description.prefix(8)
+            throw CommandFailure(.notFound, code: "not_found", "no job id starts with \(start)")
+        }
         guard found.count == 1 else {
             throw CommandFailure.usage("several jobs match: " + found.map { "\($0.id) on \($0.board)" }.joined(separator: ", "))
         }
