@@ -35,7 +35,8 @@ def nginx(folder, node):
     documented = page.split("```nginx\n")[1].split("```")[0].replace("location /", "location /documented/")
     temporary = "".join(f"{kind}_temp_path {folder}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     (folder / "nginx.conf").write_text(
-        f"daemon off; pid {folder}/pid; user root; events {{}} http {{ access_log off; {temporary} server {{ listen 127.0.0.1:{port};"
+        f"daemon off; pid {folder}/pid; user root; events {{}} http {{ access_log off; {temporary} "
+        f"server {{ listen 127.0.0.1:{port};"
         f"location / {{ proxy_pass {node}; }} "
         f"{documented.replace('http://127.0.0.1:7301', node)} }} }}"
     )

@@ -92,7 +92,7 @@ struct StrangersCommand: AsyncParsableCommand {
 
     private func attacks() throws -> [AttackKind] {
         guard let only else { return AttackKind.allCases }
-        return try ClusterOptions.split(only).map { name in
+        return try only.split { $0 == "," || $0.isWhitespace }.map(String.init).map { name in
             guard let kind = AttackKind(rawValue: name) else {
                 let known = AttackKind.allCases.map(\.rawValue).joined(separator: ", ")
                 throw ValidationError("--only: unknown attack '\(name)'; use \(known)")
