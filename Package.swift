@@ -28,6 +28,12 @@ let http: [Target.Dependency] = [
     .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
     .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
 ]
+let tls: [Target.Dependency] = [
+    .product(name: "NIOSSL", package: "swift-nio-ssl"), .product(name: "NIOTLS", package: "swift-nio"),
+]
+let certificates: [Target.Dependency] = [
+    .product(name: "X509", package: "swift-certificates"), .product(name: "SwiftASN1", package: "swift-asn1"), crypto,
+]
 let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let metrics = Target.Dependency.product(name: "Metrics", package: "swift-metrics")
@@ -70,16 +76,20 @@ var package = Package(
         .executable(name: "jobboard", targets: ["JobboardCLI"]),
         .executable(name: "jobboard-lab", targets: ["JobboardLab"]),
         .library(name: "Jobboard", targets: ["Jobboard"]),
+        .library(name: "JobboardTLS", targets: ["JobboardTLS"]),
         .library(name: "JobboardTesting", targets: ["JobboardTesting"]),
         .library(name: "JobboardClient", targets: ["JobboardClient"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
+        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         collections,
         cryptography,
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.7.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
         // Without its default traits, which bring a configuration library and all of Foundation.
@@ -102,8 +112,10 @@ package.targets += layer(
 
 package.targets += layer(
     "Client",
-    module("Transport", ["WireFormat"] + nio),
+    module("Transport", ["Primitives", "WireFormat"] + nio),
+    module("TransportTLS", values + ["Transport", embedded] + tls + nio),
     module("Jobboard", values + ["Transport", logging, metrics, lifecycle, deque] + nio),
+    module("JobboardTLS", ["BoardRules", "Jobboard", "Transport", "TransportTLS"]),
     module("JobboardTesting", engine + ["Jobboard", heap]))
 
 package.targets += layer(
@@ -111,27 +123,33 @@ package.targets += layer(
     .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
     module("EventLog", ["CLZ4", "Consensus", crypto]),
     module("NodeStorage", engine + ["EventLog"]),
-    module("NodeServer", node + ["Transport", crypto, logging, lifecycle, deque] + nio),
+    module("NodeServer", node + ["Transport", "TransportTLS", crypto, logging, lifecycle, deque] + nio),
     // The console's files, as they are served. Changing one rebuilds this target.
     .target(name: "CConsole", exclude: ["Files", "ThirdParty.md"]),
-    module("HTTPGateway", values + ["CConsole", "Jobboard", logging, lifecycle, deque] + http + nio))
+    module("HTTPGateway", values + ["CConsole", "Jobboard", "Transport", "TransportTLS", logging, lifecycle, deque] + http + nio))
 
 package.targets += layer(
     "Programs",
     .target(name: "CProcess"),
-    module("CommandSupport", node + ["CProcess", "Jobboard", "NodeServer", logging, signals, argumentParser, histogram] + nio),
-    module("ProcessHarness", ["CommandSupport", "Jobboard", "NodeServer", "WireFormat"] + nio),
+    module("CertificateIssuing", ["Transport", "TransportTLS"] + certificates + nio),
+    module(
+        "CommandSupport",
+        node + ["CProcess", "Jobboard", "JobboardTLS", "NodeServer", logging, signals, argumentParser, histogram] + nio),
+    module(
+        "ProcessHarness", ["CertificateIssuing", "CommandSupport", "Jobboard", "NodeServer", "TransportTLS", "WireFormat"] + nio),
     program(
         "JobboardCLI",
         node + ["CProcess", "CommandSupport", "HTTPGateway", "Jobboard", "NodeServer", "ProcessHarness"]
-            + [logging, lifecycle, signals, argumentParser] + nio))
+            + ["CertificateIssuing", "Transport", "TransportTLS", logging, lifecycle, signals, argumentParser] + nio))
 
 package.targets += layer(
     "Lab",
     module("DiskSimulation", ["EventLog"]),
     module("Simulation", node + ["DiskSimulation", heap]),
     program(
-        "JobboardLab", node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", argumentParser] + nio))
+        "JobboardLab",
+        node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", "Transport", "TransportTLS"]
+            + [argumentParser] + nio))
 
 // Deprecated forms that keep programs of earlier releases working.
 package.targets += layer(
@@ -165,6 +183,7 @@ package.targets += [
         "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
     tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle] + http + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", logging, embedded] + nio),
+    tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),
     tests(
         "JobboardCLITests",

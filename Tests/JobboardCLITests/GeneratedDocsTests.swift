@@ -45,6 +45,7 @@ import Testing
     /// What holds if a file leaves a key out.
     private static func defaults() throws -> [String: String] {
         let read = try ClusterConfiguration.read(file(changing: "data", to: nil))
+        let tls = try ClusterConfiguration.read(file(changing: "tls.peers", to: nil)).security.tls
         func list(_ texts: [String]) -> String { texts.isEmpty ? "none" : texts.joined(separator: ", ") }
         let memory = "\(MemoryLimit.part(100)) % of the memory of the machine or control group"
         return [
@@ -55,7 +56,11 @@ import Testing
             "secret_file": read.secret == nil ? "a fixed secret for development" : "set",
             "secret": read.secret == nil ? "none" : "set",
             "data": "`\(read.dataFolder ?? ServeCommand.defaultData)`",
-            "insecure": "`\(read.insecure)`",
+            "insecure": "`\(read.security.isInsecure)`",
+            "tls": read.security.tls == nil ? "none" : "set",
+            "tls.peers": tls?.peers == .require ? "`require`" : "another",
+            "tls.clients": tls?.acceptsPlainClients == false ? "`require`" : "`accept`",
+            "access_file": read.security.accessFile ?? "none",
             "log_level": "`\((read.logLevel ?? ServeCommand.defaultLogLevel).rawValue)`",
             "heartbeat_ms": "\(read.heartbeatMilliseconds)",
             "election_timeout_ms": "\(read.electionTimeoutMilliseconds)",
@@ -69,7 +74,8 @@ import Testing
 
     /// What the reader asks for when it refuses a value, such as "a whole number from 5 to 10000".
     private static func type(of key: String) throws -> String {
-        let message = try #require(refusal(of: key, as: #""?""#) ?? refusal(of: key, as: "{}"))
+        let refusals = [#""?""#, "{}"].compactMap { refusal(of: key, as: $0) }
+        let message = try #require(refusals.first { $0.contains("must be ") })
         let demand = try #require(message.range(of: "must be "), "\(message)")
         return message[demand.upperBound...].components(separatedBy: ", not ")[0]
     }
@@ -93,7 +99,13 @@ import Testing
         var node = ["id": "1", "host": #""127.0.0.1""#, "peer_port": "7101", "client_port": "7201"]
         if isOfNode { node[String(key.dropFirst("nodes[].".count))] = value }
         var members = ["cluster": #""c""#, "nodes": "[\(object(node))]"]
-        if !isOfNode { members[key] = value }
+        if key.hasPrefix("tls.") {
+            var tls = ["ca_file": #""a""#, "cert_file": #""b""#, "key_file": #""c""#]
+            tls[String(key.dropFirst("tls.".count))] = value
+            members["tls"] = object(tls)
+        } else if !isOfNode {
+            members[key] = value
+        }
         return Array(object(members).utf8)
     }
 }

@@ -31,6 +31,16 @@ import WireFormat
         #expect(receiver.refused == 1)
     }
 
+    @Test func `a node that requires TLS takes only datagrams under the sender's own key`() throws {
+        var (sender, receiver) = (seal(1), DatagramSeal(secret: nil, cluster: "c", own: NodeID(2), epoch: 1))
+        let (key, other) = (DatagramKey([UInt8](repeating: 1, count: 32)), DatagramKey([UInt8](repeating: 2, count: 32)))
+        let bytes = sender.close(frame, to: NodeID(2), key: key) ?? []
+        let opened = [(letter(), key), (bytes, nil), (bytes, other), (bytes, key), (bytes, key)].map { bytes, known in
+            receiver.open(bytes, agreed: agreed, key: { _ in known })
+        }
+        #expect(opened == [.refused, .otherEpoch, .refused, .frame(frame), .refused])
+    }
+
     /// Computed by another program from the description of the format. It must never change.
     @Test func `a datagram has these bytes`() {
         let golden =

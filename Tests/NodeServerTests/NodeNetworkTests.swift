@@ -11,7 +11,7 @@ import Testing
             nodes: hosts.enumerated().map { offset, host in
                 .init(id: UInt64(offset + 1), host: host, peerPort: 7101 + offset, clientPort: 7201 + offset)
             })
-        configuration.insecure = insecure
+        configuration.security.isInsecure = insecure
         configuration.secret = secret.map { .text($0, file: nil) }
         return configuration
     }
@@ -56,7 +56,7 @@ import Testing
         var configuration = Self.cluster(["127.0.0.1", "127.0.0.2", "127.0.0.3"], secret: "s")
         configuration.nodes[0].listen = "0.0.0.0"
         #expect(refusal(configuration).contains("node 1 would listen on 0.0.0.0 without TLS"))
-        configuration.insecure = true
+        configuration.security.isInsecure = true
         let own = configuration.nodes[0]
         let network = try NodeNetwork(configuration, own: own)
         #expect(network.clientAddress.ipAddress == "0.0.0.0" && network.peerAddress.ipAddress == "0.0.0.0")

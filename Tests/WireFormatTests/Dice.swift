@@ -190,7 +190,7 @@ struct Dice: RandomNumberGenerator {
             .job(board: maybe { $0.text() }, jobID()), .owner(board: text(), jobID()), .jobs(query),
             .count(board: text(), state: maybe { $0.state() }), .boards(from: text(), limit: small()), .board(text()),
             .sessions(after: number(), limit: small()),
-            .entities(board: maybe { $0.text() }, after: number(), limit: small()), .status, .digest,
+            .entities(board: maybe { $0.text() }, after: number(), limit: small()), .status, .digest, .caller,
             .history(HistoryQuery(board: text(), job: jobID(), from: maybe { $0.number() }, limit: small())),
             .explain(board: text(), jobID()), .explainClaim(claimNext()), .bulkOperations,
             .bulkPreview(bulkRequest(), from: maybe { BulkPreview.Cursor(after: $0.number(), last: $0.number()) }),
@@ -238,6 +238,7 @@ struct Dice: RandomNumberGenerator {
             status.commitTimes.add(microseconds: number())
             status.syncTimes.add(microseconds: number())
         }
+        status.security = maybe { $0.security() }
         return status
     }
 
@@ -254,7 +255,7 @@ struct Dice: RandomNumberGenerator {
         return outcomes.map { .outcome($0) } + [
             .replayed(outcomes[2 + below(5)]), .job(job()), .owner(maybe { $0.text() }), .jobs(page), .count(number()),
             .boards(boards()), .board(boardStatus()), .status(status()), .ready(coin()), .sessions(sessions()),
-            .entities(entities()),
+            .entities(entities()), .caller(grant()),
             .alive(
                 session: number(), milliseconds: small(), fences: [number()] + list { $0.number() },
                 jobs: [ClaimedJob(board: "b", id: JobID(high: next(), low: next()))]),

@@ -31,7 +31,7 @@ struct NewerMessageTests {
         }
         let read = try status.withUnsafeBytes { try ClientCodec.decodeRequest($0) }
         #expect(read.number == 5 && read.request == .read(.status, fresh: true))
-        for bit in [0, 7, 16, 63] as [UInt64] {
+        for bit in [1, 7, 16, 63] as [UInt64] {
             let body = request(tag: 6, flags: 1 << bit) { $0.bool(true) }
             #expect(error(of: body) == .newer("unknown field \(bit) of the request's envelope"))
         }

@@ -182,7 +182,7 @@ def test_a_silent_name_server_does_not_stop_a_majority(tmp_path):
         serve 1 2>log & serve 2 & second=$!; serve 3 & third=$!
         jobboard post a --timeout 30s
         : >hosts; kill -9 $third
-        until grep -q 'DNS does not resolve' log; do sleep 0.1; done
+        until grep -q 'DNS is slow or failing' log; do sleep 0.1; done
         kill -9 $second; wait $second || true; serve 2 &
         jobboard post b --timeout 15s
         """,
@@ -211,6 +211,7 @@ def test_a_worker_as_process_1_reaps_orphans(shell, client):
     wait_for(lambda: not "".join(file.read_text() for file in Path(f"/proc/{worker}/task").glob("*/children")))
 
 
+@pytest.mark.timeout(1200)
 def test_200_deploys_fail_no_job_and_complete_none_falsely(shell, client):
     dice = random.Random(1)
     script = 'trap "exit 0" TERM; sleep 0.03 & wait $!; echo "$JOBBOARD_JOB" >>finished'

@@ -53,7 +53,7 @@ def test_a_table_has_typed_fields_and_says_where_its_other_columns_go(shell, cli
         (b"name\ncaf\xe9", "--encoding windows-1252"),
         (b'name,x\n"a,b\n', "line 2: a closing quote is missing"),
         (b"name,x\na,b,c\n", "column 3 has no header"),
-        (b"name,delay_ms\na,1.500\n", "without separators"),
+        (b"name,delay_ms\na,1.500\n", "such as 1500"),
         (b"name,not_before\na,2027-01-05 09:00\n", "no time zone"),
         (b"name,Name\na,b\n", 'two columns are "name"'),
         (b"task,x\na,b\n", 'a column called "name"'),

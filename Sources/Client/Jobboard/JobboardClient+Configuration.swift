@@ -8,6 +8,10 @@ extension JobboardClient {
         public var board: String
         /// The cluster's name. If given, the client refuses to talk to nodes of any other cluster; nil accepts any.
         public var cluster: String?
+        /// Nil for plain text. With TLS, the client never falls back to plain text.
+        public var tls: TLS?
+        /// Identifies the client to a cluster that has an access file. Requires `tls`.
+        public var token: JobboardToken?
         /// Timeouts.
         public var timeouts = Timeouts()
         /// Pauses between attempts.

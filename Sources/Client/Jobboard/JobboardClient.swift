@@ -4,7 +4,7 @@ import NIOConcurrencyHelpers
 public import NIOCore
 public import NIOPosix
 public import ServiceLifecycle
-import WireFormat
+package import WireFormat
 
 /// A client of a jobboard cluster.
 ///
@@ -33,13 +33,16 @@ public final class JobboardClient: Sendable {
     let idempotencyKey: String?
     /// Called when a write gets the answer of an earlier one with the same key.
     private let onReplay: (@Sendable () -> Void)?
+    /// For whom a gateway makes the calls of this client. Watches are always its own.
+    private let caller: Caller?
 
     /// Creates a client, which connects when it is first used.
     /// - Parameters:
     ///   - configuration: the cluster to connect to, with timeouts and limits.
     ///   - logger: logs connections and their errors; nil to log nothing.
     ///   - eventLoopGroup: runs the client's network I/O.
-    /// - Throws: `invalid_argument` if there is no endpoint, or one has no host or a port outside 1 to 65535.
+    /// - Throws: `invalid_argument` if there is no endpoint, one has no host or a port outside 1 to 65535, or there is a token
+    ///   but no TLS.
     public convenience init(
         _ configuration: Configuration, logger: Logger? = nil,
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
@@ -49,6 +52,9 @@ public final class JobboardClient: Sendable {
         }
         for endpoint in configuration.endpoints where !endpoint.isValid {
             throw JobboardError(.invalidArgument, "'\(endpoint)' is not a valid host:port address")
+        }
+        guard configuration.token == nil || configuration.tls != nil else {
+            throw JobboardError(.invalidArgument, "a token is sent only over TLS, which is not configured")
         }
         let logger = logger ?? Logger(label: "jobboard.client", factory: { _ in SwiftLogNoOpLogHandler() })
         self.init(configuration, over: .sockets(on: eventLoopGroup, logger: logger))
@@ -60,11 +66,15 @@ public final class JobboardClient: Sendable {
         connection = ConnectionFlag()
         outbox = transport.startCalls(configuration, connection)
         watches = NIOLockedValueBox(WatchRegister())
-        (origin, idempotencyKey, onReplay) = (nil, nil, nil)
+        (origin, idempotencyKey, onReplay, caller) = (nil, nil, nil, nil)
     }
 
     /// `onReplay`: called when a write gets the answer of an earlier one with the same key.
-    package init(sharing origin: JobboardClient, idempotencyKey: String, onReplay: (@Sendable () -> Void)? = nil) {
+    package init(
+        sharing origin: JobboardClient, idempotencyKey: String? = nil, for caller: Caller? = nil,
+        onReplay: (@Sendable () -> Void)? = nil
+    ) {
+        self.caller = caller ?? origin.caller
         (configuration, transport, outbox) = (origin.configuration, origin.transport, origin.outbox)
         (connection, watches) = (origin.connection, origin.watches)
         self.origin = origin
@@ -106,10 +116,12 @@ public final class JobboardClient: Sendable {
     /// Makes a call and waits until it ends or the task is cancelled.
     func ask(_ work: Work, timeout: Duration?) async -> Reply {
         let timeout = (timeout ?? configuration.timeouts.call).clampedNanoseconds
-        guard let idempotencyKey, let command = work.keyedCommand else { return await outbox.ask(work, timeout: timeout) }
+        guard let idempotencyKey, let command = work.keyedCommand else {
+            return await outbox.ask(work, for: caller, timeout: timeout)
+        }
         if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
         let key = IdempotencyKey(idempotencyKey, for: command)
-        let reply = await outbox.ask(work, key: key, timeout: timeout)
+        let reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
         if case .response(.replayed) = reply { onReplay?() }
         return reply
     }

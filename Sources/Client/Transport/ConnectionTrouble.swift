@@ -17,7 +17,7 @@ package enum ConnectionTrouble {
         "no connection within",
     ]
     /// Texts that mean that the other side has closed an established connection.
-    package static let ended = ["connection closed", "connection reset", "belongs to cluster"]
+    package static let ended = ["connection closed", "connection reset", "belongs to cluster", "TLS"]
 
     package static func text(_ error: any Error) -> String {
         switch error {

@@ -17,6 +17,10 @@ package struct PeerFacts: Sendable, Equatable {
     package var met: OpeningMark?
     /// The sender only checks its files: it sends no messages, and disconnects after the handshake.
     package var isCheck: Bool
+    /// The key of the sender's datagrams to the receiver in this run. Sent only inside TLS.
+    package var datagramKey: [UInt8]?
+
+    package static let datagramKeyBytes = 32
 
     /// The maximum number of members in a hello.
     package static let mostMembers = 64
@@ -47,6 +51,7 @@ package struct PeerFacts: Sendable, Equatable {
         case openings = 5
         /// The number and the `stamp` of an opening.
         case met = 6
+        case datagramKey = 7
     }
 
     package var extensions: [GreetingExtension] {
@@ -78,6 +83,7 @@ package struct PeerFacts: Sendable, Equatable {
                     $0.u32(met.stamp)
                 })
         }
+        if let datagramKey { all.append(GreetingExtension(type: Kind.datagramKey.rawValue, value: datagramKey)) }
         return all
     }
 
@@ -107,6 +113,9 @@ package struct PeerFacts: Sendable, Equatable {
         }
         epoch = try Self.read(.epoch, of: extensions) { reader throws(WireError) in try reader.u64() }
         isCheck = extensions.contains { $0.type == Kind.check.rawValue }
+        datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
+            try reader.raw(Self.datagramKeyBytes)
+        }
         openings = try Self.readIfThere(.openings, of: extensions) { reader throws(WireError) in
             let last = try Self.number(&reader)
             var stamps: [UInt32] = []

@@ -12,7 +12,9 @@ struct BoardClient: Sendable {
     /// Follows the leader: for writes, linearizable reads and claims that wait.
     private(set) var leading: JobboardClient
     /// Stays with one node: for stale reads, waits and events, which any node can serve.
-    let near: JobboardClient
+    private(set) var near: JobboardClient
+    /// Like `leading`, but always with the gateway's own credentials.
+    let own: JobboardClient
     /// Writes are made under an idempotency key, so a caller that misses the response can repeat the request.
     private(set) var hasKey = false
 
@@ -21,10 +23,12 @@ struct BoardClient: Sendable {
         configuration.cluster = settings.cluster.isEmpty ? nil : settings.cluster
         configuration.timeouts.call = settings.limits.answerTime
         configuration.limits.bufferedEvents = 256
-        leading = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
+        (configuration.tls, configuration.token) = (settings.security.nodes, settings.security.token)
+        own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
+        leading = own
         configuration.followsLeader = false
-        if let own = settings.ownLocally ?? settings.own {
-            configuration.endpoints = try Self.endpoints([own])
+        if let node = settings.ownLocally ?? settings.own {
+            configuration.endpoints = try Self.endpoints([node])
             configuration.learnsNodes = false
         }
         near = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
@@ -39,6 +43,15 @@ struct BoardClient: Sendable {
     func shutdown() async {
         await leading.shutdown()
         await near.shutdown()
+    }
+
+    /// The same clients, with all calls made in the caller's name.
+    func acting(for caller: Caller) -> BoardClient {
+        var client = self
+        (client.leading, client.near) = (
+            JobboardClient(sharing: leading, for: caller), JobboardClient(sharing: near, for: caller)
+        )
+        return client
     }
 
     // MARK: Writes

@@ -1,3 +1,4 @@
+import TransportTLS
 import WireFormat
 import HTTPTypes
 import HummingbirdCore
@@ -50,7 +51,8 @@ package final class Gateway: Service {
         let executor = EventLoopTaskExecutor(loop)
         let client = try BoardClient(settings, on: group, logger: logger)
         let services = Services(
-            client: client, tail: EventTail(loop: loop, logger: logger),
+            client: client, callers: settings.security.nodes.map { _ in Callers(client, logger: logger) },
+            tail: EventTail(loop: loop, logger: logger),
             activity: Activity(limit: settings.limits.waits, executor: executor), facts: NodeFacts(), cluster: ClusterView(),
             recent: RecentHour(), meters: meters, unsent: unsent,
             settings: settings, document: OpenAPI.document(of: RouteTable.all, version: settings.version))
@@ -128,9 +130,15 @@ package final class Gateway: Service {
         _ services: Services, _ group: MultiThreadedEventLoopGroup, _ closed: AsyncStream<Void>.Continuation
     ) -> Server<HTTP1Channel> {
         let responder = Responder(RouteTable.all, services: services, logger: logger)
-        let (limits, unsent) = (settings.limits, self.unsent)
+        let (limits, unsent, security) = (settings.limits, self.unsent, settings.security)
+        let pacer = HandshakePacer(loop: group.next())
+        let detector: @Sendable () -> TLSDetector? = {
+            security.identity.map { TLSDetector(for: .httpPort, identity: $0, pacer: pacer) }
+        }
         let configuration = HTTP1Channel.Configuration(
-            additionalChannelHandlers: [ConnectionHandler(limits: limits, meters: services.meters, unsent: unsent)],
+            additionalChannelHandlers: [
+                ConnectionHandler(limits: limits, meters: services.meters, unsent: unsent, detector: detector())
+            ],
             idleTimeout: TimeAmount(limits.idleTime),
             httpDecoderConfiguration: .init(
                 maxHeaderFieldSize: limits.headerBytes, maxHeaderListSize: limits.headerBytes,
@@ -152,7 +160,8 @@ package final class Gateway: Service {
                 channel.closeFuture.whenComplete { _ in closed.yield() }
                 let host = channel.localAddress?.ipAddress ?? settings.host
                 let place = host.contains(":") ? "[\(host)]" : host
-                logger.info("HTTP ready", metadata: ["jobboard.address": "http://\(place):\(port ?? 0)/"])
+                let scheme = security.identity == nil ? "http" : "https"
+                logger.info("HTTP ready", metadata: ["jobboard.address": "\(scheme)://\(place):\(port ?? 0)/"])
             }, eventLoopGroup: group,
             // What it would say is said here. Copies of a logger may share their level, so it can't be made quiet.
             logger: Logger(label: "jobboard.http", factory: { _ in SwiftLogNoOpLogHandler() }))

@@ -24,6 +24,7 @@ package struct GatewaySettings: Sendable {
     package var ownHTTP: String?
     package var version = ""
     package var limits = GatewayLimits()
+    package var security = GatewaySecurity()
 
     package init(host: String, port: Int, nodes: [String], own: String?) {
         self.host = host

@@ -3,6 +3,10 @@ import WireFormat
 /// What the routes work with.
 struct Services: Sendable {
     var client: BoardClient
+    /// What the caller of the present request may do.
+    var grant = Grant.unrestricted
+    /// Nil if the gateway passes no tokens on.
+    let callers: Callers?
     let tail: EventTail
     let activity: Activity
     /// Those that wait are waits or streams, which are limited in number.

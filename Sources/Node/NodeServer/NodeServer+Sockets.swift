@@ -4,6 +4,7 @@ import Logging
 import NIOCore
 import NIOPosix
 import Transport
+import TransportTLS
 
 /// Listening for clients and peers, and the links to the peers.
 extension NodeServer {
@@ -31,6 +32,11 @@ extension NodeServer {
     }
 
     func listenForClients(_ node: some ClientListener, _ group: MultiThreadedEventLoopGroup) async throws {
+        let loop = node.connections.loop
+        let door = context.security.map { ClientDoor($0, on: loop, logger: logger) }
+        let pacer = HandshakePacer(loop: loop) { [weak connections = node.connections] isCongested in
+            connections?.ports.first?.channel?.setOption(.autoRead, value: !isCongested).whenFailure { _ in }
+        }
         try await open(own.clientPort, "client_port", node.connections) { [self] in
             listener(group, node.connections, "client_port")
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -41,7 +47,10 @@ extension NodeServer {
                 .childChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         let accepted = node.connections.accept(channel, on: .client)
-                        let handler = ClientHandler(node: node, accepted: accepted, budgets: node.connections.budgets)
+                        try self.detectTLS(on: channel, accepted, for: .clientPort, pacer)
+                        let handler = ClientHandler(
+                            node: node, accepted: accepted, budgets: node.connections.budgets,
+                            access: door.map { ClientAccess($0, channel) })
                         try channel.pipeline.syncOperations.addHandler(handler)
                     }
                 }
@@ -53,6 +62,8 @@ extension NodeServer {
         _ node: any PeerListener, _ connections: ConnectionRegistry, _ group: MultiThreadedEventLoopGroup,
         _ context: PeerContext
     ) async throws {
+        // A pacer of its own, so that peers never wait behind clients.
+        let pacer = HandshakePacer(loop: connections.loop)
         try await open(own.peerPort, "peer_port", connections) { [self] in
             listener(group, connections, "peer_port")
                 .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
@@ -65,12 +76,21 @@ extension NodeServer {
                 .childChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         let accepted = connections.accept(channel, on: .peer)
+                        try self.detectTLS(on: channel, accepted, for: .peerPort, pacer)
                         try channel.pipeline.syncOperations.addHandler(
                             PeerAcceptHandler(context: context, node: node, accepted: accepted))
                     }
                 }
                 .bind(to: self.network.peerAddress)
         }
+    }
+
+    private func detectTLS(
+        on channel: any Channel, _ accepted: AcceptedConnection, for use: TLSIdentity.Use, _ pacer: HandshakePacer
+    ) throws {
+        guard let files = context.security?.files else { return }
+        try channel.pipeline.syncOperations.addHandler(
+            TLSDetector(for: use, identity: { files.identity }, pacer: pacer) { accepted.holds(undecrypted: $0) })
     }
 
     /// Makes listening sockets that stay open when descriptors are short.
@@ -101,7 +121,7 @@ extension NodeServer {
                 ])
         }
         let seal = DatagramSeal(
-            secret: context.secret, cluster: context.cluster, own: context.own, epoch: context.epoch)
+            secret: context.requiresTLS ? nil : context.secret, cluster: context.cluster, own: context.own, epoch: context.epoch)
         let known = network.datagramAddresses
         try await open(own.peerPort, "peer_port (UDP)", node.connections) { [self] in
             DatagramBootstrap(group: group)

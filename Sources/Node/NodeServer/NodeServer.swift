@@ -28,18 +28,19 @@ package final class NodeServer: Service {
     private let entered: @Sendable (NodePhase) -> Void
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
-    /// use the node's status shows. `entered`: told each phase, on any thread, maybe repeatedly. Throws if the node is not in the
+    /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe repeatedly. Throws if the node is not in the
     /// configuration, or is to rejoin a cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
-        logs: LogQueue? = nil, others: OtherConnections = .absent, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
+        security: NodeSecurity? = nil, logs: LogQueue? = nil, others: OtherConnections = .absent,
+        entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
     ) throws(ConfigurationError) {
         let own = try configuration.node(node)
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
             throw ConfigurationError("node \(node) can't rejoin: it is the only node of cluster \"\(configuration.cluster)\"")
         }
         network = try NodeNetwork(configuration, own: own)
-        context = try PeerContext(configuration, own: own)
+        context = try PeerContext(configuration, own: own, security: security)
         self.configuration = configuration
         self.own = own
         self.emptyLog = emptyLog

@@ -43,8 +43,9 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Nodes",
                 subcommands: [
                     ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
-                    SecretCommand.self, LogCommand.self, BenchCommand.self,
+                    LogCommand.self, BenchCommand.self,
                 ]),
+            CommandGroup(name: "Security", subcommands: [CertsCommand.self, TokensCommand.self, SecretCommand.self]),
             CommandGroup(name: "Shell", subcommands: [CompletionCommand.self]),
         ])
 }

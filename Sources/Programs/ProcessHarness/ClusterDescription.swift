@@ -1,5 +1,5 @@
 package import CommandSupport
-import WireFormat
+package import WireFormat
 
 /// The contents of the cluster file of a `TemporaryCluster`.
 package struct ClusterDescription: Sendable {
@@ -25,6 +25,8 @@ package struct ClusterDescription: Sendable {
     package var secret: String?
     /// Nodes may listen on other addresses than loopback without TLS.
     package var isInsecure = false
+    /// If set, the cluster requires TLS and has an access file, which gives these roles to clients without a token.
+    package var anonymousRoles: AccessRoles?
     package var segmentBytes: UInt64?
     package var snapshotBytes: UInt64?
     package var memoryBytes: UInt64?
@@ -48,6 +50,7 @@ package struct ClusterDescription: Sendable {
         writer.field("cluster", name)
         if let secret { writer.field("secret", secret) }
         if isInsecure { writer.field("insecure", true) }
+        if anonymousRoles != nil { writeSecurityKeys(&writer) }
         for (key, value) in [
             ("segment_bytes", segmentBytes), ("snapshot_bytes", snapshotBytes), ("memory_bytes", memoryBytes),
         ] {

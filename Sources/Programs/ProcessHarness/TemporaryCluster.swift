@@ -48,6 +48,8 @@ package final class TemporaryCluster: Sendable {
 
     package let folder: TemporaryFolder
     package let description: ClusterDescription
+    /// Empty unless the cluster is secure.
+    package let credentials: ClientCredentials
     private let program: String
     private let nodes: Mutex<[Node]>
     /// Clients of the cluster that were started as processes.
@@ -62,6 +64,13 @@ package final class TemporaryCluster: Sendable {
         self.folder = folder
         self.program = program
         nodes = Mutex(Array(repeating: Node(), count: description.nodes.count))
+        do {
+            credentials =
+                try description.anonymousRoles.map { try description.createSecurityFiles(in: folder.path, anonymous: $0) }
+                ?? ClientCredentials()
+        } catch {
+            throw CommandFailure(error)
+        }
         // Only for this user, since it may contain the secret.
         let isWritten = FileManager.default.createFile(
             atPath: clusterFile, contents: Data(description.file), attributes: [.posixPermissions: 0o600])
@@ -182,7 +191,7 @@ package final class TemporaryCluster: Sendable {
     ) throws -> JobboardClient {
         try ClusterOptions.makeClient(
             node.map { [addresses[$0 - 1]] } ?? addresses, cluster: description.name, board: board, timeout: timeout,
-            eventLoopGroup: eventLoopGroup)
+            credentials: credentials, eventLoopGroup: eventLoopGroup)
     }
 
     /// Waits until a node reports that it leads, and returns its status.

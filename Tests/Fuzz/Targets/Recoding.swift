@@ -14,15 +14,17 @@ package enum Recoding {
 
     /// A request may have fields in its envelope that this version skips. Then only the value has to come back.
     package static func request(_ body: UnsafeRawBufferPointer) throws -> [UInt8] {
-        let (number, request) = try ClientCodec.decodeRequest(body)
+        var caller: Caller?
+        let (number, request) = try ClientCodec.decodeRequest(body, caller: &caller)
         var frame: [UInt8] = []
-        ClientCodec.append(request, number: number, to: &frame)
+        ClientCodec.append(request, number: number, for: caller, to: &frame)
         let again = withoutLength(frame)
         var reader = ByteReader(body)
         _ = (try reader.u8(), try reader.varint())
         guard try reader.varint() != 0 else { return again }
-        let back = try again.withUnsafeBytes { try ClientCodec.decodeRequest($0) }
-        return back == (number, request) ? [UInt8](body) : again
+        var backCaller: Caller?
+        let back = try again.withUnsafeBytes { try ClientCodec.decodeRequest($0, caller: &backCaller) }
+        return back == (number, request) && backCaller == caller ? [UInt8](body) : again
     }
 
     /// An answer may have parts that this version skips. Only the value has to come back.

@@ -13,6 +13,7 @@ package struct Actions<Waiter> {
     package struct Send {
         package var number: UInt64
         package var request: Request
+        package var caller: Caller?
     }
 
     package struct Completion {

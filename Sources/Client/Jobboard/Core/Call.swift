@@ -16,6 +16,8 @@ package final class Call<Waiter> {
     var work: Work
     /// With a key, the request can be made again in another session.
     let key: IdempotencyKey?
+    /// For whom a gateway makes the call.
+    var caller: Caller?
     /// Before this time, the cluster knows the key if the request had an effect; nil without a key.
     let keyKeptUntil: Moment?
     /// Receives the reply. Nil for the state machine's own calls, and for a claim whose caller has gone.

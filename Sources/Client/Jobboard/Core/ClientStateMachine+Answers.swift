@@ -129,8 +129,7 @@ extension ClientStateMachine {
             return finish(number, .response(response), actions: &actions)
         }
         if calls[number].waiter == nil, let who = calls[number].work.claimant, case .outcome(.claimed(let jobs)) = response {
-            remove(number)
-            return giveBack(jobs, claimedBy: who, now: now)
+            return giveBack(jobs, claimedBy: who, for: remove(number).caller, now: now)
         }
         switch (calls[number].work, response) {
         case (.openSession(let lane), .outcome(.sessionOpened)):
@@ -191,11 +190,12 @@ extension ClientStateMachine {
     }
 
     /// Gives back jobs that were claimed for a caller that has gone.
-    private mutating func giveBack(_ jobs: [Job], claimedBy who: String, now: Moment) {
+    private mutating func giveBack(_ jobs: [Job], claimedBy who: String, for caller: Caller?, now: Moment) {
         for job in jobs {
             let credential = ClaimCredential(board: job.board, job: job.id, who: who, fence: job.fence)
             let command = Command.abandon(credential, delayMilliseconds: nil, failure: nil)
-            file(.write(command), timeout: configuration.orphanedClaimTimeout, waiter: nil, now: now)
+            let number = file(.write(command), timeout: configuration.orphanedClaimTimeout, waiter: nil, now: now)
+            calls[number].caller = caller
         }
     }
 

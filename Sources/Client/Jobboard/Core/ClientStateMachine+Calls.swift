@@ -1,12 +1,13 @@
 import DequeModule
 package import BoardRules
-import WireFormat
+package import WireFormat
 
 extension ClientStateMachine {
     /// Accepts a caller's request. `timeout`, in nanoseconds, comes on top of the time that the request itself waits.
     /// - Parameter ticket: identifies the call when its caller cancels it; 0 if it never will. Unique among the open calls.
     package mutating func submit(
-        _ work: Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter, now: Moment,
+        _ work: Work, key: IdempotencyKey? = nil, for caller: Caller? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter,
+        now: Moment,
         actions: inout Actions<Waiter>
     ) {
         if closingUntil != nil {
@@ -19,7 +20,8 @@ extension ClientStateMachine {
             actions.completions.append(.init(waiter: waiter, reply: .failed(error)))
             return
         }
-        file(work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now)
+        let number = file(work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now)
+        if let caller { calls[number].caller = caller }
         connectIfIdle(actions: &actions)
     }
 
@@ -156,7 +158,7 @@ extension ClientStateMachine {
         guard let request = request(number, to: term, wait: wait, now: now) else { return }
         calls[number].phase = .onWire(since: now, wait: wait)
         if wait > 0 { waitingOnWire += 1 } else { promptOnWire += 1 }
-        actions.sends.append(.init(number: number, request: request))
+        actions.sends.append(.init(number: number, request: request, caller: calls[number].caller))
     }
 
     /// The request to send now; nil if the call must wait for its session.

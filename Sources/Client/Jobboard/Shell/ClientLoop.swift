@@ -47,9 +47,9 @@ final class ClientLoop: NodeConversation {
         var cancelled: Set<UInt64> = []
         for item in items {
             switch item {
-            case .call(let work, let key, let timeout, let ticket, let waiter):
+            case .call(let work, let key, let caller, let timeout, let ticket, let waiter):
                 machine.submit(
-                    work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions)
+                    work, key: key, for: caller, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions)
             case .cancel(let ticket): cancelled.insert(ticket)
             case .close(let waiter):
                 close(waiter, now: now, actions: &actions)
@@ -152,7 +152,7 @@ final class ClientLoop: NodeConversation {
                 continue
             }
             let start = frames.count
-            ClientCodec.append(send.request, number: send.number, to: &frames)
+            ClientCodec.append(send.request, number: send.number, for: send.caller, to: &frames)
             guard frames.count - start - Framing.prefixLength > Framing.maximumClientFrame else { continue }
             frames.removeSubrange(start...)
             let error = JobboardError(

@@ -1,3 +1,4 @@
+import BoardRules
 import NIOCore
 import NIOPosix
 import Transport
@@ -16,6 +17,8 @@ struct NodeConnector: Sendable {
     let eventLoop: any EventLoop
     let timeout: TimeAmount
     let cluster: String
+    private let tls: TLSDialer?
+    private let token: JobboardToken?
 
     /// TCP keep-alive: seconds of silence before the first probe, seconds between probes, and how many may stay unanswered. A
     /// watch sends nothing, so only the probes notice that the node's machine is gone.
@@ -30,11 +33,12 @@ struct NodeConnector: Sendable {
         self.eventLoop = eventLoop
         timeout = .nanoseconds(max(1_000_000, configuration.timeouts.connect.clampedNanoseconds))
         cluster = configuration.cluster ?? ""
+        (tls, token) = (configuration.tls?.dialer, configuration.token)
     }
 
     /// Connects and reports the result to `owner`. Must be called on the event loop.
     func connect(to node: String, as connection: UInt64, unreachable: String? = nil, owner: any NodeConversation) {
-        let hello = ClientHello(cluster: cluster, unreachable: unreachable)
+        let hello = ClientHello(cluster: cluster, unreachable: unreachable).with(token)
         let bound = NIOLoopBound(owner, eventLoop: eventLoop)
         guard let address = JobboardClient.Endpoint.parse(node) else {
             // Report this later: the owner may still be carrying out other actions.
@@ -44,8 +48,9 @@ struct NodeConnector: Sendable {
         var bootstrap = ClientBootstrap(group: eventLoop)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelInitializer { channel in
+            .channelInitializer { [tls] channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try tls?.secure(channel, address.host)
                     let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value)
                     try channel.pipeline.syncOperations.addHandler(handler)
                 }

@@ -2,6 +2,7 @@ import NIOConcurrencyHelpers
 import BoardRules
 import NIOCore
 import Synchronization
+package import WireFormat
 
 /// Passes calls from any thread to the client's event loop. The first item schedules one task there, and the task takes all items
 /// that have arrived by the time it runs. So the busier the callers are, the fewer wake-ups and flushes each call costs.
@@ -9,7 +10,7 @@ package final class Outbox: Sendable {
     package typealias Waiter = CallContinuation
 
     package enum Item: Sendable {
-        case call(Work, key: IdempotencyKey?, timeout: Int64, ticket: UInt64, Waiter)
+        case call(Work, key: IdempotencyKey?, Caller?, timeout: Int64, ticket: UInt64, Waiter)
         case cancel(ticket: UInt64)
         /// Closes the client. The continuation is nil if no caller waits for that.
         case close(CheckedContinuation<Void, Never>?)
@@ -41,12 +42,12 @@ package final class Outbox: Sendable {
 
     /// Makes a call and waits until it ends or the task is cancelled.
     /// - Parameter timeout: in nanoseconds.
-    func ask(_ work: Work, key: IdempotencyKey? = nil, timeout: Int64) async -> Reply {
+    func ask(_ work: Work, key: IdempotencyKey? = nil, for caller: Caller? = nil, timeout: Int64) async -> Reply {
         guard !Task.isCancelled else { return .failed(.cancelled(outcome: .notApplied)) }
         let ticket = lastTicket.add(1, ordering: .relaxed).newValue
         return await withTaskCancellationHandler {
             await withCallContinuation { waiter in
-                file(.call(work, key: key, timeout: timeout, ticket: ticket, waiter))
+                file(.call(work, key: key, caller, timeout: timeout, ticket: ticket, waiter))
                 // If the task was cancelled before the call was filed, the handler's `cancel` came too early and had no effect.
                 // Cancel again.
                 if Task.isCancelled { file(.cancel(ticket: ticket)) }

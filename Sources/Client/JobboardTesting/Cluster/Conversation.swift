@@ -45,9 +45,10 @@ final class CallConversation: Conversation {
             var cancelled: Set<UInt64> = []
             for item in outbox.takeAll(for: []) {
                 switch item {
-                case .call(let work, let key, let timeout, let ticket, let waiter):
+                case .call(let work, let key, let caller, let timeout, let ticket, let waiter):
                     machine.submit(
-                        work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions)
+                        work, key: key, for: caller, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions
+                    )
                 case .cancel(let ticket): cancelled.insert(ticket)
                 case .close(let waiter):
                     if let waiter { closing.append(waiter) }

@@ -2,12 +2,11 @@
 /// connection or session they come over.
 ///
 /// The client computes both digests, and nodes only compare them. A caller that constructs collisions gets the answer to one of
-/// its requests for another one. It harms no other caller, since names of different principals are different.
+/// its requests for another one. It harms no other caller, since the node salts the names of each principal.
 ///
 /// A class, so that a command without a key, like nearly all, is only one empty reference larger.
 package final class IdempotencyKey: Sendable, Equatable {
     package struct Name: Hashable, Sendable {
-        package var principal = Principal.anonymous
         /// Covers the kind of command and the caller's text.
         package var text: ContentDigest
 
@@ -26,9 +25,4 @@ package final class IdempotencyKey: Sendable, Equatable {
     package static func == (left: IdempotencyKey, right: IdempotencyKey) -> Bool {
         left === right || left.name == right.name && left.content == right.content
     }
-}
-
-/// Who makes a request, as proved to the node. Nodes don't authenticate clients yet, so there is only one, and it is not encoded.
-package enum Principal: Hashable, Sendable {
-    case anonymous
 }

@@ -158,6 +158,8 @@ extension Engine {
         case .bulkPreview(let want, let cursor): return preview(want, from: cursor)
         case .status:
             return .status(status)
+        // A node with an access file answers this before the engine sees it.
+        case .caller: return .caller(.unrestricted)
         case .digest, .history:
             fatalError("\(query) is answered elsewhere")
         }
@@ -253,7 +255,7 @@ extension Response {
         case .bulkOperations(let operations, _): operations.reduce(64) { $0 + $1.cost }
         case .bulkPreview(let preview): preview.sample.reduce(64) { $0 + $1.answerBytes }
         case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }
-        case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest: 256
+        case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest, .caller: 256
         }
     }
 }

@@ -106,6 +106,7 @@ extension ByteWriter {
         if status.leaderChanges != LeaderChanges() { leaderChanges(status.leaderChanges) }
         if status.commitTimes != TimeHistogram() { histogram(status.commitTimes) }
         if status.syncTimes != TimeHistogram() { histogram(status.syncTimes) }
+        if let security = status.security { self.security(security) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -219,6 +220,7 @@ extension ByteReader {
         if flags.has(8) { status.leaderChanges = try leaderChanges() }
         if flags.has(9) { status.commitTimes = try histogram() }
         if flags.has(10) { status.syncTimes = try histogram() }
+        status.security = try security()
         return status
     }
 

@@ -25,16 +25,17 @@ extension ClientCodec {
         case bulkOperations = 60
         case bulkPreview = 61
         case transferLeadership = 70
+        case caller = 80
     }
 
     /// Appends a request's whole frame.
-    package static func append(_ request: Request, number: UInt64, to output: inout [UInt8]) {
+    package static func append(_ request: Request, number: UInt64, for caller: Caller? = nil, to output: inout [UInt8]) {
         var writer = ByteWriter(taking: &output)
         let frame = writer.beginFrame()
         writer.u8(tag(request).rawValue)
         writer.varint(number)
-        // No field of the envelope is in use.
-        writer.varint(0)
+        writer.varint(flag(caller != nil, callerField))
+        if let caller { writer.caller(caller) }
         switch request {
         case .session(let local, let token, let ttlMilliseconds, let resumed):
             writer.varint(flag(resumed, 0))
@@ -78,10 +79,20 @@ extension ClientCodec {
     package static func decodeRequest(
         _ body: UnsafeRawBufferPointer
     ) throws(WireError) -> (number: UInt64, request: Request) {
+        var caller: Caller?
+        let decoded = try decodeRequest(body, caller: &caller)
+        guard caller == nil else { throw .newer("a request on behalf of another caller") }
+        return decoded
+    }
+
+    /// The same for a receiver that takes requests which a gateway makes for its callers.
+    package static func decodeRequest(
+        _ body: UnsafeRawBufferPointer, caller: inout Caller?
+    ) throws(WireError) -> (number: UInt64, request: Request) {
         var reader = ByteReader(body)
         let tag: Tag = try reader.tag("request")
         let number = try reader.varint()
-        try skipEnvelope(&reader)
+        caller = try readEnvelope(&reader)
         let request = try decodeRequest(tag, &reader)
         try reader.finish()
         return (number, request)
@@ -98,15 +109,18 @@ extension ClientCodec {
     /// The bits of the envelope's flags whose fields are a length and bytes, and may be skipped. All others must be understood.
     private static let optionalFields = 8...15 as ClosedRange<UInt64>
 
-    /// Reads the fields that any request may have: flags, then a field for each bit that is set, in order. This version knows
-    /// none of them.
-    private static func skipEnvelope(_ reader: inout ByteReader) throws(WireError) {
+    private static var callerField: UInt64 { 0 }
+
+    /// Reads the fields that any request may have: flags, then a field for each bit that is set, in order.
+    private static func readEnvelope(_ reader: inout ByteReader) throws(WireError) -> Caller? {
         let flags = try reader.varint()
-        guard flags != 0 else { return }
-        for bit in 0..<64 as Range<UInt64> where flags.has(bit) {
+        guard flags != 0 else { return nil }
+        let caller = try flags.has(callerField) ? reader.caller() : nil
+        for bit in 1..<64 as Range<UInt64> where flags.has(bit) {
             guard optionalFields.contains(bit) else { throw .newer("unknown field \(bit) of the request's envelope") }
             _ = try reader.byteString()
         }
+        return caller
     }
 
     private static func tag(_ request: Request) -> Tag {
@@ -128,6 +142,7 @@ extension ClientCodec {
         case .read(.bulkPreview, _): .bulkPreview
         case .read(.status, _): .status
         case .read(.digest, _): .digest
+        case .read(.caller, _): .caller
         case .waitForClaimable: .waitForClaimable
         case .waitForEnd: .waitForEnd
         case .watch: .watch
@@ -151,7 +166,7 @@ extension ClientCodec {
                 term: try reader.varint(), isRepeated: flags.has(0), waitMilliseconds: try reader.varint32())
             return .write(try CommandCodec.decodeOne(&reader), sending)
         case .job, .owner, .jobs, .count, .boards, .board, .sessions, .entities, .history, .explain, .explainClaim, .status,
-            .digest, .bulkOperations, .bulkPreview:
+            .digest, .bulkOperations, .bulkPreview, .caller:
             let fresh = try reader.bool()
             return .read(try decodeQuery(tag, &reader), fresh: fresh)
         case .waitForClaimable:
@@ -211,7 +226,7 @@ extension ClientCodec {
             writer.varint(UInt64(limit))
         case .history(let query): writer.history(query)
         case .bulkPreview(let want, let cursor): writer.bulkPreview(want, from: cursor)
-        case .status, .digest, .bulkOperations:
+        case .status, .digest, .bulkOperations, .caller:
             break
         }
     }
@@ -246,6 +261,7 @@ extension ClientCodec {
         case .history:
             return .history(try reader.historyQuery())
         case .bulkOperations: return .bulkOperations
+        case .caller: return .caller
         case .bulkPreview: return try reader.bulkPreviewQuery()
         case .status:
             return .status

@@ -33,6 +33,7 @@ extension ClientCodec {
         case bulk = 60
         case bulkOperations = 61
         case bulkPreview = 62
+        case caller = 80
     }
 
     /// Appends a response's whole frame.
@@ -75,6 +76,7 @@ extension ClientCodec {
         case .digest(let index, let digest):
             writer.varint(index)
             writer.u64(digest)
+        case .caller(let grant): writer.grant(grant)
         case .ready(let ready): writer.bool(ready)
         case .watching(let cursor): writer.string(cursor.text)
         case .events(let batch): writer.events(batch)
@@ -126,6 +128,7 @@ extension ClientCodec {
         case .bulkPreview: .bulkPreview
         case .status: .status
         case .digest: .digest
+        case .caller: .caller
         case .ready: .ready
         case .watching: .watching
         case .events: .events
@@ -164,6 +167,7 @@ extension ClientCodec {
         case .bulkPreview: return .bulkPreview(try reader.bulkPreview())
         case .status: return .status(try reader.status())
         case .digest: return .digest(index: try reader.varint(), try reader.u64())
+        case .caller: return .caller(try reader.grant())
         case .ready: return .ready(try reader.bool())
         case .watching: return .watching(after: JobEvent.Cursor(text: try reader.string()))
         case .events: return .events(try reader.events())

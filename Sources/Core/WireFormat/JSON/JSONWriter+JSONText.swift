@@ -115,6 +115,10 @@ extension JSONWriter {
         endObject()
         key("leader_changes")
         write(status.leaderChanges.latest)
+        if let security = status.security {
+            key("security")
+            write(security)
+        }
         endObject()
     }
 

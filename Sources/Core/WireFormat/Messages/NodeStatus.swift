@@ -82,6 +82,8 @@ package struct NodeStatus: Sendable, Equatable {
     package var commitTimes = TimeHistogram()
     /// How long writes to this node's disk took, the sync included.
     package var syncTimes = TimeHistogram()
+    /// Nil if the node has no TLS.
+    package var security: SecurityStatus?
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

@@ -80,6 +80,8 @@ package enum Query: Sendable, Equatable {
     /// makes no difference. The digest covers every job, so a node computes one at a time, and uses it for all requests within
     /// a second.
     case digest
+    /// Who the caller is to this node. Answered with `.caller`.
+    case caller
 }
 
 /// A node's response to a client.
@@ -108,6 +110,7 @@ package enum Response: Sendable, Equatable {
     indirect case status(NodeStatus)
     /// Equal on all nodes that have applied the same entries.
     case digest(index: LogIndex, UInt64)
+    indirect case caller(Grant)
     case ready(Bool)
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import Jobboard
 import ProcessHarness
+import WireFormat
 
 /// Starts a cluster for a measurement, prints the report, and removes the cluster, also after an error.
 struct ScaleRun: Sendable {
@@ -10,6 +11,7 @@ struct ScaleRun: Sendable {
 
     var nodes: Int
     var board = "default"
+    var isSecure = false
 
     func run(
         _ measure: @escaping @Sendable (TemporaryCluster, JobboardClient) async throws -> ScaleReport
@@ -23,7 +25,8 @@ struct ScaleRun: Sendable {
     private func measured(
         _ measure: @Sendable (TemporaryCluster, JobboardClient) async throws -> ScaleReport
     ) async throws -> ScaleReport {
-        let description = try ClusterDescription(name: "scale", nodesOnLoopback: nodes)
+        var description = try ClusterDescription(name: "scale", nodesOnLoopback: nodes)
+        if isSecure { description.anonymousRoles = [] }
         let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "scale"))
         let client = try cluster.makeClient(board: board, timeout: .seconds(60))
         do {

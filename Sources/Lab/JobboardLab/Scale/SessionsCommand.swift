@@ -35,6 +35,9 @@ struct SessionsCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("How long after the TTL the claims may take to expire.", valueName: "duration"))
     var slack: Duration = .seconds(1)
 
+    @Flag(help: "Require TLS and a token.")
+    var tls = false
+
     func validate() throws {
         if !(1...16_384).contains(sessions) { throw ValidationError("--sessions must be from 1 to 16384") }
         if !(1...1000).contains(claims) { throw ValidationError("--claims must be from 1 to 1000") }
@@ -45,7 +48,7 @@ struct SessionsCommand: AsyncParsableCommand {
 
     func run() async throws {
         let command = self
-        try await ScaleRun(nodes: 3).run { try await command.measure($0, $1) }
+        try await ScaleRun(nodes: 3, isSecure: tls).run { try await command.measure($0, $1) }
     }
 
     private func measure(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> ScaleReport {
@@ -72,6 +75,15 @@ struct SessionsCommand: AsyncParsableCommand {
 
         Console.note("killing the leader")
         await cluster.kill([Int(after.node)])
+        let killed = ContinuousClock.now
+        _ = try await client.count()
+        report.add("first answer after the leader was killed", .now - killed)
+        _ = try await ScaleRun.wait(until: "all workers have reconnected", on: cluster, pause: .milliseconds(50)) {
+            let budgets = try await leader(cluster, client).budgets
+            let used = ["connections", "handshakes"].map { name in Int(budgets.first { $0.name == name }?.used ?? 0) }
+            return used[0] - used[1] >= sessions
+        }
+        report.add("all workers reconnected", .now - killed)
         try await Task.sleep(for: ttl * 2)
         report.add("claims lost, leader killed", none: lost(fences, try await self.fences(client)))
         try cluster.start(Int(after.node))
@@ -96,10 +108,13 @@ struct SessionsCommand: AsyncParsableCommand {
     private func startWorkers(_ cluster: TemporaryCluster) throws -> [ChildProcess] {
         try (0..<processes).map { number in
             let (first, end) = (sessions * number / processes, sessions * (number + 1) / processes)
-            let words = [
-                ProgramFile.own, "scale", "session-crowd", "--nodes", cluster.addresses.joined(separator: ","), "--first",
-                "\(first)", "--sessions", "\(end - first)", "--claims", "\(claims)", "--ttl", "\(ttl.inMilliseconds)ms",
-            ]
+            let words =
+                [
+                    ProgramFile.own, "scale", "session-crowd", "--nodes", cluster.addresses.joined(separator: ","), "--first",
+                    "\(first)", "--sessions", "\(end - first)", "--claims", "\(claims)", "--ttl", "\(ttl.inMilliseconds)ms",
+                ]
+                + (tls
+                    ? ["--tls-ca", "\(cluster.folder.path)/ca.pem", "--token-file", "\(cluster.folder.path)/admin.token"] : [])
             return try ChildProcess("workers-\(number)", words, log: "\(cluster.folder.path)/workers-\(number).log")
         }
     }

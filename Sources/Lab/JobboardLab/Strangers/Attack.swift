@@ -2,6 +2,7 @@ import CommandSupport
 import Consensus
 import Foundation
 import Synchronization
+import Transport
 
 /// One kind of hostile behaviour. Each attack has its own thread, which calls `step` a hundred times per second.
 protocol Attack: AnyObject {
@@ -38,6 +39,7 @@ enum AttackKind: String, CaseIterable, Sendable {
     case producers
     case http
     case log
+    case handshakes
 
     /// The description for the help text.
     var what: String {
@@ -52,6 +54,7 @@ enum AttackKind: String, CaseIterable, Sendable {
         case .retained: "responses with 256 KiB of details that are never acknowledged"
         case .producers: "posts of 4 MiB each, whose jobs are never consumed"
         case .http: "malformed, huge and slow requests over HTTP, silent connections, and responses that are never read"
+        case .handshakes: "TLS handshakes that are abandoned, end in garbage or bring a wrong token; needs --tls"
         case .log: "the standard error of node 1 is never read"
         }
     }
@@ -69,6 +72,7 @@ enum AttackKind: String, CaseIterable, Sendable {
         case .retained: RetainedAttack(scene, dice)
         case .producers: ProducerAttack(scene, dice)
         case .http: HTTPAttack(scene, dice)
+        case .handshakes: scene.tls.map { HandshakeAttack(scene, dice, tls: $0) }
         case .log: nil
         }
     }
@@ -98,9 +102,12 @@ final class AttackScene: Sendable {
     let descriptors: Int
     /// How many bytes of details `producers` may post.
     let producerBytes: Int
+    /// Nil if the cluster has no TLS.
+    let tls: TLSDialer?
     private let state = Mutex(State())
 
-    init(cluster: String, targets: [Target], rate: Int, descriptors: Int, producerBytes: Int) {
+    init(cluster: String, targets: [Target], rate: Int, descriptors: Int, producerBytes: Int, tls: TLSDialer? = nil) {
+        self.tls = tls
         self.cluster = cluster
         self.targets = targets
         self.rate = rate

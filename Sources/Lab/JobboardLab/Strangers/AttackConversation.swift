@@ -12,7 +12,8 @@ final class AttackConversation {
 
     /// Connects and sends the first frame; nil if there are no descriptors left.
     init?(_ scene: AttackScene, to target: AttackScene.Target, from source: UInt8, receiveBuffer: Int32? = nil) {
-        guard let connection = RawConnection(to: target.clientPort, from: source, receiveBuffer: receiveBuffer) else {
+        guard let connection = RawConnection(to: target.clientPort, from: source, receiveBuffer: receiveBuffer, tls: scene.tls)
+        else {
             return nil
         }
         self.connection = connection

@@ -1,7 +1,10 @@
+import Transport
+
 /// HTTP connections that each send one request, or nothing, and never read. Closed ones are replaced, at a limited rate.
 final class DeafCrowd {
     private let ports: [Int]
     private let size: Int
+    private let tls: TLSDialer?
     private let requests: [[UInt8]]
     private var members: [RawConnection] = []
     private var opened = 0
@@ -12,6 +15,7 @@ final class DeafCrowd {
     init(_ scene: AttackScene, ports: [Int], size: Int, perSecond: Double, requests: [[UInt8]] = []) {
         self.ports = ports
         self.size = size
+        tls = requests.isEmpty ? nil : scene.tls
         self.requests = requests
         pace = AttackPace(perSecond, scene)
         lookPace = AttackPace(5, scene)
@@ -33,7 +37,9 @@ final class DeafCrowd {
     private func open(_ tally: inout AttackTally) {
         opened += 1
         let source = UInt8(60 + opened % 11)
-        guard let member = RawConnection(to: ports[opened % ports.count], from: source, receiveBuffer: 4096) else { return }
+        guard let member = RawConnection(to: ports[opened % ports.count], from: source, receiveBuffer: 4096, tls: tls) else {
+            return
+        }
         tally.connections += 1
         members.append(member)
         guard !requests.isEmpty else { return }

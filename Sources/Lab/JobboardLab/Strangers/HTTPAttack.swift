@@ -1,4 +1,5 @@
 import Consensus
+import Transport
 
 /// Requests of HTTP that cost a node more than they cost the sender: JSON that is malformed, deeply nested or as large as it
 /// may be, bodies without an end, and heads that arrive a byte at a time. Also silent connections, and large answers and
@@ -10,6 +11,7 @@ final class HTTPAttack: Attack {
 
     private(set) var tally = AttackTally()
     private let ports: [Int]
+    private let tls: TLSDialer?
     private var dice: SplitMix64
     private var open: [(connection: RawConnection, reader: ResponseReader, since: ContinuousClock.Instant)] = []
     private var slow: [RawConnection] = []
@@ -26,7 +28,7 @@ final class HTTPAttack: Attack {
 
     init(_ scene: AttackScene, _ dice: SplitMix64) {
         let ports = scene.targets.compactMap(\.httpPort)
-        self.ports = ports
+        (self.ports, tls) = (ports, scene.tls)
         var seeds = dice
         filler = ProducerAttack(scene, SplitMix64(seed: UInt64.random(in: 0 ... .max, using: &seeds)), totalBytes: 8 << 20)
         let unread = [
@@ -82,7 +84,7 @@ final class HTTPAttack: Attack {
 
     private func connect() -> RawConnection? {
         tally.connections += 1
-        return RawConnection(to: ports[tally.connections % ports.count], from: UInt8.random(in: 60...70, using: &dice))
+        return RawConnection(to: ports[tally.connections % ports.count], from: UInt8.random(in: 60...70, using: &dice), tls: tls)
     }
 
     private func send(_ request: [UInt8]) {

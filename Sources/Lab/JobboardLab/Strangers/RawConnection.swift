@@ -1,4 +1,6 @@
 import Foundation
+import Transport
+import TransportTLS
 import WireFormat
 
 /// A plain TCP connection to a node. It sends any bytes, valid or not, and reads only on request. Use it from one thread only.
@@ -12,6 +14,7 @@ final class RawConnection {
     private var unsent: [UInt8] = []
     private var received: [UInt8] = []
     private var consumed = 0
+    private var tls: MemoryTLS?
 
     /// Starts to connect; nil if there are no descriptors left.
     /// - Parameters:
@@ -19,7 +22,7 @@ final class RawConnection {
     /// - source: the last byte of the loopback address to connect from. The honest client uses 127.0.0.1, so a node that counts
     ///   connections by address can tell them apart.
     /// - receiveBuffer: how many unread bytes the kernel buffers.
-    init?(to port: Int, from source: UInt8, receiveBuffer: Int32? = nil) {
+    init?(to port: Int, from source: UInt8, receiveBuffer: Int32? = nil, tls dialer: TLSDialer? = nil) {
         file = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_NONBLOCK.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard file >= 0 else { return nil }
         if var receiveBuffer {
@@ -34,19 +37,27 @@ final class RawConnection {
             code = Loopback.withAddress(last: 1, port: port) { connect(file, $0, $1) }
             if code != 0, errno == EINPROGRESS { code = 0 }
         }
-        if code != 0 { close() }
+        guard code == 0 else {
+            close()
+            return
+        }
+        tls = dialer.flatMap { try? MemoryTLS($0) }
     }
 
     deinit { close() }
 
     var descriptor: Int32 { file }
-    var hasUnsent: Bool { !unsent.isEmpty }
+    var hasUnsent: Bool { !unsent.isEmpty || isInHandshake }
+
+    /// Even a connection that reads no answers has to read the server's part of the TLS handshake.
+    private var isInHandshake: Bool { tls?.isSecured == false }
 
     func close() {
         guard !isClosed else { return }
         isClosed = true
         unsent = []
         received = []
+        tls.take()?.close()
         _ = Foundation.close(file)
     }
 
@@ -61,12 +72,14 @@ final class RawConnection {
     /// Sends as much as the socket accepts now, and keeps the rest for `pump`.
     func send(_ bytes: [UInt8]) {
         guard !isClosed else { return }
-        unsent += bytes
+        if let tls { tls.send(bytes) } else { unsent += bytes }
         pump()
     }
 
     /// Sends more of the remaining bytes.
     func pump() {
+        if isInHandshake { read(isKept: true, atMost: 1) }
+        unsent += tls?.takeOutput() ?? []
         var done = 0
         while !isClosed, done < unsent.count {
             let count = unsent[done...].withUnsafeBytes {
@@ -91,7 +104,9 @@ final class RawConnection {
         while !isClosed, total < most {
             let count = withUnsafeTemporaryAllocation(byteCount: 64 << 10, alignment: 8) { buffer -> Int in
                 let count = recv(file, buffer.baseAddress, buffer.count, 0)
-                if isKept, count > 0 { received += buffer[..<count] }
+                guard count > 0 else { return count }
+                let bytes = tls?.receive(Array(buffer[..<count])) ?? (isKept ? Array(buffer[..<count]) : [])
+                if isKept { received += bytes }
                 return count
             }
             if count > 0 {
@@ -102,11 +117,16 @@ final class RawConnection {
                 close()
             }
         }
+        if total > 0, let output = tls?.takeOutput(), !output.isEmpty {
+            unsent += output
+            if !isInHandshake { pump() }
+        }
         return total
     }
 
     /// Detects that the node has closed the connection, without reading.
     func look() {
+        if isInHandshake { pump() }
         guard !isClosed else { return }
         var state = pollfd(fd: file, events: Self.hungUp, revents: 0)
         guard poll(&state, 1, 0) > 0 else { return }

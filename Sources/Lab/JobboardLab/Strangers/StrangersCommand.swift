@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandSupport
 import Foundation
+import Jobboard
 import ProcessHarness
 
 /// `jobboard-lab strangers`.
@@ -74,6 +75,9 @@ struct StrangersCommand: AsyncParsableCommand {
             valueName: "number"))
     var waits = 0
 
+    @Flag(help: "Require TLS. Attackers use it too, with all roles but admin.")
+    var tls = false
+
     @Flag(help: "Keep the folder with the logs and data.")
     var keep = false
 
@@ -86,12 +90,13 @@ struct StrangersCommand: AsyncParsableCommand {
         if !(64...1_000_000).contains(descriptors) { throw ValidationError("--descriptors must be from 64 to 1000000") }
         if !(16...1_000_000).contains(memory) { throw ValidationError("--memory must be from 16 to 1000000") }
         if !(0...100_000).contains(waits) { throw ValidationError("--waits must be from 0 to 100000") }
+        if tls, workers != nil { throw ValidationError("--workers can't be used with --tls; see 'scale sessions --tls'") }
         if waits > 0, workers == nil { throw ValidationError("--waits requires --workers") }
         if !(1...50_000).contains(workers ?? 1) { throw ValidationError("--workers must be from 1 to 50000") }
     }
 
     private func attacks() throws -> [AttackKind] {
-        guard let only else { return AttackKind.allCases }
+        guard let only else { return AttackKind.allCases.filter { tls || $0 != .handshakes } }
         return try only.split { $0 == "," || $0.isWhitespace }.map(String.init).map { name in
             guard let kind = AttackKind(rawValue: name) else {
                 let known = AttackKind.allCases.map(\.rawValue).joined(separator: ", ")
@@ -119,13 +124,13 @@ struct StrangersCommand: AsyncParsableCommand {
             memoryLimit: UInt64(memory) << 20, timeout: timeout, mayBeFull: untilFull)
         let notes = ChaosNotes(toErrors: false)
         let harness = try StrangersHarness(
-            descriptors: descriptors, memoryBytes: run.memoryLimit, hasStalledLog: attacks.contains(.log))
+            descriptors: descriptors, memoryBytes: run.memoryLimit, hasStalledLog: attacks.contains(.log), isSecure: tls)
         notes.tell(
             "3 nodes with \(descriptors) descriptors and \(memory) MiB each, seed \(run.seed), in \(harness.cluster.folder.path)")
         // Keep a quarter for the honest client, for other files of this process, and for connections that are closing.
         let scene = AttackScene(
             cluster: harness.cluster.description.name, targets: harness.targets, rate: rate, descriptors: min(8000, own * 3 / 4),
-            producerBytes: untilFull ? 4 << 30 : 192 << 20)
+            producerBytes: untilFull ? 4 << 30 : 192 << 20, tls: harness.cluster.credentials.tls?.dialer)
         do {
             let ending = try await run.run(on: harness, scene, notes)
             if assertP99 {

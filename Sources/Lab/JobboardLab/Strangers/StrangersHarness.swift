@@ -4,6 +4,7 @@ import Jobboard
 import NIOCore
 import NodeServer
 import ProcessHarness
+import WireFormat
 
 /// The cluster under attack. Its nodes have few descriptors and, if requested, one node's standard error is a pipe that is never
 /// read.
@@ -18,10 +19,12 @@ final class StrangersHarness: Sendable {
 
     /// - Parameters:
     /// - memoryBytes: the memory limit of a node. A part of it is set as the limit for jobs.
-    init(descriptors: Int, memoryBytes: UInt64, hasStalledLog: Bool) throws(CommandFailure) {
+    init(descriptors: Int, memoryBytes: UInt64, hasStalledLog: Bool, isSecure: Bool = false) throws(CommandFailure) {
         self.descriptors = descriptors
         var description = try ClusterDescription(name: "strangers", nodesOnLoopback: 3, serveHTTP: true)
         description.secret = ClusterSecret.fresh()
+        // Strangers get in, or most attacks would end at the handshake.
+        if isSecure { description.anonymousRoles = [.read, .post, .work] }
         // Small, so that there are snapshots to load after the restart.
         description.segmentBytes = 8 << 20
         description.snapshotBytes = 16 << 20

@@ -20,10 +20,11 @@ struct ErrorCode: Sendable {
             "invalid_argument", 400, "Invalid argument", "The request is invalid; `key` names the offending field.",
             "Correct the request. Retrying it unchanged fails again."),
         .init(
-            "unauthorized", 401, "Unauthorized", "The request has no credentials.", "Send credentials."),
+            "unauthorized", 401, "Unauthorized", "The token is missing, unknown or expired, or TLS is required.",
+            "Use https:// and send the header Authorization: Bearer TOKEN."),
         .init(
             "forbidden", 403, "Forbidden", "The caller lacks permission, or the request's host or origin is not allowed.",
-            "Use a host name listed in http_hosts, or an origin listed in http_origins."),
+            "See /v1/whoami for your roles. Hosts and origins must be listed in http_hosts and http_origins."),
         .init("not_found", 404, "Not found", "There is no such job, board or route.", "Check the URL."),
         .init(
             "unclaimable", 409, "Unclaimable",

@@ -101,6 +101,29 @@ package enum ClusterMetrics {
         },
     ]
 
+    /// Only nodes with TLS have these.
+    private static let security: [Metric] = [
+        secure("certificate_expiry_seconds", "gauge", "When the certificate expires, in seconds since 1970.") {
+            [([("kind", "node")], $0.certificateEnd), ([("kind", "authority")], $0.authorityEnd)]
+        },
+        secure("access_file_digest", "gauge", "A digest of the access file in force; 0 without one.") { [([], $0.accessDigest)] },
+        secure("plain_connections", "gauge", "Open connections without TLS.") {
+            [([("port", "client")], $0.plainClients), ([("port", "peer")], $0.plainPeers)]
+        },
+        secure("access_refused_total", "counter", "Refused connections and requests, by reason.") { status in
+            SecurityStatus.Refusal.allCases.map { ([("reason", $0.rawValue)], status.refusals[$0] ?? 0) }
+        },
+    ]
+
+    private static func secure(
+        _ name: String, _ kind: String, _ help: String,
+        _ values: @escaping @Sendable (SecurityStatus) -> [([(String, String)], UInt64)]
+    ) -> Metric {
+        Metric(name: name, kind: kind, help: help, isOfRepair: true) {
+            ($0.security.map(values) ?? []).map { ($0.0, Double($0.1)) }
+        }
+    }
+
     private struct Histogram: Sendable {
         var name: String
         var help: String
@@ -125,7 +148,7 @@ package enum ClusterMetrics {
         var text = MetricsText()
         text.head(up.name, up.kind, up.help)
         for report in reports { text.line(up.name, [("address", report.address)], report.status == nil ? 0 : 1) }
-        for metric in metrics {
+        for metric in metrics + (reports.contains { $0.status?.security != nil } ? security : []) {
             text.head(metric.name, metric.kind, metric.help)
             for report in reports {
                 guard let status = report.status, status.role != .repairing || metric.isOfRepair else { continue }

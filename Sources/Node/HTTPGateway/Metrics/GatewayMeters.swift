@@ -12,6 +12,9 @@ final class GatewayMeters: Sendable {
         var bodyBytes = 0
         var refusedConnections: UInt64 = 0
         var refusedBodies: UInt64 = 0
+        var failedHandshakes: UInt64 = 0
+        /// On a port that has TLS; health checks don't count.
+        var plainRequests: UInt64 = 0
         /// How long requests took, by the route's operation; waits and streams are not in it, since they last as long as the
         /// client wants.
         var operations: [String: TimeHistogram] = [:]
@@ -31,6 +34,10 @@ final class GatewayMeters: Sendable {
             counts.operations[operation, default: TimeHistogram()].add(microseconds: microseconds)
         }
     }
+
+    func failedHandshake() { counts.withLockedValue { $0.failedHandshakes += 1 } }
+
+    func plainRequest() { counts.withLockedValue { $0.plainRequests += 1 } }
 
     /// Counts a connection.
     /// - Returns: whether it can stay. From nine tenths of the limit on, an address that has more than half of it gets no further

@@ -1,4 +1,5 @@
 import BoardRules
+import TransportTLS
 import WireFormat
 
 /// What a gateway says of itself and its process, as Prometheus text.
@@ -10,6 +11,27 @@ enum OwnMetrics {
         text.head("build_info", "gauge", "The running version.")
         text.line("build_info", labels + [("version", services.settings.version)], 1)
         add(services.meters.reading, services.activity.count, labels, to: &text)
+        if let identity = services.settings.security.identity?() {
+            let counts = services.meters.reading
+            let series = [
+                (
+                    "http_plain_requests_total", "counter", "HTTP requests without TLS, apart from health checks.",
+                    counts.plainRequests
+                ),
+                (
+                    "http_failed_handshakes_total", "counter", "TLS handshakes that failed on the HTTP port.",
+                    counts.failedHandshakes
+                ),
+                (
+                    "http_certificate_expiry_seconds", "gauge", "When the HTTP certificate expires, in seconds since 1970.",
+                    identity.certificateEnd
+                ),
+            ]
+            for (name, kind, help, value) in series {
+                text.head(name, kind, help)
+                text.line(name, labels, Double(value))
+            }
+        }
         // Beside a node they are among that node's, since a series has one head.
         for series in services.settings.own == nil ? [BudgetSeries.used, .limit, .refused] : [] {
             text.head(series.name, series.kind, series.help)

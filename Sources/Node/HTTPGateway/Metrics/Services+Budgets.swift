@@ -10,6 +10,6 @@ extension Services {
             activity.reading,
             BudgetReading("http_received_bytes", counts.bodyBytes, of: limits.bodyBytesInAll, refused: counts.refusedBodies),
             unsent.reading, catchUps.reading("http_catch_ups"), histories.reading("http_histories"),
-        ]
+        ] + (callers.map { [$0.reading] } ?? [])
     }
 }

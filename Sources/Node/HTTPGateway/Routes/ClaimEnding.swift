@@ -14,7 +14,7 @@ struct ClaimEnding: Sendable {
         ("result", "consume"), ("post", "consume"), ("delay_ms", "abandon"), ("failure", "abandon"), ("reason", "trash"),
     ]
 
-    private let board: String
+    let board: String
     private let id: JobID
     private let fence: UInt64?
     private let action: Action

@@ -22,6 +22,8 @@ struct MultiBoardClaim: Sendable {
         }
     }
 
+    var boardNames: [String] { boards.map(\.name) }
+
     func run(_ client: BoardClient, wait: Duration) async throws -> [Job] {
         var jobs: [Job] = []
         for board in inRandomOrder where jobs.count < count {

@@ -24,6 +24,7 @@ struct Route: Sendable {
     let path: String
     /// Its name in generated clients.
     let operation: String
+    let access: RouteAccess
     let summary: String
     var query: [Parameter] = []
     var headers: [Parameter] = []
@@ -67,6 +68,7 @@ struct Route: Sendable {
             found[413] = ["too_large"]
             found[415] = ["invalid_argument"]
         }
+        if access.needsCaller { found[401] = ["unauthorized"] }
         if takesIdempotencyKey { found[422] = ["idempotency_key_reused"] }
         for code in refusals {
             found[Problem(code, "").status, default: []].append(code)

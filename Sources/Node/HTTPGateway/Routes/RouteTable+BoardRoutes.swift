@@ -6,7 +6,8 @@ import WireFormat
 extension RouteTable {
     static let boards: [Route] = [
         Route(
-            method: .get, path: "/v1/boards", operation: "listBoards", summary: "Lists boards with their counters, by name.",
+            method: .get, path: "/v1/boards", operation: "listBoards", access: .node,
+            summary: "Lists boards with their counters, by name.",
             query: [
                 Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
                 Parameter("cursor", .text(bytes: 1...128), "The cursor of the previous page."),
@@ -27,7 +28,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/boards/{board}", operation: "getBoard",
+            method: .get, path: "/v1/boards/{board}", operation: "getBoard", access: .node,
             summary: "Shows a board with its counters, pauses and settings.",
             query: reading, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -36,12 +37,13 @@ extension RouteTable {
             return .json(read: read) { $0.write(board) }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/claim", operation: "claimNext",
+            method: .post, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
             summary: "Claims the next jobs, and optionally waits if there are none.", body: Schemas.claimNext,
             answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, handler: claimNext),
         Route(
-            method: .get, path: "/v1/boards/{board}/count", operation: "countJobs", summary: "Returns the exact number of jobs.",
+            method: .get, path: "/v1/boards/{board}/count", operation: "countJobs", access: .node,
+            summary: "Returns the exact number of jobs.",
             query: [
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.")
             ] + reading, answers: [.json("The count.", Schemas.count)], refusals: ["unavailable"]
@@ -56,7 +58,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/pause", operation: "pauseBoard",
+            method: .post, path: "/v1/boards/{board}/pause", operation: "pauseBoard", access: .node,
             summary: "Pauses claims or posts on a board, or only for one job name.", body: Schemas.pause,
             answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "too_large", "unavailable"]
         ) { request, services in
@@ -67,7 +69,7 @@ extension RouteTable {
             return try await status(of: request.board, services)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/resume", operation: "resumeBoard",
+            method: .post, path: "/v1/boards/{board}/resume", operation: "resumeBoard", access: .node,
             summary: "Resumes a paused board or job name.",
             body: Schemas.resume, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -76,7 +78,8 @@ extension RouteTable {
             return try await status(of: request.board, services)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/set", operation: "setBoard", summary: "Changes the settings of a board.",
+            method: .post, path: "/v1/boards/{board}/set", operation: "setBoard", access: .node,
+            summary: "Changes the settings of a board.",
             body: Schemas.settings, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["unavailable"]
         ) { request, services in
             try await services.client.leading.configure(

@@ -6,18 +6,19 @@ import WireFormat
 extension RouteTable {
     static let claims: [Route] = [
         Route(
-            method: .post, path: "/v1/claim", operation: "claimFromBoards",
+            method: .post, path: "/v1/claim", operation: "claimFromBoards", access: .node,
             summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
             body: Schemas.claimFromBoards,
             answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
         ) { request, services in
             let claim = try MultiBoardClaim(request.body, who: request.who)
+            try services.checkWork(on: claim.boardNames, as: claim.who)
             let wait = request.wait(request.body.number("wait_ms"))
             return claimed(try await claim.run(services.client, wait: wait), by: claim.who, services)
         },
         Route(
-            method: .post, path: "/v1/finish", operation: "finishJobs",
+            method: .post, path: "/v1/finish", operation: "finishJobs", access: .node,
             summary: "Consumes, abandons or trashes many claimed jobs, each with its own outcome, and optionally claims more.",
             body: Schemas.finish, answers: [.json("The outcomes, and the claimed jobs.", Schemas.finished)],
             noKeyBecause: "it makes several writes, which their fences make safe to repeat", handler: finish),
@@ -28,6 +29,7 @@ extension RouteTable {
         let endings = try (request.body.items("jobs") ?? []).enumerated().map { try ClaimEnding($1, at: $0, in: request) }
         let claim = try request.body.object("claim").map { try MultiBoardClaim($0, who: request.who) }
         let (who, client) = (request.who, services.client)
+        try services.checkWork(on: endings.map(\.board) + (claim?.boardNames ?? []), as: who)
         var outcomes = [Result<Job, Problem>?](repeating: nil, count: endings.count)
         let claimed: Result<[Job], Problem> = await withTaskGroup(of: (Int, Result<Job, Problem>).self) { group in
             for (index, ending) in endings.enumerated() {

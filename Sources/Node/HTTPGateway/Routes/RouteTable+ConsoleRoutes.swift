@@ -3,16 +3,18 @@ import HTTPTypes
 extension RouteTable {
     static let console: [Route] = [
         Route(
-            method: .get, path: "/", operation: "getConsole", summary: "Serves the web console.",
+            method: .get, path: "/", operation: "getConsole", access: .open, summary: "Serves the web console.",
             answers: [Route.Answer(note: "A web page.", content: ["text/html": nil])]
-        ) { _, services in
+        ) { request, services in
             var response = try file(ConsoleFile.page)
-            response.headers.append(("Content-Security-Policy", policy(services.settings)))
+            response.headers.append(
+                ("Content-Security-Policy", policy(services.settings, isEncrypted: request.connection.isEncrypted)))
             response.headers.append(("Referrer-Policy", "no-referrer"))
             return response
         },
         Route(
-            method: .get, path: "/console/{file}", operation: "getConsoleFile", summary: "Serves a file of the web console.",
+            method: .get, path: "/console/{file}", operation: "getConsoleFile", access: .open,
+            summary: "Serves a file of the web console.",
             answers: [
                 Route.Answer(note: "Scripts and styles.", content: ["text/javascript": nil, "text/css": nil, "text/html": nil])
             ], refusals: ["not_found"]
@@ -29,8 +31,9 @@ extension RouteTable {
 
     /// Nothing but the console's own files, whatever text of a job ends up in the page. It may ask whether the other nodes
     /// answer, for the case that this one does not.
-    private static func policy(_ settings: GatewaySettings) -> String {
-        let others = settings.others.sorted { $0.key < $1.key }.map { " http://\($0.value)" }.joined()
+    private static func policy(_ settings: GatewaySettings, isEncrypted: Bool) -> String {
+        let others = settings.others.sorted { $0.key < $1.key }.map { " \(isEncrypted ? "https" : "http")://\($0.value)" }
+            .joined()
         return "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'\(others); "
             + "form-action 'self'; frame-ancestors 'none'; base-uri 'none'"
     }

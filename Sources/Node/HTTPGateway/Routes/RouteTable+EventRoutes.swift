@@ -22,7 +22,7 @@ extension RouteTable {
 
     static let events: [Route] = ["/v1/events", "/v1/boards/{board}/events"].map { path in
         Route(
-            method: .get, path: path, operation: path == "/v1/events" ? "watchAllEvents" : "watchEvents",
+            method: .get, path: path, operation: path == "/v1/events" ? "watchAllEvents" : "watchEvents", access: .read,
             summary: "Returns events in order, each exactly once.", query: parameters,
             headers: [
                 Parameter("Last-Event-ID", Schemas.cursor, "The cursor or position of the last event seen; overrides \"from\".")

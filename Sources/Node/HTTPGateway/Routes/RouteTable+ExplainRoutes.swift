@@ -6,12 +6,12 @@ import WireFormat
 extension RouteTable {
     static let explanations: [Route] = [
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/explain", operation: "explainJob",
+            method: .get, path: "/v1/boards/{board}/jobs/{id}/explain", operation: "explainJob", access: .node,
             summary: "Explains why a job is not running.", answers: [.json("All reasons that apply.", Schemas.jobExplanation)],
             refusals: ["not_found", "unavailable"]
         ) { request, services in try await explain(request, services, on: request.board) },
         Route(
-            method: .get, path: "/v1/jobs/{id}/explain", operation: "findExplanation",
+            method: .get, path: "/v1/jobs/{id}/explain", operation: "findExplanation", access: .node,
             summary: "Finds a job on any board and explains why it is not running.",
             answers: [.json("All reasons that apply.", Schemas.jobExplanation)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -19,7 +19,7 @@ extension RouteTable {
             return try await explain(request, services, on: board)
         },
         Route(
-            method: .get, path: "/v1/boards/{board}/explain-claim", operation: "explainClaim",
+            method: .get, path: "/v1/boards/{board}/explain-claim", operation: "explainClaim", access: .node,
             summary: "Shows which job a worker would get now, or why there is none, without claiming it.",
             query: [
                 Parameter("who", Schemas.name, "The worker's name. It does not affect the result."),

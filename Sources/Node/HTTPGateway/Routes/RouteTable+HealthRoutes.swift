@@ -9,14 +9,17 @@ extension RouteTable {
 
     static let health: [Route] = [
         Route(
-            method: .get, path: "/livez", operation: "isLive", summary: "Checks that the node's process is responsive.",
+            method: .get, path: "/livez", operation: "isLive", access: .health,
+            summary: "Checks that the node's process is responsive.",
             query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
-            method: .get, path: "/healthz", operation: "isHealthy", summary: "The same as /livez.", query: [verbose],
+            method: .get, path: "/healthz", operation: "isHealthy", access: .health, summary: "The same as /livez.",
+            query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
-            method: .get, path: "/readyz", operation: "isReady", summary: "Checks that the node can serve clients.",
+            method: .get, path: "/readyz", operation: "isReady", access: .health,
+            summary: "Checks that the node can serve clients.",
             query: [verbose, Parameter("local", .bool, "Skips the check for a leader, which stale reads don't need.")],
             answers: answers, refusals: ["unavailable"]
         ) { request, services in
@@ -25,7 +28,8 @@ extension RouteTable {
             return try HealthCheck.response(checks.filter { $0.isLocal || request.flag("local") != true }, request)
         },
         Route(
-            method: .get, path: "/metrics", operation: "getMetrics", summary: "Returns this node's Prometheus metrics.",
+            method: .get, path: "/metrics", operation: "getMetrics", access: .read,
+            summary: "Returns this node's Prometheus metrics.",
             answers: [Route.Answer(note: "Prometheus text, version 0.0.4.", content: ["text/plain": nil])]
         ) { _, services in
             var status = try? await services.client.near.status(timeout: BoardClient.statusTimeout)

@@ -9,14 +9,14 @@ extension RouteTable {
 
     static let jobs: [Route] = [
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs", operation: "postJobs",
+            method: .post, path: "/v1/boards/{board}/jobs", operation: "postJobs", access: .node,
             summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost,
             answers: [
                 .json("The posted job or jobs.", .either(Schemas.jobs, Schemas.job), status: 201),
                 .json("Every job had already been posted.", .either(Schemas.jobs, Schemas.job)),
             ], refusals: posting, handler: post),
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs", operation: "listJobs",
+            method: .get, path: "/v1/boards/{board}/jobs", operation: "listJobs", access: .node,
             summary: "Lists jobs by priority and then posting order, a page at a time.",
             query: [
                 Parameter("filter", Schemas.filter, "Conditions that must all hold, such as \"name^=re failures>=3\"."),
@@ -30,15 +30,16 @@ extension RouteTable {
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
             ] + reading, answers: [.json("A page.", Schemas.jobsPage)], refusals: ["unavailable"], handler: list),
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", summary: "Shows a job.",
+            method: .get, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
         ) { request, services in try await show(request, services, on: request.board) },
         Route(
-            method: .get, path: "/v1/jobs/{id}", operation: "findJob", summary: "Finds a job on any board.",
+            method: .get, path: "/v1/jobs/{id}", operation: "findJob", access: .node, summary: "Finds a job on any board.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
         ) { request, services in try await show(request, services, on: nil) },
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", summary: "Shows a job's owner.",
+            method: .get, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", access: .node,
+            summary: "Shows a job's owner.",
             query: reading, answers: [.json("The owner, or null.", Schemas.owner)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let read = try await services.read(request)
@@ -50,7 +51,8 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", summary: "Claims a specific job.",
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
+            summary: "Claims a specific job.",
             body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
         ) { request, services in
@@ -63,7 +65,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim",
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim", access: .node,
             summary: "Extends a claim; the new lease starts now.", body: Schemas.extend,
             answers: [.json("The job.", Schemas.job)],
             refusals: holding
@@ -74,7 +76,7 @@ extension RouteTable {
                     progressJSON: request.body.json("progress"), board: request.board))
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob",
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob", access: .node,
             summary: "Abandons a claim, so that the job can be claimed again.", body: Schemas.abandon,
             answers: [.json("The job.", Schemas.job)],
             refusals: holding + ["too_large"]
@@ -85,7 +87,7 @@ extension RouteTable {
                     failure: request.body.string("failure"), board: request.board))
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob",
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob", access: .node,
             summary: "Completes a claimed job and removes it from the board.", body: Schemas.consume,
             answers: [.json("The job, with the uuids of its follow-up jobs.", Schemas.job)],
             refusals: holding + ["duplicate", "too_large", "read_only"], handler: consume),

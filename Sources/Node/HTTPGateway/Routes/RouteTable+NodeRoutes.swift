@@ -5,18 +5,20 @@ import WireFormat
 extension RouteTable {
     static let node: [Route] = [
         Route(
-            method: .get, path: "/v1/cluster", operation: "getCluster", summary: "Shows the status of this node and its cluster.",
+            method: .get, path: "/v1/cluster", operation: "getCluster", access: .read,
+            summary: "Shows the status of this node and its cluster.",
             answers: [Route.Answer(note: "The node's status.", content: ["application/json": nil])], refusals: ["unavailable"]
         ) { _, services in
             let status = try await services.client.near.status(timeout: BoardClient.statusTimeout)
             return .json { $0.write(status) }
         },
         Route(
-            method: .get, path: "/v1/cluster/nodes", operation: "getNodes", summary: "Shows the status of every node.",
+            method: .get, path: "/v1/cluster/nodes", operation: "getNodes", access: .read,
+            summary: "Shows the status of every node.",
             answers: [Route.Answer(note: "All nodes, and the recent leader changes.", content: ["application/json": nil])],
             refusals: ["unavailable"], handler: nodes),
         Route(
-            method: .get, path: "/v1/metrics/recent", operation: "getRecentMetrics",
+            method: .get, path: "/v1/metrics/recent", operation: "getRecentMetrics", access: .read,
             summary: "Returns this node's metric samples for the last hour.",
             query: [Parameter("since", Schemas.anyNumber, "Only samples after this time, in milliseconds since 1970.")],
             answers: [.json("The names of the values, and the samples.", Schemas.recent)]
@@ -40,7 +42,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/version", operation: "getVersion", summary: "Shows the server's version.",
+            method: .get, path: "/v1/version", operation: "getVersion", access: .known, summary: "Shows the server's version.",
             answers: [.json("The version.", .object([.required("version", Schemas.anyText)]))]
         ) { _, services in
             .json { json in
@@ -50,27 +52,11 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/whoami", operation: "getCaller",
-            summary: "Shows the caller's identity and roles.",
-            answers: [.json("The caller.", Schemas.caller)]
-        ) { _, _ in
-            // There are no credentials yet: every client that reaches the port may do everything.
-            .json { json in
-                json.beginObject()
-                json.field("principal", nil as String?)
-                json.key("roles")
-                json.beginArray()
-                for role in Schemas.roles { json.string(role) }
-                json.endArray()
-                json.endObject()
-            }
-        },
-        Route(
-            method: .get, path: "/openapi.json", operation: "getDocument", summary: "Returns this document.",
+            method: .get, path: "/openapi.json", operation: "getDocument", access: .open, summary: "Returns this document.",
             answers: [Route.Answer(note: "OpenAPI 3.1.", content: ["application/json": nil])]
         ) { _, services in RouteResponse(body: .bytes(services.document)) },
         Route(
-            method: .get, path: "/errors/{code}", operation: "explainError",
+            method: .get, path: "/errors/{code}", operation: "explainError", access: .open,
             summary: "Explains an error code and what to do about it.",
             answers: [Route.Answer(note: "A plain-text explanation.", content: ["text/plain": nil])]
         ) { request, _ in

@@ -2,7 +2,8 @@ import HTTPTypes
 
 /// All routes. The router, the OpenAPI document and the tests go by this table.
 enum RouteTable {
-    static let all: [Route] = (ofJobs + boards + bulk + claims + sessions + events + health + node + console).map { route in
+    static let all: [Route] = (ofJobs + boards + bulk + claims + sessions + events + health + node + access + console).map {
+        route in
         guard route.takesIdempotencyKey else { return route }
         var route = route
         route.headers.append(idempotencyKey)

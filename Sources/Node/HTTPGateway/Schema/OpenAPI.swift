@@ -41,6 +41,11 @@ struct OpenAPI {
         writer.beginObject()
         writer.field("operationId", route.operation)
         writer.field("summary", route.summary)
+        if route.access.needsCaller {
+            writer.key("security")
+            // A cluster without an access file needs no token.
+            writer.raw(Array(#"[{},{"token":[]}]"#.utf8))
+        }
         writer.key("parameters")
         writer.beginArray()
         for (name, schema) in route.pathParameters { write(Parameter(name, schema), offset: "path") }
@@ -111,6 +116,8 @@ struct OpenAPI {
     private mutating func writeComponents() {
         writer.key("components")
         writer.beginObject()
+        writer.key("securitySchemes")
+        writer.raw(Array(#"{"token":{"type":"http","scheme":"bearer"}}"#.utf8))
         writer.key("schemas")
         writer.beginObject()
         var offset = 0

@@ -221,10 +221,12 @@ enum Schemas {
         .required("every_ms", anyNumber), .required("series", .array(anyText, count: 0...(.max)), "The first is the time."),
         .required("samples", .array(.array(.json(bytes: 64), count: 0...(.max)), count: 0...(.max))),
     ])
-    static let roles = ["read", "post", "work", "admin"]
+    private static let roles = AccessRoles.all.names
     static let caller = Schema.object([
-        .required("principal", .nullable(anyText), "The authenticated identity; null without credentials."),
+        .required("principal", .nullable(anyText), "The name in the access file; null if the cluster has none."),
         .required("roles", .array(.word(roles), count: 0...roles.count)),
+        .optional("boards", .array(board, count: 1...Grant.mostBoards), "Omitted if the caller may use all boards."),
+        .optional("who_prefix", anyText, "The caller's worker names must start with this."),
     ])
     static let owner = Schema.object([.required("owner", .nullable(name))])
     static let count = Schema.object([.required("count", anyNumber)])

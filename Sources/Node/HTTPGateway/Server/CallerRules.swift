@@ -51,6 +51,12 @@ struct CallerRules: Sendable {
     /// Whether pages of this origin may use the interface and read its answers.
     func allows(_ origin: String) -> Bool { origins.contains(origin.lowercased()) }
 
+    /// Whether a browser has said that the request comes from one of the gateway's own pages.
+    func isSameOrigin(_ request: HTTPRequest) -> Bool {
+        if let site = request.headerFields[.fetchSite] { return site == "same-origin" }
+        return request.headerFields[.origin].map { isSame($0, as: request.authority ?? "") } ?? false
+    }
+
     private func isSame(_ origin: String, as authority: String) -> Bool {
         let lowered = origin.lowercased()
         return lowered == "http://\(authority.lowercased())" || lowered == "https://\(authority.lowercased())"

@@ -5,6 +5,8 @@ final class Connection: Sendable {
     private struct State {
         var isGone = false
         var isSurplus = false
+        var isEncrypted = false
+        var address = ""
         var whenGone: (@Sendable () -> Void)?
     }
 
@@ -17,6 +19,17 @@ final class Connection: Sendable {
 
     /// Counts bytes of an answer that wait for the client; negative when they no longer do.
     func addUnsent(_ bytes: Int) { unsent.add(bytes, of: self) }
+
+    /// The client's IP address.
+    var address: String {
+        get { state.withLockedValue { $0.address } }
+        set { state.withLockedValue { $0.address = newValue } }
+    }
+
+    var isEncrypted: Bool {
+        get { state.withLockedValue { $0.isEncrypted } }
+        set { state.withLockedValue { $0.isEncrypted = newValue } }
+    }
 
     /// There are too many: it is answered with 429 and closed.
     var isSurplus: Bool { state.withLockedValue { $0.isSurplus } }

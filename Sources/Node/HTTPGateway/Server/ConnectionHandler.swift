@@ -1,3 +1,5 @@
+import Transport
+import TransportTLS
 import WireFormat
 import HTTPTypes
 import NIOCore
@@ -16,6 +18,8 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private let unsent: UnsentAnswers
     private let limits: GatewayLimits
     private let meters: GatewayMeters
+    /// Nil without TLS.
+    private let detector: TLSDetector?
     /// Requests that have arrived and are not answered yet; -1 while one that was refused by its head is still arriving.
     private var unanswered = 0
     /// The head of a request has arrived, and its end has not.
@@ -25,7 +29,8 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
     private var arrival: Scheduled<Void>?
     private var reading: Scheduled<Void>?
 
-    init(limits: GatewayLimits, meters: GatewayMeters, unsent: UnsentAnswers) {
+    init(limits: GatewayLimits, meters: GatewayMeters, unsent: UnsentAnswers, detector: TLSDetector? = nil) {
+        self.detector = detector
         connection = Connection(unsent)
         self.unsent = unsent
         self.limits = limits
@@ -36,6 +41,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
         // The decoder passes nothing on before a request's head is complete, so bytes are noticed in front of it.
         let pipeline = context.pipeline.syncOperations
         do {
+            if let detector { try pipeline.addHandler(detector, position: .first) }
             try pipeline.addHandler(ByteHandler { [unowned self] in bytesArrived($0) }, position: .first)
             let codec = try pipeline.handler(type: HTTP1ToHTTPServerCodec.self)
             try pipeline.addHandler(HeadHandler(), position: .before(codec))
@@ -44,6 +50,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
             context.close(promise: nil)
         }
         let address = context.channel.remoteAddress?.ipAddress ?? ""
+        connection.address = address
         let channel = context.channel
         let isSurplus = !meters.connected(from: address, limit: limits.connections)
         if isSurplus { refuse(channel) }
@@ -133,11 +140,13 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         if case ChannelEvent.inputClosed? = event as? ChannelEvent { connection.gone() }
+        if event is Secured { connection.isEncrypted = true }
         context.fireUserInboundEventTriggered(event)
     }
 
     /// What is no request reaches no route, so it is answered here. After the head, the route notices it by itself.
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if error is TLSFailure { meters.failedHandshake() }
         // The decoder reports all that still arrives. It is dropped until the client closes, or the time for a request is over.
         if isRefused, error is ByteToMessageDecoderError { return }
         guard let error = error as? HTTPParserError, unanswered == 0, !isArriving else { return context.fireErrorCaught(error) }
@@ -148,7 +157,7 @@ final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
                 "too_large",
                 "the URL and headers exceed the limit of \(limits.headerBytes) bytes or \(limits.headerFields) headers",
                 status: 431)
-            : Problem.invalid("malformed HTTP/1.1 request (this port does not accept TLS): \(error)")
+            : Problem.invalid("malformed HTTP/1.1 request\(detector == nil ? " (this port does not accept TLS)" : ""): \(error)")
         let body = problem.body(path: "", requestID: "")
         var head = HTTPResponse(status: .init(code: problem.status))
         head.headerFields[.contentType] = "application/problem+json"

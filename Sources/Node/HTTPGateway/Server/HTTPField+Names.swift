@@ -4,6 +4,7 @@ extension HTTPField.Name {
     /// Only a second one is among the fields: the first is the request's authority.
     static let host = Self("Host")!
     static let contentTypeOptions = Self("X-Content-Type-Options")!
+    static let fetchSite = Self("Sec-Fetch-Site")!
     static let requestID = Self("X-Request-Id")!
     static let serverTiming = Self("Server-Timing")!
     static let lastEventID = Self("Last-Event-ID")!

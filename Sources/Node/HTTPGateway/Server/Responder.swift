@@ -1,3 +1,4 @@
+import BoardRules
 import HTTPTypes
 import HummingbirdCore
 import Logging
@@ -78,6 +79,8 @@ struct Responder: Sendable {
             throw problem
         case .found(let route, let path):
             timed(route.operation)
+            // Before the body is read, so that strangers can't make the gateway hold or parse one.
+            let (caller, services) = try await admit(request.head, to: route, connection)
             let parsed = try await parser.parse(request, address, route, path, connection)
             if route.isWait(parsed) { timed(nil) }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
@@ -86,12 +89,48 @@ struct Responder: Sendable {
                 throw .overloaded("too many large requests are pending; retry later")
             }
             defer { services.meters.giveBackBody(held) }
-            return try await run(route, parsed)
+            guard let caller, route.access == .read else { return try await runUnderKey(route, parsed, services) }
+            return try await runReading(route, parsed, for: caller, services)
         }
     }
 
+    /// Returns the caller, if the route and the cluster want to know it, and the services as it may use them.
+    private func admit(_ request: HTTPRequest, to route: Route, _ connection: Connection) async throws(Problem) -> (
+        Caller?, Services
+    ) {
+        var services = services
+        if services.settings.security.identity != nil, route.access != .health, !connection.isEncrypted {
+            services.meters.plainRequest()
+            if services.settings.security.requiresTLS { throw Problem("unauthorized", "this port requires TLS; use https://") }
+        }
+        guard let known = services.callers, route.access.needsCaller else { return (nil, services) }
+        let caller = try Credentials.caller(of: request, callers)
+        services.grant = try await known.admit(caller, from: connection.address)
+        if route.access == .node { services.client = services.client.acting(for: caller) }
+        return (caller, services)
+    }
+
+    /// Runs a route that the gateway answers with its own credentials, for as long as the caller may read.
+    private func runReading(
+        _ route: Route, _ request: RouteRequest, for caller: Caller, _ services: Services
+    ) async throws(Problem) -> RouteResponse {
+        let rule = AccessRule("read this", .read, .init(request.path["board"]))
+        if let refusal = services.grant.refusal(of: rule) { throw Problem(refusal) }
+        var response = try await run(route, request, services)
+        guard let known = services.callers else { return response }
+        if case .stream(let stream) = response.body {
+            response.body = .stream { writer in
+                try await known.whileUnchanged(caller, services.grant) { try await stream(writer) }
+            }
+        } else if route.waits, let refusal = try await known.admit(caller, from: request.connection.address).refusal(of: rule) {
+            throw Problem(refusal)
+        }
+        return response
+    }
+
     /// With an idempotency key, the request's writes are made under that key.
-    private func run(_ route: Route, _ request: RouteRequest) async throws(Problem) -> RouteResponse {
+    private func runUnderKey(_ route: Route, _ request: RouteRequest, _ services: Services) async throws(Problem) -> RouteResponse
+    {
         guard let key = request.idempotencyKey else { return try await run(route, request, services) }
         guard route.takesIdempotencyKey else {
             throw .invalid("this route does not accept an idempotency key: \(route.noKeyBecause ?? "")", key: "Idempotency-Key")
@@ -195,6 +234,7 @@ struct Responder: Sendable {
         var response = RouteResponse(
             status: problem.status, mediaType: "application/problem+json", headers: problem.headers,
             body: .bytes(problem.body(path: request.head.path ?? "", requestID: requestID)))
+        if problem.status == 401 { response.headers.append(("WWW-Authenticate", "Bearer")) }
         if let seconds = problem.retryAfter { response.headers.append(("Retry-After", "\(seconds)")) }
         return response
     }
@@ -206,7 +246,7 @@ struct Responder: Sendable {
                 ("Access-Control-Allow-Methods", methods.joined(separator: ", ")),
                 (
                     "Access-Control-Allow-Headers",
-                    "Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, traceparent, tracestate"
+                    "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, traceparent, tracestate"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import NodeEngine
 import Transport
+import TransportTLS
 import WireFormat
 
 /// The node's side of one client's connection.
@@ -16,6 +17,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private let node: Node
     private let accepted: AcceptedConnection
     private let budgets: Budgets
+    /// Nil on a node without TLS, which allows everything.
+    private let access: ClientAccess?
     private var connection: UInt64 = 0
     private var context: ChannelHandlerContext?
     private var splitter = FrameSplitter()
@@ -32,7 +35,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     /// `output` has answers that no turn of the engine will flush.
     private var hasOwnAnswers = false
 
-    init(node: Node, accepted: AcceptedConnection, budgets: Budgets) {
+    init(node: Node, accepted: AcceptedConnection, budgets: Budgets, access: ClientAccess? = nil) {
+        self.access = access
         self.node = node
         self.accepted = accepted
         self.budgets = budgets
@@ -43,7 +47,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         connection = node.add(self)
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         handshakeTimer = context.eventLoop.scheduleTask(in: .milliseconds(Int64(budgets[.handshakeTime]))) {
-            bound.value.refuse("handshake timed out")
+            // A refused client has been reported already.
+            if bound.value.hasGreeted { bound.value.close() } else { bound.value.refuse("handshake timed out") }
         }
     }
 
@@ -51,10 +56,16 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         self.context = nil
         handshakeTimer?.cancel()
         splitter = FrameSplitter()
+        access?.closed()
         node.remove(client: connection)
     }
 
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if let secured = event as? Secured { access?.secured = secured }
+    }
+
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if let failure = error as? TLSFailure { access?.report(.tls, failure.description) }
         // Clients may disconnect at any time: not worth a warning.
         node.logger.debug("client connection failed", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
         close()
@@ -122,28 +133,46 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     }
 
     private func take(_ body: UnsafeRawBufferPointer) throws(WireError) {
-        if hasGreeted {
-            node.countRequest(bytes: body.count + Budget.requestOverheadBytes)
-            let (number, request): (UInt64, Request)
-            do throws(WireError) {
-                (number, request) = try ClientCodec.decodeRequest(body)
-            } catch {
-                guard error.isNewer else { throw error }
-                return answerNewer(try ClientCodec.number(of: body), error)
-            }
-            requests.began(request, number)
-            accepted.requests = requests.count
-            let client = ClientReference(connection: connection, request: number)
-            return node.receive(.request(client, request))
+        guard hasGreeted else { return try greet(try ClientCodec.decodeHello(body)) }
+        node.countRequest(bytes: body.count + Budget.requestOverheadBytes)
+        // Not worth decoding for a stranger, so it is unknown whether this is a repeated write.
+        if body.count > Framing.maximumHelloFrame, var refusal = access?.refusal {
+            refusal.outcome = .unknown
+            return answer(.failed(refusal), try ClientCodec.number(of: body))
         }
-        let hello = try ClientCodec.decodeHello(body)
+        var caller: Caller?
+        var decoded: (number: UInt64, request: Request)
+        do throws(WireError) {
+            decoded = try ClientCodec.decodeRequest(body, caller: &caller)
+        } catch {
+            guard error.isNewer else { throw error }
+            // The connection stays open: the client can go on without this request.
+            let failure = JobboardError(.unsupported, "this node does not support the request: \(error)")
+            return answer(.failed(failure), try ClientCodec.number(of: body))
+        }
+        let number = decoded.number
+        if let response = access?.answer(&decoded.request, number, for: caller) { return answer(response, number) }
+        requests.began(decoded.request, number)
+        accepted.requests = requests.count
+        node.receive(.request(ClientReference(connection: connection, request: number), decoded.request))
+    }
+
+    private func greet(_ hello: ClientHello) throws(WireError) {
+        let delay = try access?.greet(hello)
         hasGreeted = true
+        if access?.refusal != nil, let context {
+            // It learns no addresses, and still counts as a handshake: its requests are refused until the time for that is up.
+            output += ClientCodec.encode(ClientHello(cluster: node.hello.cluster, node: 0, leader: nil))
+            guard let delay else { return flush() }
+            context.eventLoop.assumeIsolated().scheduleTask(in: delay) { self.flush() }
+            return
+        }
         handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
         if let leader = hello.unreachable, leader == node.hello.leader, node.hello.term == 0, splitter.count == 0, let context,
             node.connections.beginRelay(of: accepted)
         {
-            return RelayHandler.relay(context.channel, accepted, in: node.connections, hello: hello, to: leader)
+            return RelayHandler.relay(context, accepted, in: node.connections, hello: hello, to: leader, tls: access?.relayDialer)
         }
         output += ClientCodec.encode(node.hello)
         flush()
@@ -151,10 +180,9 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         if !hello.cluster.isEmpty, hello.cluster != node.hello.cluster { refuse("it expects cluster \"\(hello.cluster)\"") }
     }
 
-    /// Answers a request that only newer nodes know. The connection stays open: the client can go on without it.
-    private func answerNewer(_ number: UInt64, _ reason: WireError) {
-        let error = JobboardError(.unsupported, "this node does not support the request: \(reason)")
-        ClientCodec.append(.failed(error), number: number, to: &output)
+    /// Answers a request that the engine does not get.
+    private func answer(_ response: Response, _ number: UInt64) {
+        ClientCodec.append(response, number: number, to: &output)
         hasOwnAnswers = true
         // Before they grow large, so that a client that does not read them is noticed.
         if output.count > 64 << 10 { flush() }
@@ -176,7 +204,11 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         requests.ended(number, with: response)
         accepted.requests = requests.count
         let start = output.count
-        ClientCodec.append(response, number: number, to: &output)
+        if let access {
+            ClientCodec.append(access.visible(response, number), number: number, to: &output)
+        } else {
+            ClientCodec.append(response, number: number, to: &output)
+        }
         if output.count - start - Framing.prefixLength > Framing.maximumClientFrame {
             // The client would reject a frame this large, and then repeat its request forever.
             output.removeSubrange(start...)
@@ -184,7 +216,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
                 .tooLarge, "the response exceeds the maximum frame size; request fewer items", outcome: .unknown)
             ClientCodec.append(.failed(error), number: number, to: &output)
         }
-        return start == 0
+        return start == 0 || hasOwnAnswers
     }
 
     func flush() {

@@ -26,18 +26,21 @@ final class RelayHandler: ChannelDuplexHandler {
 
     /// Connects to the leader, sends it the client's hello, and takes over the client's channel. Closes that if it fails.
     /// - Parameter leader: "host:port", from the cluster file.
+    /// - Parameter handler: the client's own, which is above TLS.
     static func relay(
-        _ client: any Channel, _ accepted: AcceptedConnection, in registry: ConnectionRegistry, hello: ClientHello,
-        to leader: String
+        _ handler: ChannelHandlerContext, _ accepted: AcceptedConnection, in registry: ConnectionRegistry, hello: ClientHello,
+        to leader: String, tls: TLSDialer?
     ) {
-        let near = RelayHandler(accepted)
+        let (client, near) = (handler.channel, RelayHandler(accepted))
         guard let colon = leader.lastIndex(of: ":"), let port = Int(leader[colon...].dropFirst()),
-            (try? client.pipeline.syncOperations.addHandler(near, position: .first)) != nil
+            (try? client.pipeline.syncOperations.addHandler(near, position: .before(handler.handler))) != nil
         else { return registry.endRelay(of: accepted) }
+        let host = leader[..<colon].filter { !"[]".contains($0) }
         let attempt = ClientBootstrap(group: client.eventLoop)
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try tls?.secure(channel, host) } }
             .connect(
-                toHost: leader[..<colon].filter { !"[]".contains($0) }, port: port, within: .seconds(1), on: client.eventLoop)
+                toHost: host, port: port, within: .seconds(1), on: client.eventLoop)
         attempt.assumeIsolated().whenComplete { result in
             guard case .success(let channel) = result else { return registry.endRelay(of: accepted) }
             client.closeFuture.whenComplete { _ in channel.close(promise: nil) }

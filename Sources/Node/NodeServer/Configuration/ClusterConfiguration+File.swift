@@ -22,7 +22,7 @@ extension ClusterConfiguration {
         } catch {
             throw ConfigurationError("not JSON: \(error.message)")
         }
-        var section = try Section(value, name: "the file")
+        var section = try FileSection(value, name: "the file")
         var configuration = ClusterConfiguration(cluster: try section.name("cluster"), nodes: try nodes(&section))
         configuration.secret = try secret(&section, file)
         configuration.dataFolder = try section.optionalText("data").map(expandingHome)
@@ -33,7 +33,7 @@ extension ClusterConfiguration {
             }
             configuration.logLevel = known
         }
-        configuration.insecure = try section.optionalBool("insecure") ?? false
+        configuration.security = try security(&section, file)
         configuration.httpHosts = try section.texts("http_hosts")
         configuration.httpOrigins = try section.texts("http_origins")
         configuration.heartbeatMilliseconds = try section.number("heartbeat_ms", in: 5...10_000, otherwise: 50)
@@ -53,13 +53,42 @@ extension ClusterConfiguration {
         return configuration
     }
 
-    private static func secret(_ section: inout Section, _ file: String?) throws(ConfigurationError) -> SecretSource? {
+    private static func secret(_ section: inout FileSection, _ file: String?) throws(ConfigurationError) -> SecretSource? {
         let text = try section.optionalText("secret")
         guard let name = try section.optionalText("secret_file") else { return text.map { .text($0, file: file) } }
         guard text == nil else { throw ConfigurationError("\"secret\" and \"secret_file\" can't be used together") }
-        guard !name.hasPrefix("/"), let end = file?.lastIndex(of: "/"), let file else { return .file(expandingHome(name)) }
+        return .file(path(name, beside: file))
+    }
+
+    private static func security(_ section: inout FileSection, _ file: String?) throws(ConfigurationError) -> SecuritySettings {
+        var settings = SecuritySettings()
+        settings.isInsecure = try section.optionalBool("insecure") ?? false
+        settings.accessFile = try section.optionalText("access_file").map { path($0, beside: file) }
+        if let value = section.take("tls") {
+            var tls = try FileSection(value, name: "\"tls\"")
+            guard let peers = SecuritySettings.PeerMode(rawValue: Spelling.word(try tls.optionalText("peers") ?? "require"))
+            else {
+                throw ConfigurationError("\"peers\" in \"tls\" must be accept, dial or require")
+            }
+            let clients = Spelling.word(try tls.optionalText("clients") ?? "require")
+            guard ["accept", "require"].contains(clients) else {
+                throw ConfigurationError("\"clients\" in \"tls\" must be accept or require")
+            }
+            settings.tls = SecuritySettings.TLS(
+                authorityFile: path(try tls.name("ca_file"), beside: file),
+                certificateFile: path(try tls.name("cert_file"), beside: file),
+                keyFile: path(try tls.name("key_file"), beside: file),
+                peers: peers, acceptsPlainClients: clients == "accept")
+            try tls.refuseOthers()
+        }
+        try settings.check()
+        return settings
+    }
+
+    private static func path(_ name: String, beside file: String?) -> String {
+        guard !name.hasPrefix("/"), let end = file?.lastIndex(of: "/"), let file else { return expandingHome(name) }
         let beside = String(file[...end] + name)
-        return .file(name.hasPrefix("~/") && !FileManager.default.fileExists(atPath: beside) ? expandingHome(name) : beside)
+        return name.hasPrefix("~/") && !FileManager.default.fileExists(atPath: beside) ? expandingHome(name) : beside
     }
 
     /// `~` stands for the home folder, unless the path exists as it is written: 0.1.0 created a folder of that name.
@@ -68,11 +97,11 @@ extension ClusterConfiguration {
         return (ProcessInfo.processInfo.environment["HOME"] ?? URL.homeDirectory.path) + path.dropFirst()
     }
 
-    private static func nodes(_ section: inout Section) throws(ConfigurationError) -> [Node] {
+    private static func nodes(_ section: inout FileSection) throws(ConfigurationError) -> [Node] {
         guard let items = section.take("nodes")?.items else { throw ConfigurationError("\"nodes\" must be an array of objects") }
         var nodes: [Node] = []
         for (offset, item) in items.enumerated() {
-            var node = try Section(item, name: "nodes[\(offset)]")
+            var node = try FileSection(item, name: "nodes[\(offset)]")
             let httpPort = try node.port("http_port", isOptional: true)
             nodes.append(
                 Node(
@@ -113,82 +142,5 @@ extension ClusterConfiguration {
         guard electionTimeoutMilliseconds >= 4 * heartbeatMilliseconds else {
             throw ConfigurationError("\"election_timeout_ms\" must be at least four times \"heartbeat_ms\"")
         }
-    }
-}
-
-/// One JSON object of the file. Keys are removed as they are read, so that `refuseOthers` can report unknown ones.
-private struct Section {
-    private let title: String
-    private var rest: [(name: String, value: JSONValue)]
-
-    init(_ value: JSONValue, name: String) throws(ConfigurationError) {
-        guard let members = value.members else { throw ConfigurationError("\(name) must be an object") }
-        title = name
-        rest = members.map { ($0.name, $0.value) }
-        var names: Set<String> = []
-        for member in rest {
-            guard names.insert(member.name).inserted else {
-                throw ConfigurationError("duplicate key \"\(member.name)\" in \(title)")
-            }
-        }
-    }
-
-    mutating func take(_ key: String) -> JSONValue? {
-        guard let offset = rest.firstIndex(where: { $0.name == key }) else { return nil }
-        return rest.remove(at: offset).value
-    }
-
-    mutating func optionalText(_ key: String) throws(ConfigurationError) -> String? {
-        guard let value = take(key) else { return nil }
-        guard let text = value.string, !text.isEmpty else {
-            throw ConfigurationError("\"\(key)\" in \(title) must be a non-empty string")
-        }
-        return text
-    }
-
-    mutating func name(_ key: String) throws(ConfigurationError) -> String {
-        guard let text = try optionalText(key) else { throw ConfigurationError("\"\(key)\" is missing in \(title)") }
-        guard text.utf8.count <= 255 else { throw ConfigurationError("\"\(key)\" in \(title) must be at most 255 bytes") }
-        return text
-    }
-
-    mutating func texts(_ key: String) throws(ConfigurationError) -> [String] {
-        guard let value = take(key) else { return [] }
-        guard let texts = value.items?.map(\.string), !texts.contains(where: { $0?.isEmpty ?? true }) else {
-            throw ConfigurationError("\"\(key)\" in \(title) must be an array of strings")
-        }
-        return texts.compactMap { $0 }
-    }
-
-    mutating func optionalBool(_ key: String) throws(ConfigurationError) -> Bool? {
-        guard let value = take(key) else { return nil }
-        if let flag = value.string.flatMap(Spelling.flag) { return flag }
-        guard case .bool(let bool) = value.content else {
-            throw ConfigurationError("\"\(key)\" in \(title) must be true or false")
-        }
-        return bool
-    }
-
-    mutating func number(
-        _ key: String, in range: ClosedRange<UInt64>, otherwise: UInt64? = nil
-    ) throws(ConfigurationError) -> UInt64 {
-        guard let value = take(key) else {
-            if let otherwise { return otherwise }
-            throw ConfigurationError("\"\(key)\" is missing in \(title)")
-        }
-        guard let number = value.unsigned ?? value.string.flatMap(Spelling.wholeNumber), range.contains(number) else {
-            throw ConfigurationError(
-                "\"\(key)\" in \(title) must be a whole number from \(range.lowerBound) to \(range.upperBound)")
-        }
-        return number
-    }
-
-    mutating func port(_ key: String, isOptional: Bool = false) throws(ConfigurationError) -> Int? {
-        if isOptional, !rest.contains(where: { $0.name == key }) { return nil }
-        return Int(try number(key, in: 1...65_535))
-    }
-
-    func refuseOthers() throws(ConfigurationError) {
-        if let other = rest.first { throw ConfigurationError("unknown key \"\(other.name)\" in \(title)") }
     }
 }

@@ -49,8 +49,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     package var dataFolder: String?
     /// The lowest level that is logged; nil if the file does not set it.
     package var logLevel: Logger.Level?
-    /// Allows nodes to listen on other addresses than loopback, although there is no TLS.
-    package var insecure = false
+    package var security = SecuritySettings()
     /// Names under which HTTP clients may address the nodes, beside their hosts, localhost and IP addresses.
     package var httpHosts: [String] = []
     /// Origins of web pages that may use the nodes' HTTP interface.
@@ -93,7 +92,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     /// The nodes' addresses for clients, "host:port", in the order of the file.
     package var clientAddresses: [String] { nodes.map(\.clientAddress) }
 
-    /// Used if the file names no secret. It is public, so it is allowed on loopback only.
+    /// Used if the file names no secret. It is public, so it is allowed only on loopback, or if peers must use TLS.
     private static let developmentSecret = "jobboard development secret: loopback only"
 
     /// The secret that a node uses. Reads the file that holds it.

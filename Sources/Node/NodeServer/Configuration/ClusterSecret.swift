@@ -7,7 +7,7 @@ import Crypto
 /// Each use has its own key, derived from the secret with HKDF (RFC 5869). HKDF is fast, so it does not protect a secret that can
 /// be guessed: `refusal(of:)` rejects short ones, and `fresh()` generates 256 random bits.
 package struct ClusterSecret: Sendable {
-    private let datagramKey: SymmetricKey
+    let datagramKey: DatagramKey
     private let proofKey: SymmetricKey
     private let streamKey: SymmetricKey
 
@@ -17,24 +17,12 @@ package struct ClusterSecret: Sendable {
                 inputKeyMaterial: SymmetricKey(data: Array(secret.utf8)), salt: Array("jobboard secret\0\(cluster)".utf8),
                 info: Array(use.utf8), outputByteCount: 32)
         }
-        datagramKey = derive("datagrams")
+        datagramKey = DatagramKey(derive("datagrams"))
         proofKey = derive("proofs")
         streamKey = derive("streams")
     }
 
-    static let codeBytes = 16
-
-    /// The first 16 bytes of HMAC-SHA-256 (RFC 2104; truncation as its section 5 allows).
-    package func code(over bytes: some Sequence<UInt8>) -> [UInt8] {
-        Array(HMAC<SHA256>.authenticationCode(for: Array(bytes), using: datagramKey).prefix(Self.codeBytes))
-    }
-
-    /// Compares in constant time.
-    func isValid(_ code: some Collection<UInt8>, over bytes: some Sequence<UInt8>) -> Bool {
-        let expected = self.code(over: bytes)
-        guard code.count == expected.count else { return false }
-        return zip(code, expected).reduce(0) { $0 | ($1.0 ^ $1.1) } == 0
-    }
+    package func code(over bytes: some Sequence<UInt8>) -> [UInt8] { datagramKey.code(over: bytes) }
 
     // MARK: Streams
 

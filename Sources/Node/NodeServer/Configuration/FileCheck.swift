@@ -36,6 +36,8 @@ package struct FileCheck: Sendable {
         self.configuration = configuration
     }
 
+    package var security: NodeSecurity? { context.security }
+
     /// Checks that the node could listen here, and that its peers could reach it. Finds only what is wrong.
     /// - Parameter isRunning: the node itself has its ports.
     package func machine(isRunning: Bool) -> [Finding] {
@@ -100,11 +102,12 @@ package struct FileCheck: Sendable {
         let name = "node \(peer.id) at \(peer.host):\(peer.peerPort)"
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: String?.self)
-        let (context, id) = (context, NodeID(peer.id))
+        let (context, id) = (context.dialling, NodeID(peer.id))
         let late = loop.scheduleTask(in: time) { answer.fail(ChannelError.connectTimeout(time)) }
         ClientBootstrap(group: loop)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try context.security?.dialer(to: peer.id)?.secure(channel, peer.host)
                     let handshake = DialingHandshake(context: context, peer: id, nonce: PeerContext.nonce(), isCheck: true)
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
@@ -119,7 +122,8 @@ package struct FileCheck: Sendable {
         defer { late.cancel() }
         do {
             guard let refusal = try await answer.futureResult.get() else {
-                return Finding(verdict: .right, line: "\(name): has the same secret and lists the same nodes")
+                let proof = context.security?.settings.dials == true ? "accepts our certificate" : "has the same secret"
+                return Finding(verdict: .right, line: "\(name): \(proof) and lists the same nodes")
             }
             let note = configuration.secret?.invisiblePart.map { "; \($0)" } ?? ""
             return Finding(verdict: .wrong, line: "\(name): \(refusal)\(note)")
@@ -169,10 +173,11 @@ private final class CheckHandler: ChannelInboundHandler {
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end("it rejected this node: the secret, cluster name or node ids differ; see its log for details", context)
+        end("it rejected this node: the secret, TLS settings, cluster name or node ids differ; see its log for details", context)
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if let failure = error as? TLSFailure { return end(failure.description, context) }
         context.close(promise: nil)
     }
 

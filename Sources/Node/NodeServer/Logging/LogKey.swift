@@ -37,4 +37,9 @@ enum LogKey {
     static let descriptors = "descriptors"
     static let port = "net.port"
     static let budget = "budget"
+    static let principal = "principal"
+    static let action = "action"
+    static let board = "board"
+    static let job = "job"
+    static let bulk = "bulk"
 }

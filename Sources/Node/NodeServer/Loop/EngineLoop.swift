@@ -5,6 +5,7 @@ import Logging
 import NIOCore
 import NodeEngine
 import PeerProtocol
+import Transport
 import WireFormat
 
 /// Runs the engine on one event loop. Inputs are collected while the loop reads its sockets; then one turn of the engine

@@ -36,7 +36,8 @@ final class DatagramPort: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let envelope = unwrapInboundIn(data)
-        switch seal.open(Array(envelope.data.readableBytesView), agreed: { [node] in node.peers.meetings.epochs[$0] }) {
+        let meetings = node.peers.meetings
+        switch seal.open(Array(envelope.data.readableBytesView), agreed: { meetings.epochs[$0] }, key: { meetings.keys[$0] }) {
         case .frame(let frame): node.receive(.peer(frame, via: .datagram))
         case .otherEpoch: break
         case .refused:
@@ -52,10 +53,10 @@ final class DatagramPort: ChannelInboundHandler {
     }
 
     /// `dialled`: where the peer was last reached by TCP. Its name may have had another address, or none, when this node started.
-    func send(_ frame: PeerFrame, to peer: NodeID, dialled: SocketAddress?) {
+    func send(_ frame: PeerFrame, to peer: NodeID, key: DatagramKey?, dialled: SocketAddress?) {
         guard let context else { return }
         let reachable = dialled?.protocol == context.localAddress?.protocol ? dialled : nil
-        guard let address = reachable ?? addresses[peer], let bytes = seal.close(frame, to: peer) else { return }
+        guard let address = reachable ?? addresses[peer], let bytes = seal.close(frame, to: peer, key: key) else { return }
         let envelope = AddressedEnvelope(remoteAddress: address, data: context.channel.allocator.buffer(bytes: bytes))
         context.write(wrapOutboundOut(envelope), promise: nil)
         hasUnflushed = true

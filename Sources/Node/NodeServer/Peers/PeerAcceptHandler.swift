@@ -5,6 +5,7 @@ import NIOCore
 import NodeEngine
 import PeerProtocol
 import Transport
+import TransportTLS
 import WireFormat
 
 /// The accepting side of a stream between nodes. After the handshake it receives the peer's frames and sends only pings.
@@ -23,6 +24,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     private let context: PeerContext
     private let node: any PeerListener
     private let cluster: UInt64
+    private var secured: Secured?
     private var input = StreamInput()
     private var splitter = FrameSplitter()
     private var state: State
@@ -66,15 +68,37 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context channel: ChannelHandlerContext, error: any Error) {
+        if let failure = error as? TLSFailure { return refuse(failure.description, as: .tls) }
         node.logger.debug("peer connection failed", metadata: [LogKey.reason: "\(ConnectionTrouble.text(error))"])
         channel.close(promise: nil)
+    }
+
+    func userInboundEventTriggered(context channel: ChannelHandlerContext, event: Any) {
+        guard let event = event as? Secured, case .greeting = state else { return }
+        secured = event
+        state = .greeting(AcceptingHandshake(context: context.insideTLS, nonce: PeerContext.nonce()))
+        if event.nodes.isEmpty { refuse("its TLS certificate does not name a node of this cluster", as: .tls) }
+    }
+
+    /// Whether the sender of this hello may go on. If not, it has been refused before it learns anything.
+    private func admits(_ body: ByteBuffer) -> Bool {
+        guard let secured else {
+            if context.requiresTLS { refuse("this node requires TLS from its peers", as: .plain) }
+            return !context.requiresTLS
+        }
+        // Anything but a hello is for the handshake to judge.
+        guard let claimed = body.withUnsafeReadableBytes({ try? PeerCodec.decodeHello($0).from }),
+            !secured.nodes.contains(claimed.rawValue)
+        else { return true }
+        refuse("it claims to be node \(claimed), but has the TLS certificate of node \(secured.nodes[0])", as: .tls)
+        return false
     }
 
     /// Processes the next frame or record. Returns false if none is complete, or nothing more is to be read.
     private func readNext() throws -> Bool {
         switch state {
         case .greeting(var handshake):
-            guard let body = try input.nextGreeting() else { return false }
+            guard let body = try input.nextGreeting(), admits(body) else { return false }
             let step = try body.withUnsafeReadableBytes { bytes throws(WireError) in try handshake.take(bytes) }
             state = .greeting(handshake)
             switch step {
@@ -130,6 +154,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         write(proof)
         input.begin(keys.receiving)
         state = .open(peer, RecordSealer(keys.sending), StreamMonitor(now: PeerContext.now(), budgets: context.budgets))
+        if secured == nil { context.security?.countPlain(.peer, isOpen: true) }
         link.accepted(self)
     }
 
@@ -151,6 +176,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
     /// Sends a ping after a pause, and closes the stream if the peer has been silent for too long.
     func checkSilence() {
         guard let channel, case .open(let peer, var sealer, var watch) = state else { return }
+        guard context.security?.stillTrusts(secured) ?? true else { return end() }
         switch watch.check(at: PeerContext.now(), isInRecord: input.isInRecord) {
         case .healthy:
             state = .open(peer, sealer, watch)
@@ -169,6 +195,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         channel?.close(promise: nil)
         guard case .open(let peer, _, _) = state else { return state = .closed }
         state = .closed
+        if secured == nil { context.security?.countPlain(.peer, isOpen: false) }
         node.links[peer]?.lost(self)
         node.receive(.peerStreamLost(peer))
     }
@@ -178,7 +205,8 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         channel.writeAndFlush(wrapOutboundOut(channel.channel.allocator.buffer(bytes: frame)), promise: nil)
     }
 
-    private func refuse(_ reason: String) {
+    private func refuse(_ reason: String, as kind: SecurityStatus.Refusal? = nil) {
+        if let kind { context.security?.refused(kind) }
         guard let channel else { return end() }
         let address = channel.remoteAddress?.text ?? "?"
         switch state {

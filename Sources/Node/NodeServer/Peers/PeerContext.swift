@@ -1,4 +1,5 @@
 import Consensus
+import Crypto
 import EventLog
 import Glibc
 import NIOCore
@@ -18,6 +19,10 @@ struct PeerContext: Sendable {
     let agreement = MembershipAgreement()
     let openings = KnownOpenings()
     var budgets = Budgets()
+    /// Nil without TLS.
+    var security: NodeSecurity?
+    private let datagramSeed = SymmetricKey(size: .bits256)
+    private var isInsideTLS = false
 
     init(cluster: String, own: NodeID, membership: Membership, secret: ClusterSecret, epoch: UInt64) {
         self.cluster = cluster
@@ -28,10 +33,31 @@ struct PeerContext: Sendable {
     }
 
     /// Reads the file that holds the secret, and chooses an epoch.
-    init(_ configuration: ClusterConfiguration, own: ClusterConfiguration.Node) throws(ConfigurationError) {
+    init(_ configuration: ClusterConfiguration, own: ClusterConfiguration.Node, security: NodeSecurity? = nil)
+        throws(ConfigurationError)
+    {
         self.init(
             cluster: configuration.cluster, own: NodeID(own.id), membership: Membership(voters: configuration.nodes.map(\.id)),
             secret: try configuration.nodeSecret(), epoch: UInt64.random(in: .min ... .max))
+        self.security = security
+        if security == nil { self.security = try NodeSecurity(configuration, node: own.id) }
+    }
+
+    var requiresTLS: Bool { security?.settings.peers == .require }
+
+    /// Certificates prove who the sides are, so the handshake inside TLS runs under a public secret.
+    var insideTLS: PeerContext {
+        var context = self
+        (context.secret, context.isInsideTLS) = (ClusterSecret("jobboard inside TLS", cluster: cluster), true)
+        return context
+    }
+
+    /// The context for the streams that this node dials.
+    var dialling: PeerContext { security?.settings.dials == true ? insideTLS : self }
+
+    /// The key of this run's datagrams to one peer.
+    func datagramKey(for peer: NodeID) -> [UInt8] {
+        Array(HMAC<SHA256>.authenticationCode(for: Array("\(peer)".utf8), using: datagramSeed))
     }
 
     /// What this node's hello tells every peer.
@@ -42,7 +68,11 @@ struct PeerContext: Sendable {
     }
 
     /// What this node's hello tells this peer.
-    func facts(for peer: NodeID) -> PeerFacts { openings.complete(facts, for: peer) }
+    func facts(for peer: NodeID) -> PeerFacts {
+        var facts = openings.complete(facts, for: peer)
+        if isInsideTLS { facts.datagramKey = datagramKey(for: peer) }
+        return facts
+    }
 
     /// Why a peer that has proved its identity is refused: it has another membership. Nil if it has the same.
     func refusal(of peer: NodeID, _ theirs: PeerFacts) -> String? {

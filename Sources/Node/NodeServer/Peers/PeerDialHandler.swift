@@ -2,6 +2,8 @@ import Consensus
 import Logging
 import NIOCore
 import NodeEngine
+import Transport
+import TransportTLS
 import WireFormat
 
 /// The dialling side of a stream between nodes. After the handshake it sends frames and receives only pings.
@@ -21,6 +23,7 @@ final class PeerDialHandler: ChannelInboundHandler {
     private let peer: NodeID
     private let context: PeerContext
     private let node: any PeerListener
+    private var secured: Secured?
     private var input = StreamInput()
     private var state: State
     private var handshakeTimer: Scheduled<Void>?
@@ -65,7 +68,13 @@ final class PeerDialHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context channel: ChannelHandlerContext, error: any Error) {
-        channel.close(promise: nil)
+        guard let failure = error as? TLSFailure else { return channel.close(promise: nil) }
+        context.security?.refused(.tls)
+        refuse(failure.description)
+    }
+
+    func userInboundEventTriggered(context channel: ChannelHandlerContext, event: Any) {
+        if let event = event as? Secured { secured = event }
     }
 
     /// Processes the next frame or record. Returns false if none is complete, or nothing more is to be read.
@@ -126,6 +135,7 @@ final class PeerDialHandler: ChannelInboundHandler {
     /// Sends a ping after a pause, and closes the stream if the peer has been silent for too long.
     func checkSilence() {
         guard case .open(let sealer, var watch) = state else { return }
+        guard context.security?.stillTrusts(secured) ?? true else { return close() }
         let verdict = watch.check(at: PeerContext.now(), isInRecord: input.isInRecord)
         state = .open(sealer, watch)
         switch verdict {

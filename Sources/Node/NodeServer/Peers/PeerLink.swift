@@ -67,6 +67,9 @@ final class PeerLink {
         if incoming === stream { incoming = nil }
     }
 
+    /// The key of this node's datagrams to the peer, once a stream inside TLS has carried it there.
+    private(set) lazy var datagramKey = DatagramKey(context.datagramKey(for: peer))
+
     private func dial() {
         state = .dialling
         let bound = NIOLoopBound(self, eventLoop: node.loop)
@@ -77,8 +80,9 @@ final class PeerLink {
             .channelOption(PeerContext.userTimeout, value: PeerContext.deadAfterMilliseconds)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    try context.security?.dialer(to: peer.rawValue)?.secure(channel, bound.value.host)
                     try channel.pipeline.syncOperations.addHandler(
-                        PeerDialHandler(link: bound.value, peer: peer, context: context, node: node))
+                        PeerDialHandler(link: bound.value, peer: peer, context: context.dialling, node: node))
                 }
             }
             // The system repeats a lost request for a connection after 1 s.

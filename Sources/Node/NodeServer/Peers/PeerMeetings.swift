@@ -8,7 +8,7 @@ struct PeerMeetings {
     private struct Handshake {
         var peer: NodeID
         var opening: OpeningMark
-        var epoch: UInt64
+        var facts: PeerFacts
         var go: () -> Void
     }
 
@@ -17,16 +17,18 @@ struct PeerMeetings {
     private var waiting: [Handshake] = []
     /// The epoch of each peer's current run, from its last hello. Datagrams of other epochs are ignored.
     private(set) var epochs: [NodeID: UInt64] = [:]
+    /// The key of each peer's datagrams in that run, if a handshake inside TLS has brought it.
+    private(set) var keys: [NodeID: DatagramKey] = [:]
 
     init(_ openings: KnownOpenings) { self.openings = openings }
 
     /// Nil if the handshake may continue at once. Otherwise it waits, and the caller must note this opening on disk.
     mutating func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) -> OpeningMark? {
         guard let opening = facts.openings?.newest, !openings.hasNoted(peer, opening) else {
-            epochs[peer] = facts.epoch
+            agree(peer, facts)
             return nil
         }
-        waiting.append(Handshake(peer: peer, opening: opening, epoch: facts.epoch, go: go))
+        waiting.append(Handshake(peer: peer, opening: opening, facts: facts, go: go))
         return opening
     }
 
@@ -35,8 +37,14 @@ struct PeerMeetings {
         openings.noted(peer, opening)
         let ready = waiting.filter { $0.peer == peer && $0.opening == opening }
         waiting.removeAll { $0.peer == peer && $0.opening == opening }
-        for handshake in ready { epochs[peer] = handshake.epoch }
+        for handshake in ready { agree(peer, handshake.facts) }
         return ready.map(\.go)
+    }
+
+    private mutating func agree(_ peer: NodeID, _ facts: PeerFacts) {
+        // One of the two streams may still be plain, and must not make us forget the key.
+        if facts.datagramKey != nil || epochs[peer] != facts.epoch { keys[peer] = facts.datagramKey.map { DatagramKey($0) } }
+        epochs[peer] = facts.epoch
     }
 
     /// This node's own folder has grown older, durably.

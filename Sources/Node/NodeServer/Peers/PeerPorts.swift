@@ -21,7 +21,9 @@ final class PeerPorts {
         case .stream: links[peer]?.send(frame)
         case .datagram:
             // Send nothing before the peer's hello, which may show that this node's folder is an old copy.
-            if meetings.epochs[peer] != nil { datagrams?.send(frame, to: peer, dialled: links[peer]?.address) }
+            guard meetings.epochs[peer] != nil, let link = links[peer] else { return }
+            // The handshake that brought the peer's key has also carried ours.
+            datagrams?.send(frame, to: peer, key: meetings.keys[peer] == nil ? nil : link.datagramKey, dialled: link.address)
         }
     }
 

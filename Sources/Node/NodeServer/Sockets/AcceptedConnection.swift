@@ -21,6 +21,7 @@ final class AcceptedConnection {
     /// Since when bytes have been buffered without a frame being completed, whether the client or the node is the cause.
     private var holdsSince: NIODeadline?
     private var unsentBytes = 0
+    private var undecryptedBytes = 0
 
     init(_ number: UInt64, channel: any Channel, registry: ConnectionRegistry) {
         self.number = number
@@ -51,7 +52,14 @@ final class AcceptedConnection {
         guard bytes != receivedBytes, isOpen else { return }
         if receivedBytes == 0 { holdsSince = registry.loop.now }
         receivedBytes = bytes
-        registry.changed(received: bytes, of: number)
+        registry.changed(received: bytes + undecryptedBytes, of: number)
+    }
+
+    /// Sets how many received bytes TLS has not turned into data yet.
+    func holds(undecrypted bytes: Int) {
+        guard bytes != undecryptedBytes, isOpen else { return }
+        undecryptedBytes = bytes
+        registry.changed(received: receivedBytes + bytes, of: number)
     }
 
     /// Sets how many bytes of answers the client has yet to read.
@@ -78,7 +86,7 @@ final class AcceptedConnection {
     /// a large request weighs less than one that holds back the rest of a smaller one.
     func byteTime(at now: NIODeadline) -> Int {
         let age = holdsSince.map { Int((now - $0).nanoseconds / 1_000_000) } ?? 0
-        return receivedBytes * max(1, age)
+        return receivedBytes * max(1, age) + undecryptedBytes
     }
 
     func close() { channel.close(promise: nil) }

@@ -20,9 +20,11 @@ struct NodeNetwork: Sendable {
     init(_ configuration: ClusterConfiguration, own: ClusterConfiguration.Node) throws(ConfigurationError) {
         var hosts: [UInt64: HostAddresses] = [:]
         var areLoopback = true
-        // With a secret, nothing here depends on a peer's name, so a silent name server must not delay the start.
+        let mayLeaveLoopback = configuration.security.mayLeaveLoopback
+        let arePeersVerified = configuration.secret != nil || configuration.security.requiresPeerTLS
+        // With both, nothing here depends on a peer's name, so a silent name server must not delay the start.
         let others = configuration.nodes.filter { $0.id != own.id }.flatMap { [$0.listen, $0.host] }.compactMap(\.self)
-        let optional = configuration.insecure && configuration.secret != nil ? others.filter { $0 != own.listenHost } : []
+        let optional = mayLeaveLoopback && arePeersVerified ? others.filter { $0 != own.listenHost } : []
         let early = NameResolver.addresses(of: optional, withinSeconds: 1)
         for node in configuration.nodes {
             for host in [node.listen, node.host].compactMap(\.self) {
@@ -30,14 +32,15 @@ struct NodeNetwork: Sendable {
                 if host == (node.id == own.id ? node.listenHost : node.host) { hosts[node.id] = addresses }
                 guard !addresses.areLoopback else { continue }
                 areLoopback = false
-                guard !configuration.insecure else { continue }
+                guard !mayLeaveLoopback else { continue }
                 let why = addresses.isKnown ? "would listen on \(host)" : "might listen on \(host), which can't be resolved,"
                 throw ConfigurationError(
-                    "node \(node.id) \(why) without TLS; use a loopback address, or set \"insecure\" to true")
+                    "node \(node.id) \(why) \(configuration.security.lack); use a loopback address, set \"tls\" and "
+                        + "\"access_file\", or set \"insecure\" to true")
             }
         }
         // A single node has no peers to authenticate.
-        if configuration.secret == nil, !areLoopback, configuration.nodes.count > 1 {
+        if !arePeersVerified, !areLoopback, configuration.nodes.count > 1 {
             throw ConfigurationError(
                 "\"secret_file\" or \"secret\" is required when a node listens on a non-loopback address; create one with "
                     + "`jobboard secret new`"

@@ -32,17 +32,39 @@ package struct ClusterOptions: ParsableArguments {
             "Timeout for each call, such as 500ms, 5s or 2m.", valueName: "duration", variable: "JOBBOARD_TIMEOUT"))
     package var timeout: Duration = .seconds(10)
 
+    @Option(
+        name: .customLong("tls-ca"),
+        help: ArgumentHelp(
+            "Use TLS, and trust the authorities in this file. Default: the cluster file's.", valueName: "file",
+            variable: "JOBBOARD_TLS_CA"), completion: .file())
+    package var authorities: String?
+
+    @Option(
+        help: ArgumentHelp("Authenticate with the token in this file.", valueName: "file", variable: "JOBBOARD_TOKEN_FILE"),
+        completion: .file())
+    package var tokenFile: String?
+
     package func validate() throws {
         if nodes != nil, config != nil { throw ValidationError("--nodes and --config can't be used together") }
         if timeout <= .zero { throw ValidationError("--timeout must be greater than 0") }
     }
 
+    private func clusterFile() throws -> ClusterConfiguration? {
+        try config.map(ClusterConfiguration.load) ?? (nodes == nil ? InstalledCluster.loadUnlessShadowed() : nil)
+    }
+
+    package func credentials() throws -> ClientCredentials { try credentials(try clusterFile()) }
+
+    private func credentials(_ file: ClusterConfiguration?) throws -> ClientCredentials {
+        let tls = file?.security.tls
+        return try ClientCredentials(caFile: authorities ?? (tls?.dials == true ? tls?.authorityFile : nil), tokenFile: tokenFile)
+    }
+
     /// The nodes' client addresses, and the cluster's name; that is empty if unknown.
-    package func addresses() throws -> (addresses: [String], cluster: String) {
-        let named = try config.map(ClusterConfiguration.load)
-        if let configuration = try named ?? (nodes == nil ? InstalledCluster.loadUnlessShadowed() : nil) {
-            return (configuration.clientAddresses, configuration.cluster)
-        }
+    package func addresses() throws -> (addresses: [String], cluster: String) { try addresses(try clusterFile()) }
+
+    private func addresses(_ file: ClusterConfiguration?) throws -> (addresses: [String], cluster: String) {
+        if let file { return (file.clientAddresses, file.cluster) }
         let addresses = Self.split(nodes ?? Self.defaultNode)
         guard !addresses.isEmpty else { throw CommandFailure.usage("at least one node address is required") }
         if let url = addresses.first(where: { $0.contains("://") }) {
@@ -61,18 +83,22 @@ package struct ClusterOptions: ParsableArguments {
     }
 
     package func makeClient(board: String = "default") throws -> JobboardClient {
-        let (addresses, cluster) = try addresses()
-        return try Self.makeClient(addresses, cluster: cluster, board: board, timeout: timeout)
+        let file = try clusterFile()
+        let (addresses, cluster) = try addresses(file)
+        return try Self.makeClient(
+            addresses, cluster: cluster, board: board, timeout: timeout, credentials: try credentials(file))
     }
 
     package static func makeClient(
         _ addresses: [String], cluster: String = "", board: String = "default", timeout: Duration,
+        credentials: ClientCredentials = ClientCredentials(),
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) throws -> JobboardClient {
         let endpoints = try addresses.map { try JobboardClient.Endpoint(parsing: $0) }
         var configuration = JobboardClient.Configuration(endpoints: endpoints, board: board)
         configuration.timeouts.call = timeout
         configuration.cluster = cluster.isEmpty ? nil : cluster
+        (configuration.tls, configuration.token) = (credentials.tls, credentials.token)
         return try JobboardClient(configuration, eventLoopGroup: eventLoopGroup)
     }
 

@@ -3,6 +3,7 @@ import BoardRules
 import CommandSupport
 import Jobboard
 import ProcessHarness
+import WireFormat
 
 /// `jobboard bench`.
 struct BenchCommand: AsyncParsableCommand {
@@ -81,6 +82,9 @@ struct BenchCommand: AsyncParsableCommand {
         help: ArgumentHelp("Start a cluster of this many nodes on this machine, and remove it afterwards.", valueName: "number"))
     var localNodes: Int?
 
+    @Flag(help: "With --local-nodes: require TLS and a token.")
+    var tls = false
+
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
@@ -93,6 +97,7 @@ struct BenchCommand: AsyncParsableCommand {
         if !(1...1000).contains(batch) { throw ValidationError("--batch must be from 1 to 1000") }
         if !(1...256).contains(watchers) { throw ValidationError("--watchers must be from 1 to 256") }
         if !(0...10_000_000).contains(held) { throw ValidationError("--held must be from 0 to 10000000") }
+        if tls, localNodes == nil { throw ValidationError("--tls requires --local-nodes; for another cluster, use --tls-ca") }
         if graceful, failover == nil { throw ValidationError("--graceful requires --failover") }
         if let failover {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
@@ -126,6 +131,7 @@ struct BenchCommand: AsyncParsableCommand {
         var description = try ClusterDescription(name: "bench", nodesOnLoopback: localNodes)
         // Take no snapshots: they would slow down some measurements and not others.
         description.snapshotBytes = 1 << 40
+        if tls { description.anonymousRoles = [] }
         let own = try TemporaryCluster(description, in: try TemporaryFolder(for: "bench"), program: ProgramFile.own)
         do {
             for node in 1...localNodes { try own.start(node) }
@@ -147,7 +153,7 @@ struct BenchCommand: AsyncParsableCommand {
         let machine = Machine.look(syncsIn: own.folder.path)
         let measured = try MeasuredCluster(
             own.addresses, cluster: own.description.name, own: own, board: board, connections: connections,
-            timeout: cluster.timeout)
+            options: cluster)
         do {
             try await measured.waitUntilServing()
             var series: [(inFlight: Int, falls: [FailoverBench.Fall])] = []
@@ -175,7 +181,7 @@ struct BenchCommand: AsyncParsableCommand {
     ) async throws -> String {
         let machine = Machine.look(syncsIn: folder)
         let measured = try MeasuredCluster(
-            addresses, cluster: name, own: own, board: board, connections: connections, timeout: cluster.timeout)
+            addresses, cluster: name, own: own, board: board, connections: connections, options: cluster)
         do {
             try await measured.waitUntilServing()
             let series = try await measure(on: measured)

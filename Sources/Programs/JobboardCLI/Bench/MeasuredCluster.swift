@@ -23,7 +23,7 @@ final class MeasuredCluster: Sendable {
     private let pids: [Int32]
 
     init(
-        _ addresses: [String], cluster: String, own: TemporaryCluster?, board: String, connections: Int, timeout: Duration
+        _ addresses: [String], cluster: String, own: TemporaryCluster?, board: String, connections: Int, options: ClusterOptions
     ) throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: min(connections, System.coreCount))
         let loops = (0..<connections).map { _ in group.next() }
@@ -33,8 +33,10 @@ final class MeasuredCluster: Sendable {
             own.map { own in (1...own.nodeCount).compactMap { own.process(of: $0)?.pid } }
             ?? addresses.compactMap(ListeningProcess.pid(at:))
         executors = loops.map(EventLoopTaskExecutor.init)
+        let credentials = try own?.credentials ?? options.credentials()
         clients = try loops.map {
-            try ClusterOptions.makeClient(addresses, cluster: cluster, board: board, timeout: timeout, eventLoopGroup: $0)
+            try ClusterOptions.makeClient(
+                addresses, cluster: cluster, board: board, timeout: options.timeout, credentials: credentials, eventLoopGroup: $0)
         }
     }
 

@@ -29,7 +29,10 @@ enum ClusterStatus {
     static func failure(_ reports: [Report]) -> CommandFailure? {
         let serving = reports.compactMap(\.status).filter { $0.role != .repairing }
         guard reports.contains(where: { $0.status != nil }) else {
-            let port = reports.compactMap(\.error?.message).first { $0.contains("http_port") }
+            if let refusal = reports.compactMap(\.error).first(where: { ExitStatus($0) == .notAllowed }) {
+                return CommandFailure(refusal)
+            }
+            let port = reports.compactMap(\.error?.message).first { $0.contains("http_port") || $0.contains("TLS") }
             return CommandFailure(.unavailable, code: "unavailable", port ?? "no node answered")
         }
         if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
@@ -121,7 +124,15 @@ enum ClusterStatus {
             let digest = report.digest.map { "\(JSONWriter.hex($0.digest)) at \($0.index)" } ?? "-"
             table.add(cells(of: report) + (hasDigests ? [digest] : []))
         }
-        return table.text + changes(reports)
+        return table.text + reports.compactMap(security).joined() + changes(reports)
+    }
+
+    private static func security(_ report: Report) -> String? {
+        guard let status = report.status?.security else { return nil }
+        let end = JobTimestamp(milliseconds: Int64(UInt32(clamping: min(status.certificateEnd, status.authorityEnd))) * 1000)
+        let access = status.accessDigestText.map { "access file \($0)" } ?? "no access file"
+        return "\(report.name): certificate valid until \(RFC3339.text(end).prefix(10)), \(access), "
+            + "\(count(status.plainClients, "client")) and \(count(status.plainPeers, "peer")) without TLS\n"
     }
 
     /// The last changes of the leader, a line for each; the first leader is none.

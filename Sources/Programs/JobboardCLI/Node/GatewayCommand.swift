@@ -18,9 +18,13 @@ struct GatewayCommand: AsyncParsableCommand {
             Every node already serves HTTP on its "http_port". Use this command on machines without a node: it needs no data \
             folder, and you can run any number of gateways. SIGTERM and SIGINT shut it down gracefully.
 
+            On other addresses than loopback it needs --tls-cert and --tls-key, and a cluster with an access file. Its own token \
+            needs the role read on all boards; the nodes decide what each caller may do. Certificates are reloaded when they change.
+
             Examples:
               jobboard gateway --config cluster.json
               jobboard gateway --nodes 127.0.0.1:7201,127.0.0.1:7202 --port 8080
+              jobboard gateway --config cluster.json --token-file gw.token --host :: --tls-cert gw.pem --tls-key gw.key
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -46,16 +50,31 @@ struct GatewayCommand: AsyncParsableCommand {
             variable: "JOBBOARD_GATEWAY_ALLOW_ORIGIN"))
     var origins: [String] = []
 
-    @Flag(help: "Allow listening on non-loopback addresses. Any client that can reach the port has full access.")
+    @Option(help: ArgumentHelp("Serve HTTPS with this certificate.", valueName: "file"), completion: .file())
+    var tlsCert: String?
+
+    @Option(help: ArgumentHelp("The certificate's private key.", valueName: "file"), completion: .file())
+    var tlsKey: String?
+
+    @Flag(help: "Allow listening on non-loopback addresses without TLS or without a token.")
     var insecure = false
 
     @OptionGroup var log: LogOptions
 
+    func validate() throws {
+        if (tlsCert == nil) != (tlsKey == nil) { throw ValidationError("--tls-cert and --tls-key must be used together") }
+    }
+
     func run() async throws {
         LogFormat.current = log.logFormat
-        guard insecure || HostAddresses(of: host, port: Int(port)).areLoopback else {
-            throw CommandFailure.usage("refusing to listen on \(host) without TLS; use a loopback address, or pass --insecure")
+        let mustBeSecure = !insecure && !HostAddresses(of: host, port: Int(port)).areLoopback
+        guard !mustBeSecure || tlsCert != nil && cluster.tokenFile != nil else {
+            let lack = tlsCert == nil ? "TLS" : "--token-file"
+            throw CommandFailure.usage(
+                "refusing to listen on \(host) without \(lack); use a loopback address, or pass --insecure")
         }
+        let credentials = try cluster.credentials()
+        let files = try tlsCert.map { try SecurityFiles(certificate: $0, key: tlsKey ?? "") }
         _ = Console.queueNotes()
         let logger = Logger(label: "jobboard", factory: { _ in LineLogHandler(level: NIOLockedValueBox(.info)) })
         let (addresses, name) = try cluster.addresses()
@@ -65,8 +84,36 @@ struct GatewayCommand: AsyncParsableCommand {
         settings.origins = origins
         settings.version = RootCommand.number
         settings.limits.connections = min(settings.limits.connections, Descriptors.raiseLimit() / 4)
+        (settings.security.nodes, settings.security.token) = (credentials.tls, credentials.token)
+        if credentials.tls != nil { try await checkAccess(addresses, credentials, mustBeSecure: mustBeSecure) }
+        if let files { (settings.security.identity, settings.security.requiresTLS) = ({ files.identity }, true) }
+        let watching = await watch(files, logger)
+        defer { watching?.cancel() }
         try await ServiceGroup(
             services: [Gateway(settings, logger: logger)], gracefulShutdownSignals: [.sigint, .sigterm], logger: logger
         ).run()
+    }
+
+    /// Finds a wrong token now instead of at each request. A cluster that is down does not keep the gateway from starting.
+    private func checkAccess(_ addresses: [String], _ credentials: ClientCredentials, mustBeSecure: Bool) async throws {
+        let client = try ClusterOptions.makeClient(addresses, timeout: .seconds(2), credentials: credentials)
+        let answer: Result<Grant, JobboardError>
+        do { answer = .success(try await client.grant()) } catch { answer = .failure(error) }
+        await client.shutdown()
+        if case .failure(let error) = answer, error.code == .unauthorized { throw error }
+        guard case .success(let grant) = answer else { return }
+        if let refusal = grant.refusal(of: AccessRule("act as a gateway", .read, .cluster)) { throw refusal }
+        guard mustBeSecure, grant.principal == nil else { return }
+        throw CommandFailure.usage(
+            "refusing to listen on \(host), since the cluster has no access file; pass --insecure to allow it")
+    }
+
+    private func watch(_ files: SecurityFiles?, _ logger: Logger) async -> Task<Void, Never>? {
+        guard let files else { return nil }
+        let signals = await UnixSignalsSequence(trapping: .sighup)
+        return Task {
+            async let _: Void = files.watch(logger)
+            for await _ in signals { await files.reload(logger, isAsked: true) }
+        }
     }
 }

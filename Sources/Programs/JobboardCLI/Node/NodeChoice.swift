@@ -26,7 +26,7 @@ enum NodeChoice: ExpressibleByArgument, Equatable {
     /// The node, once this machine has the address that it listens on.
     func waitForNode(in configuration: ClusterConfiguration, logger: Logger) async throws -> ClusterConfiguration.Node {
         // Loopback is always there, and any other address is refused later.
-        guard configuration.insecure else { return try node(in: configuration) }
+        guard configuration.security.mayLeaveLoopback else { return try node(in: configuration) }
         let deadline = ContinuousClock.now + Self.addressTimeout
         var hasWarned = false
         while true {

@@ -20,7 +20,7 @@ struct ServeCommand: AsyncParsableCommand {
         discussion: """
             Without --config, runs a single node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With \
             --config, runs the node that --node selects from the cluster file. SIGTERM and SIGINT shut it down gracefully; \
-            SIGHUP reloads "log_level" from the cluster file.
+            SIGHUP reloads "log_level" from the cluster file. Certificates and the access file are reloaded when they change.
 
             --node auto selects the node whose "host" is this machine, by name or by address, so that all machines can run the \
             same command.
@@ -106,16 +106,19 @@ struct ServeCommand: AsyncParsableCommand {
         for doubt in doubts(configuration) { logger.warning("check the cluster file", metadata: ["error.reason": "\(doubt)"]) }
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
         let phases = PhaseReporter()
-        let gateway = gateway(configuration, own, phases, connections, logger)
+        let security = try NodeSecurity(configuration, node: number)
+        let gateway = gateway(configuration, own, security, phases, connections, logger)
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
             emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
-            logger: logger, logs: logs,
+            logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
             entered: phases.enter)
         jobboard_close_sockets_on_crash()
-        let signals = await listenToSignals(level, logger)
+        let signals = await listenToSignals(level, security, logger)
         defer { signals.cancel() }
+        let watching = Task { [logger] in await security?.files.watch(logger) }
+        defer { watching.cancel() }
         // Services are shut down from the last to the first: streams end before the node hands over its leadership.
         let services: [any Service] = [server] + (gateway.map { [$0] } ?? [])
         try await ServiceGroup(
@@ -125,7 +128,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     /// The node's HTTP interface; nil when the cluster file names no port for it.
     private func gateway(
-        _ configuration: ClusterConfiguration, _ own: ClusterConfiguration.Node, _ phases: PhaseReporter, _ connections: Int,
+        _ configuration: ClusterConfiguration, _ own: ClusterConfiguration.Node, _ security: NodeSecurity?,
+        _ phases: PhaseReporter, _ connections: Int,
         _ logger: Logger
     ) -> Gateway? {
         guard let port = own.httpPort else { return nil }
@@ -142,6 +146,11 @@ struct ServeCommand: AsyncParsableCommand {
         settings.ownHTTP = Self.address(own.host, port)
         settings.version = RootCommand.number
         settings.limits.connections = connections
+        if let security {
+            settings.security.identity = { security.files.identity }
+            settings.security.requiresTLS = !security.settings.acceptsPlainClients
+            settings.security.nodes = security.dialer().map { .init($0) }
+        }
         return Gateway(settings, logger: logger)
     }
 
@@ -150,7 +159,9 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     /// SIGHUP reads the log level from the cluster file again; SIGUSR1 and SIGUSR2 would end the process without a word.
-    private func listenToSignals(_ level: NIOLockedValueBox<Logger.Level>, _ logger: Logger) async -> Task<Void, Never> {
+    private func listenToSignals(_ level: NIOLockedValueBox<Logger.Level>, _ security: NodeSecurity?, _ logger: Logger) async
+        -> Task<Void, Never>
+    {
         let signals = await UnixSignalsSequence(trapping: .sighup, .sigusr1, .sigusr2)
         return Task {
             for await signal in signals {
@@ -159,6 +170,7 @@ struct ServeCommand: AsyncParsableCommand {
                     continue
                 }
                 reload(level, logger)
+                await security?.files.reload(logger, isAsked: true)
             }
         }
     }
@@ -187,7 +199,9 @@ struct ServeCommand: AsyncParsableCommand {
         let check = try FileCheck(configuration: configuration, node: node)
         try Console.write("\(config): valid for node \(node) of cluster \"\(configuration.cluster)\"\n")
         let address = own.localAddress(port: own.clientPort)
-        let client = try ClusterOptions.makeClient([address], timeout: .seconds(2))
+        var credentials = ClientCredentials()
+        credentials.tls = check.security?.dialer().map { .init($0) }
+        let client = try ClusterOptions.makeClient([address], timeout: .seconds(2), credentials: credentials)
         let status = try? await client.status(of: address, timeout: .seconds(2))
         await client.shutdown()
         let isRunning = status?.node == node && status?.cluster == configuration.cluster

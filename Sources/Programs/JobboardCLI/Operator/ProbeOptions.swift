@@ -38,7 +38,8 @@ struct ProbeOptions: ParsableArguments {
     }
 
     private func address() throws -> String {
-        if let http { return String(http.trimmingPrefix("http://").prefix { $0 != "/" }) }
+        // Health routes answer in plain text even on a port that requires TLS.
+        if let http { return String(http.trimmingPrefix("http://").trimmingPrefix("https://").prefix { $0 != "/" }) }
         let configuration = try config.map(ClusterConfiguration.load) ?? InstalledCluster.load() ?? .singleNode()
         var chosen = try node.node(in: configuration)
         guard let port = chosen.httpPort else {

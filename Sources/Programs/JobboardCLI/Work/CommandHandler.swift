@@ -68,13 +68,13 @@ struct CommandHandler: Sendable {
         ].map { Array($0.utf8) }
     }
 
-    /// The environment of this process, with the addresses of the cluster, and without the variables that are set for each job
+    /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each job
     /// or meant for the worker alone.
-    static func environment(nodes: String) -> [[UInt8]] {
+    static func environment(nodes: String, credentials: [String: String] = [:]) -> [[UInt8]] {
         let own =
             ["JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS"]
             .map { Array("\($0)=".utf8) } + ["TRACEPARENT", ServiceManager.variable].map { Array("\($0)=".utf8) }
-        return SystemText.environment(with: ["JOBBOARD_NODES": nodes]).filter { entry in
+        return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
             !own.contains { entry.starts(with: $0) }
         }
     }

@@ -134,7 +134,9 @@ struct WorkCommand: AsyncParsableCommand {
         let nodes = try cluster.addresses().addresses.joined(separator: ",")
         let handler = CommandHandler(
             command: Spawn.Command(
-                words: words, environment: CommandHandler.environment(nodes: nodes), diesWithThread: true,
+                words: words,
+                environment: CommandHandler.environment(nodes: nodes, credentials: try cluster.credentials().variables),
+                diesWithThread: true,
                 ignoresHangup: ignoresHangup),
             limit: maxRun, thread: thread, drains: drains)
         let signals = try StopSignals(ignoringHangup: ignoresHangup, first: announceDrain, again: thread.stopAll)

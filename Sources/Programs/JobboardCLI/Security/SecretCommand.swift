@@ -1,6 +1,5 @@
 import ArgumentParser
 import CommandSupport
-import Glibc
 import NodeServer
 
 /// `jobboard secret`.
@@ -30,13 +29,7 @@ struct SecretCommand: AsyncParsableCommand {
         func run() async throws {
             let line = ClusterSecret.fresh() + "\n"
             guard let file else { return try Console.write(line) }
-            let descriptor = open(file, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-            guard descriptor >= 0 else { throw CommandFailure.usage("\(file): \(String(cString: strerror(errno)))") }
-            defer { close(descriptor) }
-            let code = Console.write(Array(line.utf8), to: descriptor)
-            guard code == 0, fsync(descriptor) == 0 else {
-                throw CommandFailure.failed("\(file): \(String(cString: strerror(code == 0 ? errno : code)))")
-            }
+            try NewFile.write(line.utf8, to: file, isPrivate: true)
         }
     }
 }

@@ -1,0 +1,27 @@
+@_exported public import Jobboard
+import Transport
+import TransportTLS
+
+extension JobboardClient.Configuration.TLS {
+    /// TLS 1.3 with the authorities in a PEM file. The system's authorities are not trusted.
+    ///
+    /// The file is read again for each new connection, so an authority can be replaced while the client runs.
+    /// - Throws: `invalid_argument` if the file can't be read or has no certificate.
+    public init(caFile path: String) throws(JobboardError) {
+        try self.init(path) { try FileBytes.text(path, limit: PEMFile.mostBytes) }
+    }
+
+    /// TLS 1.3 with the authorities in PEM text. The system's authorities are not trusted.
+    /// - Throws: `invalid_argument` if the text has no certificate.
+    public init(caPEM text: String) throws(JobboardError) {
+        try self.init("caPEM") { Array(text.utf8) }
+    }
+
+    private init(_ name: String, read: @escaping @Sendable () throws -> [UInt8]) throws(JobboardError) {
+        do {
+            self.init(try TLSDialer(authoritiesIn: name, read: read))
+        } catch {
+            throw JobboardError(.invalidArgument, "\(error)", underlying: error)
+        }
+    }
+}

@@ -1,0 +1,27 @@
+import NIOSSL
+import Transport
+
+/// The text of a file with certificates or a key.
+package struct PEMFile: Sendable {
+    package static let mostBytes = 1 << 20
+
+    let path: String
+    private let text: [UInt8]
+
+    package init(_ path: String, _ text: [UInt8]) { (self.path, self.text) = (path, text) }
+
+    /// At least one.
+    func certificates() throws -> [NIOSSLCertificate] {
+        guard !text.isEmpty, let found = try? NIOSSLCertificate.fromPEMBytes(text), !found.isEmpty else {
+            throw TLSFailure("\(path): expected certificates in PEM format (-----BEGIN CERTIFICATE-----)")
+        }
+        return found
+    }
+
+    func key() throws -> NIOSSLPrivateKey {
+        guard !text.isEmpty, text.firstRange(of: "ENCRYPTED".utf8) == nil,
+            let key = try? NIOSSLPrivateKey(bytes: text, format: .pem)
+        else { throw TLSFailure("\(path): expected a private key in PEM format, without a passphrase") }
+        return key
+    }
+}

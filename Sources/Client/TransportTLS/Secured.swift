@@ -1,0 +1,7 @@
+/// The inbound event that tells a node's or gateway's handlers that the TLS handshake is complete. It precedes all data.
+package struct Secured: Sendable {
+    /// The nodes of this cluster that the other side's certificate names; empty if it showed none.
+    package let nodes: [UInt64]
+    /// What this side used.
+    package let identity: TLSIdentity
+}

@@ -1,0 +1,118 @@
+import BoardRules
+import NIOCore
+import NIOSSL
+import Transport
+import WireFormat
+
+/// A certificate with its key, and for a node the authorities that it trusts.
+package final class TLSIdentity: Sendable {
+    package enum Use: Sendable {
+        /// Requires a certificate.
+        case peerPort
+        /// Verifies a certificate if there is one: a node's gateway shows the node's.
+        case clientPort
+        /// Asks for no certificate, since browsers would prompt their users.
+        case httpPort
+        case dialAsNode
+        /// For a relay, whose client must not appear as a node.
+        case dialAsClient
+    }
+
+    /// In seconds since 1970.
+    package let certificateEnd: UInt64
+    /// Of the authority that expires first; 0 for a gateway.
+    package let authorityEnd: UInt64
+    let node: NodeName?
+    private let authorities: Set<NIOSSLCertificate>
+    private let contexts: [Use: NIOSSLContext]
+
+    /// Throws unless other nodes with the same authorities would accept the certificate now.
+    /// - Parameters:
+    ///   - node: nil for a gateway on its own, which only serves HTTP.
+    ///   - now: in seconds since 1970.
+    package init(certificate: PEMFile, key: PEMFile, node: (name: NodeName, authorities: PEMFile)?, now: Int) throws {
+        let (chain, privateKey) = (try certificate.certificates(), try key.key())
+        let trusted = try node?.authorities.certificates() ?? []
+        try Self.checkDates(of: chain[0], in: certificate.path, now: now)
+        if let name = node?.name, !name.ids(in: chain[0]).contains(name.id) {
+            throw TLSFailure("\(certificate.path): not the certificate of node \(name.id); it must have the URI name \(name.uri)")
+        }
+        var contexts: [Use: NIOSSLContext] = [:]
+        for use in node == nil ? [Use.httpPort] : [.peerPort, .clientPort, .httpPort, .dialAsNode, .dialAsClient] {
+            var configuration = TLSConfiguration.trusting(trusted, Self.verification(for: use))
+            if use != .dialAsClient {
+                configuration.certificateChain = chain.map { .certificate($0) }
+                configuration.privateKey = .privateKey(privateKey)
+            }
+            if use == .httpPort { configuration.applicationProtocols = ["http/1.1"] }
+            guard let context = try? NIOSSLContext(configuration: configuration) else {
+                throw TLSFailure("\(key.path): not the key of \(certificate.path)")
+            }
+            contexts[use] = context
+        }
+        self.contexts = contexts
+        self.node = node?.name
+        authorities = Set(trusted)
+        certificateEnd = UInt64(clamping: chain.map(\.notValidAfter).min() ?? 0)
+        authorityEnd = UInt64(clamping: trusted.map(\.notValidAfter).min() ?? 0)
+        guard let node, !acceptsItself else { return }
+        throw TLSFailure(
+            "\(certificate.path): must be signed by a valid authority in \(node.authorities.path), and allow both server and client "
+                + "authentication")
+    }
+
+    /// False if an authority that `earlier` trusted has been removed. Connections that were verified with it must then end.
+    package func trustsAll(of earlier: TLSIdentity) -> Bool {
+        self === earlier || authorities.isSuperset(of: earlier.authorities)
+    }
+
+    func context(for use: Use) throws -> NIOSSLContext {
+        guard let context = contexts[use] else { throw TLSFailure("this certificate is only for HTTP") }
+        return context
+    }
+
+    /// Nodes are known by their `NodeName`, not by their host, so that they can move.
+    private static func verification(for use: Use) -> CertificateVerification {
+        switch use {
+        case .peerPort, .dialAsNode, .dialAsClient: .noHostnameVerification
+        case .clientPort: .optionalVerification
+        case .httpPort: .none
+        }
+    }
+
+    private static func checkDates(of certificate: NIOSSLCertificate, in path: String, now: Int) throws {
+        func text(_ seconds: Int) -> String { RFC3339.text(JobTimestamp(milliseconds: Int64(seconds) * 1000)) }
+        if now > certificate.notValidAfter { throw TLSFailure("\(path): expired at \(text(certificate.notValidAfter))") }
+        if now < certificate.notValidBefore { throw TLSFailure("\(path): not valid before \(text(certificate.notValidBefore))") }
+    }
+
+    /// A handshake in memory gets exactly the verdict that a peer would reach.
+    private var acceptsItself: Bool {
+        guard let client = try? MemoryTLS(TLSDialer(node: { self }, use: .dialAsNode, to: nil)) else { return false }
+        defer { client.close() }
+        let accepting = TLSDialer { channel, _ in
+            try channel.pipeline.syncOperations.addHandler(NIOSSLServerHandler(context: try self.context(for: .peerPort)))
+        }
+        guard let server = try? MemoryTLS(accepting) else { return false }
+        defer { server.close() }
+        client.send([1])
+        for _ in 0..<3 {
+            if server.receive(client.takeOutput()) == [1] { return true }
+            _ = client.receive(server.takeOutput())
+        }
+        return false
+    }
+}
+
+extension TLSConfiguration {
+    /// TLS 1.3 with only these authorities, never the system's.
+    static func trusting(_ authorities: [NIOSSLCertificate], _ verification: CertificateVerification) -> TLSConfiguration {
+        var configuration = TLSConfiguration.makeClientConfiguration()
+        configuration.minimumTLSVersion = .tlsv13
+        configuration.trustRoots = .certificates(authorities)
+        configuration.certificateVerification = verification
+        // A fail-over must not wait for a dead node to confirm the end of a connection.
+        configuration.shutdownTimeout = .zero
+        return configuration
+    }
+}

@@ -1,0 +1,97 @@
+import BoardRules
+
+/// What a request needs of its caller.
+package struct AccessRule: Sendable {
+    package enum Scope: Sendable, Equatable {
+        case board(String)
+        /// Any board may be involved.
+        case cluster
+        /// Only the caller's own connection and sessions are involved.
+        case own
+    }
+
+    /// For refusals and logs: a verb phrase, such as "post jobs".
+    package let action: StaticString
+    /// Any one of them is enough.
+    package let roles: AccessRoles
+    package let scope: Scope
+    /// The name of the owner in which the caller acts.
+    let who: String?
+
+    package init(_ action: StaticString, _ roles: AccessRoles, _ scope: Scope, who: String? = nil) {
+        (self.action, self.roles, self.scope, self.who) = (action, roles, scope, who)
+    }
+}
+
+// None of these switches has a `default`, so a new request does not compile without a rule.
+extension Request {
+    package var accessRule: AccessRule {
+        switch self {
+        case .session, .cancel: AccessRule("connect", .all, .own)
+        case .write(let call, _): call.command.accessRule
+        case .read(let query, _): query.accessRule
+        case .waitForClaimable(let board, _): AccessRule("wait for jobs", [.read, .work], .board(board))
+        case .waitForEnd(let board, _, _): AccessRule("wait for results", .read, .board(board))
+        case .watch(let board, _, _): AccessRule("watch events", .read, .init(board))
+        case .heartbeat: AccessRule("send heartbeats", .work, .own)
+        case .transferLeadership: AccessRule("transfer the leadership", .admin, .cluster)
+        }
+    }
+}
+
+extension Query {
+    fileprivate var accessRule: AccessRule {
+        switch self {
+        case .caller: AccessRule("connect", .all, .own)
+        // `Grant.redacted` hides the jobs that a worker does not hold.
+        case .job(let board, _): AccessRule("read jobs", [.read, .work], .init(board))
+        case .explainClaim(let want): AccessRule("explain claims", [.read, .work], .board(want.board))
+        case .owner(let board, _), .count(let board, _), .explain(let board, _), .board(let board):
+            AccessRule("read jobs", .read, .board(board))
+        case .jobs(let query): AccessRule("list jobs", .read, .board(query.board))
+        case .history(let query): AccessRule("read histories", .read, .board(query.board))
+        case .bulkPreview(let want, _): AccessRule("preview bulk operations", .read, .board(want.board))
+        case .entities(let board, _, _): AccessRule("list workers", .read, .init(board))
+        case .boards: AccessRule("list boards", .read, .cluster)
+        case .sessions: AccessRule("list sessions", .read, .cluster)
+        case .bulkOperations: AccessRule("list bulk operations", .read, .cluster)
+        case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
+        }
+    }
+}
+
+extension Command {
+    fileprivate var accessRule: AccessRule {
+        switch self {
+        case .openSession, .closeSession: AccessRule("connect", .all, .own)
+        case .post(let board, _): AccessRule("post jobs", .post, .board(board))
+        case .claim(let board, _, let who, _, _): AccessRule("claim jobs", .work, .board(board), who: who)
+        case .claimNext(let want): AccessRule("claim jobs", .work, .board(want.board), who: want.who)
+        case .extend(let claim, _, _), .abandon(let claim, _, _), .consume(let claim, _, _):
+            AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
+        // With a fence, the board itself checks that the caller holds the job.
+        case .trash(let claim, _):
+            claim.fence == nil
+                ? AccessRule("trash jobs without a fence", .admin, .board(claim.board))
+                : AccessRule("trash jobs", .work, .board(claim.board), who: claim.who)
+        case .openOwningSession(_, let who, _): AccessRule("open sessions", .work, .own, who: who)
+        case .closeOwningSession: AccessRule("close sessions", .work, .own)
+        case .register(let entity, _): AccessRule("register workers", .work, entity.board.map { .board($0) } ?? .own)
+        case .restore(let board, _): AccessRule("restore jobs", .admin, .board(board))
+        case .purge(let board, _): AccessRule("purge jobs", .admin, .board(board))
+        case .set(let board, _, _): AccessRule("change jobs", .admin, .board(board))
+        case .release(let board, _, _, _): AccessRule("release jobs", .admin, .board(board))
+        case .pause(let want): AccessRule("pause boards", .admin, .board(want.board))
+        case .resume(let board, _, _): AccessRule("resume boards", .admin, .board(board))
+        case .configure(let board, _, _): AccessRule("configure boards", .admin, .board(board))
+        case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
+        case .cancelBulk: AccessRule("cancel bulk operations", .admin, .cluster)
+        case .stepBulk, .expireSession: AccessRule("send internal commands", .admin, .cluster)
+        }
+    }
+}
+
+extension AccessRule.Scope {
+    /// Nil stands for all boards.
+    package init(_ board: String?) { self = board.map { .board($0) } ?? .cluster }
+}

@@ -1,0 +1,39 @@
+import BoardRules
+import HTTPTypes
+import WireFormat
+
+/// Where HTTP requests carry a token.
+enum Credentials {
+    /// With this prefix, browsers accept the cookie only over TLS and only for this host.
+    private static let cookie = "__Host-jobboard-token"
+
+    /// The value of `Set-Cookie`; nil logs out.
+    static func cookie(for token: JobboardToken?) -> String {
+        "\(cookie)=\(token?.secret ?? ""); Path=/; HttpOnly; Secure; SameSite=Strict" + (token == nil ? "; Max-Age=0" : "")
+    }
+
+    static func token(_ text: some StringProtocol) throws(Problem) -> JobboardToken {
+        guard let token = try? JobboardToken(String(text)), !token.secret.contains(";") else {
+            throw Problem("unauthorized", "the token is malformed")
+        }
+        return token
+    }
+
+    /// Other schemes than Bearer are ignored, since they may be meant for a proxy.
+    static func caller(of request: HTTPRequest, _ rules: CallerRules) throws(Problem) -> Caller {
+        let fields = request.headerFields
+        if let value = fields[.authorization], value.prefix(7).lowercased() == "bearer " {
+            return Caller(try token(value.dropFirst(7)))
+        }
+        guard
+            let pair = fields[values: .cookie].flatMap({ $0.split(separator: ";") }).map(Spelling.trimmed).first(where: {
+                $0.hasPrefix(cookie + "=")
+            })
+        else { return Caller(nil) }
+        // SameSite does not keep out other ports and sibling hosts.
+        guard request.method == .get || request.method == .head || rules.isSameOrigin(request) else {
+            throw Problem("forbidden", "a change with the login cookie must come from the console itself", key: "Origin")
+        }
+        return Caller(try token(pair.dropFirst(cookie.count + 1)))
+    }
+}

@@ -1,0 +1,162 @@
+package import BoardRules
+import Crypto
+package import WireFormat
+
+/// The contents of an access file. `Docs/Security.md` describes its keys.
+package struct AccessFile: Sendable, Equatable {
+    package struct Token: Sendable, Equatable {
+        /// In hexadecimal.
+        package let sha256: String
+        package let expires: JobTimestamp?
+
+        /// Names the token in lists and commands.
+        package var id: String { String(sha256.prefix(8)) }
+    }
+
+    package struct Entry: Sendable, Equatable {
+        package var grant: Grant
+        /// Keeps the principal's idempotency keys apart from those of others. Nil for `anonymous`.
+        let salt: String?
+        package var tokens: [Token] = []
+
+        package var name: String { grant.principal ?? "" }
+
+        /// A new principal, without a token.
+        package init(_ grant: Grant) {
+            self.init(grant, salt: grant.principal == Grant.anonymous ? nil : String(ClusterSecret.fresh().prefix(32)))
+        }
+
+        init(_ grant: Grant, salt: String?) { (self.grant, self.salt) = (grant, salt) }
+
+        /// Returns the token, of which only the hash is kept.
+        package mutating func addToken(expires: JobTimestamp?) -> String {
+            let token = JobboardToken.prefix + ClusterSecret.fresh()
+            tokens.append(Token(sha256: AccessFile.hash(Array(token.utf8)), expires: expires))
+            return token
+        }
+    }
+
+    /// Two, so that a token can be replaced without a gap.
+    package static let tokensPerName = 2
+    package static let mostBytes = 1 << 20
+
+    package var entries: [Entry] = []
+
+    package init() {}
+
+    /// Errors name the file.
+    package init(_ text: [UInt8], path: String) throws(ConfigurationError) {
+        let value: JSONValue
+        do {
+            value = try JSONReader.readFile(JSONReader.withoutComments(try TextDecoder.utf8(text)))
+        } catch {
+            throw ConfigurationError("\(path): not JSON: \(error.message)")
+        }
+        do throws(ConfigurationError) {
+            var top = try FileSection(value, name: "the file")
+            guard let items = top.take("principals")?.items else { throw ConfigurationError("\"principals\" must be an array") }
+            try top.refuseOthers()
+            for (index, item) in items.enumerated() { entries.append(try Self.entry(item, at: "principals[\(index)]")) }
+            try check()
+        } catch {
+            throw ConfigurationError("\(path): \(error.description)")
+        }
+    }
+
+    static func hash(_ bytes: [UInt8]) -> String {
+        let digits = Array("0123456789abcdef".utf8)
+        return String(decoding: SHA256.hash(data: bytes).flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
+    }
+
+    /// Checks what the types of the keys don't.
+    package func check() throws(ConfigurationError) {
+        var (names, hashes) = (Set<String>(), Set<String>())
+        for entry in entries {
+            func wrong(_ what: String) -> ConfigurationError { ConfigurationError("principal \"\(entry.name)\": \(what)") }
+            let form = "1 to 128 ASCII letters, digits, '.', '_' or '-', starting with a letter or digit"
+            guard Self.isName(entry.name) else { throw wrong("the name must be \(form)") }
+            guard names.insert(entry.name).inserted else { throw wrong("the name is used twice") }
+            guard !entry.grant.roles.isEmpty else { throw wrong("at least one role is required") }
+            if let boards = entry.grant.boards {
+                guard (1...Grant.mostBoards).contains(boards.count) else {
+                    throw wrong("list 1 to \(Grant.mostBoards) boards, or omit the list to allow all")
+                }
+                if let bad = boards.first(where: { !Self.isName($0) }) { throw wrong("board \"\(bad)\" must be \(form)") }
+            }
+            guard (1...128).contains(entry.grant.whoPrefix?.utf8.count ?? 1) else {
+                throw wrong("the prefix must be 1 to 128 bytes")
+            }
+            guard entry.name != Grant.anonymous || entry.tokens.isEmpty else { throw wrong("it can't have a token") }
+            guard entry.name == Grant.anonymous || entry.salt?.utf8.count ?? 0 >= 16 else {
+                throw wrong("\"salt\" must be a random string of at least 16 characters")
+            }
+            guard entry.tokens.count <= Self.tokensPerName else {
+                throw wrong("at most \(Self.tokensPerName) tokens are allowed; revoke one first")
+            }
+            guard entry.tokens.allSatisfy({ hashes.insert($0.sha256).inserted }) else { throw wrong("a token is listed twice") }
+        }
+    }
+
+    /// One line for each principal.
+    package var text: [UInt8] {
+        let lines = entries.map { entry in
+            var json = JSONWriter()
+            json.beginObject()
+            json.field("name", entry.name)
+            json.fields(of: entry.grant)
+            if let salt = entry.salt { json.field("salt", salt) }
+            json.key("tokens")
+            json.beginArray()
+            for token in entry.tokens {
+                json.beginObject()
+                json.field("sha256", token.sha256)
+                if let end = token.expires { json.field("expires", RFC3339.text(end)) }
+                json.endObject()
+            }
+            json.endArray()
+            json.endObject()
+            return "\n  " + json.text
+        }
+        return Array("{\"principals\": [\(lines.joined(separator: ","))\n]}\n".utf8)
+    }
+
+    /// The rule for boards' names.
+    private static func isName(_ text: String) -> Bool {
+        text.utf8.count <= 128 && text.first.map { !"._-".contains($0) } == true
+            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
+    }
+
+    private static func entry(_ value: JSONValue, at place: String) throws(ConfigurationError) -> Entry {
+        var fields = try FileSection(value, name: place)
+        var grant = Grant(principal: try fields.name("name"), roles: [])
+        for name in try fields.texts("roles") {
+            guard let role = AccessRoles(name: Spelling.word(name)) else {
+                throw ConfigurationError("unknown role \"\(name)\" in \(place); use read, post, work or admin")
+            }
+            grant.roles.insert(role)
+        }
+        if value.members?.contains(where: { $0.name == "boards" }) == true { grant.boards = try fields.texts("boards") }
+        grant.whoPrefix = try fields.optionalText("who_prefix")
+        let salt = try fields.optionalText("salt")
+        var entry = Entry(grant, salt: grant.principal == Grant.anonymous ? nil : salt)
+        if let tokens = fields.take("tokens") {
+            guard let items = tokens.items else { throw ConfigurationError("\"tokens\" in \(place) must be an array") }
+            for item in items { entry.tokens.append(try token(item, at: "a token of \(place)")) }
+        }
+        try fields.refuseOthers()
+        return entry
+    }
+
+    private static func token(_ value: JSONValue, at place: String) throws(ConfigurationError) -> Token {
+        var fields = try FileSection(value, name: place)
+        let (hash, end) = (try fields.name("sha256").lowercased(), try fields.optionalText("expires"))
+        guard hash.utf8.count == 64, hash.allSatisfy(\.isHexDigit) else {
+            throw ConfigurationError("\"sha256\" in \(place) must be 64 hexadecimal digits")
+        }
+        if let end, RFC3339.parse(end) == nil {
+            throw ConfigurationError("\"expires\" in \(place) must be \(RFC3339.requirement(for: end))")
+        }
+        try fields.refuseOthers()
+        return Token(sha256: hash, expires: end.flatMap { RFC3339.parse($0) })
+    }
+}

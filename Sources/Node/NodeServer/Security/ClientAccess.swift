@@ -1,0 +1,173 @@
+import BoardRules
+import Logging
+import NIOCore
+import Transport
+import TransportTLS
+import WireFormat
+
+/// Decides what one client's connection may do. Every request passes through `answer` before it reaches the engine.
+final class ClientAccess {
+    private let door: ClientDoor
+    private let channel: any Channel
+    private let address: SocketAddress?
+    /// Nil for plain text.
+    var secured: Secured?
+    private var caller = Caller(nil)
+    private var own = Result<Principal, JobboardError>.failure(JobboardError(.unauthorized, "the access rules have changed"))
+    /// Those for whom this connection, a gateway's, has made requests. Only valid tokens get in, so it is bounded.
+    private var forwarded: [Caller: Principal] = [:]
+    /// A gateway's open requests for callers without `read`, by their numbers.
+    private var restricted: [UInt64: Principal] = [:]
+    private var isCountedAsPlain = false
+
+    private static let everyone = Principal(.unrestricted, salt: nil)
+
+    init(_ door: ClientDoor, _ channel: any Channel) {
+        (self.door, self.channel, address) = (door, channel, channel.remoteAddress)
+    }
+
+    /// Why all requests are refused; nil if the client is known.
+    var refusal: JobboardError? { if case .failure(let error) = own { error } else { nil } }
+
+    /// Identifies the client. Returns how long to delay its refusal, if its address has failed too often.
+    func greet(_ hello: ClientHello) throws(WireError) -> TimeAmount? {
+        caller = try hello.caller()
+        own = Result { () throws(JobboardError) in try identify() }
+        door.clients[ObjectIdentifier(self)] = self
+        guard let refusal else {
+            isCountedAsPlain = secured == nil
+            if isCountedAsPlain { door.security.countPlain(.client, isOpen: true) }
+            return nil
+        }
+        report(secured == nil && !door.security.settings.acceptsPlainClients ? .plain : .unauthorized, refusal.message)
+        return caller.token == nil ? nil : door.failedLogins.add(from: ConnectionAddress(address), at: door.loop.now)
+    }
+
+    func closed() {
+        door.clients[ObjectIdentifier(self)] = nil
+        if isCountedAsPlain { door.security.countPlain(.client, isOpen: false) }
+        isCountedAsPlain = false
+    }
+
+    /// The node whose gateway this is.
+    private var certifiedNode: UInt64? { caller.token == nil ? secured?.nodes.first(where: door.security.members.contains) : nil }
+
+    private func identify() throws(JobboardError) -> Principal {
+        guard secured != nil || door.security.settings.acceptsPlainClients && caller.token == nil else {
+            throw JobboardError(.unauthorized, "this node requires TLS; pass --tls-ca, or configure TLS in the client")
+        }
+        guard let table = door.table else { return Self.everyone }
+        guard let node = certifiedNode, door.security.stillTrusts(secured) else {
+            return try table.principal(of: caller, now: door.now)
+        }
+        return Principal(Grant(principal: "the gateway of node \(node)", roles: .read), salt: nil)
+    }
+
+    /// Closes the connection if any principal that has used it has changed, which also ends its waits and watches. A gateway
+    /// then repeats the requests of its other callers.
+    func review() {
+        let isSame = (try? identify()) == (try? own.get())
+        guard !isSame || forwarded.contains(where: { (try? door.table?.principal(of: $0.key, now: door.now)) != $0.value })
+        else { return }
+        own = .failure(JobboardError(.unavailable, "the access rules have changed"))
+        channel.close(promise: nil)
+    }
+
+    /// How a relay reaches the leader: exactly as secure and as privileged as this connection.
+    var relayDialer: TLSDialer? { secured.map { _ in door.security.dialer(certifiedNode == nil ? .dialAsClient : .dialAsNode) } }
+
+    // MARK: Requests
+
+    /// The answer to a request that must not reach the engine. Otherwise nil, and the request is ready for it.
+    func answer(_ request: inout Request, _ number: UInt64, for forwarding: Caller?) -> Response? {
+        if case .cancel(let other) = request {
+            restricted[other] = nil
+            return nil
+        }
+        let principal: Principal
+        do {
+            principal = try self.principal(for: forwarding)
+        } catch {
+            return Self.refusing(request, error)
+        }
+        if case .read(.caller, _) = request { return .caller(principal.grant) }
+        guard door.table != nil else { return nil }
+        let rule = request.accessRule
+        if let error = principal.grant.refusal(of: rule) {
+            report(.forbidden, error.message)
+            return Self.refusing(request, error)
+        }
+        if rule.roles == .admin { audit(request, rule, principal) }
+        if forwarding != nil, !principal.grant.mayRead { restricted[number] = principal }
+        if case .write(var call, let sending) = request, let key = call.key {
+            call.key = principal.salted(key)
+            request = .write(call, sending)
+        }
+        return nil
+    }
+
+    /// What the client gets to see of the engine's answer.
+    func visible(_ response: Response, _ number: UInt64) -> Response {
+        if case .status(var status) = response {
+            status.security = door.security.status
+            status.budgets.append(door.reading)
+            return .status(status)
+        }
+        // The client chooses the numbers, so they can only take more away, and only from a client that may read anyway.
+        switch own {
+        case .success(let principal):
+            return (restricted.isEmpty ? principal : restricted.removeValue(forKey: number) ?? principal).grant.redacted(response)
+        case .failure(var error):
+            error.outcome = .unknown
+            return .failed(error)
+        }
+    }
+
+    private func principal(for forwarding: Caller?) throws(JobboardError) -> Principal {
+        guard let forwarding, let table = door.table else { return try own.get() }
+        if let refusal { throw JobboardError(refusal.code, "the node refuses the gateway itself: \(refusal.message)") }
+        if let known = forwarded[forwarding] { return known }
+        if let error = try own.get().grant.refusal(of: AccessRule("act as a gateway", .read, .cluster)) {
+            report(.forbidden, error.message)
+            throw error
+        }
+        do throws(JobboardError) {
+            guard secured != nil else { throw JobboardError(.unauthorized, "a gateway must use TLS") }
+            let principal = try table.principal(of: forwarding, now: door.now)
+            forwarded[forwarding] = principal
+            return principal
+        } catch {
+            report(.unauthorized, error.message)
+            throw error
+        }
+    }
+
+    private static func refusing(_ request: Request, _ refusal: JobboardError) -> Response {
+        var error = refusal
+        // An earlier copy may have been applied.
+        if case .write(_, let sending) = request, sending.isRepeated { error.outcome = .unknown }
+        return .failed(error)
+    }
+
+    // MARK: Logs
+
+    func report(_ kind: SecurityStatus.Refusal, _ reason: String) {
+        door.security.refused(kind)
+        door.strangers.warning(
+            .client, "access refused", [LogKey.address: "\(address?.text ?? "?")", LogKey.reason: "\(reason)"])
+    }
+
+    private func audit(_ request: Request, _ rule: AccessRule, _ principal: Principal) {
+        var metadata: Logger.Metadata = [
+            LogKey.principal: "\(principal.name)", LogKey.action: "\(rule.action)", LogKey.address: "\(address?.text ?? "?")",
+        ]
+        if case .board(let board) = rule.scope { metadata[LogKey.board] = "\(board)" }
+        if case .write(let call, let sending) = request {
+            // No node accepts this copy; the client will send another to the leader.
+            guard sending.term != 0 else { return }
+            metadata[LogKey.job] = call.command.facts.job.map { "\($0)" }
+            if case .startBulk(let want) = call.command { metadata[LogKey.bulk] = "\(want.action.name) \(want.filter)" }
+        }
+        door.logger.notice("administrative request", metadata: metadata)
+    }
+}

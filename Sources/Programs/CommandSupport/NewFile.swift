@@ -1,0 +1,16 @@
+import Glibc
+
+/// Creates files that must not replace anything, such as keys.
+package enum NewFile {
+    /// Nothing is left behind if it fails.
+    package static func write(_ bytes: some Sequence<UInt8>, to path: String, isPrivate: Bool) throws(CommandFailure) {
+        let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, isPrivate ? 0o600 : 0o644)
+        guard file >= 0 else { throw .usage("\(path): \(String(cString: strerror(errno)))") }
+        defer { close(file) }
+        let code = Console.write(Array(bytes), to: file)
+        guard code != 0 || fsync(file) != 0 else { return }
+        let reason = String(cString: strerror(code == 0 ? errno : code))
+        unlink(path)
+        throw .failed("\(path): \(reason)")
+    }
+}

@@ -1,0 +1,41 @@
+import ArgumentParser
+import CommandSupport
+import Glibc
+import NodeServer
+
+/// The option `--access-file`, and changes to that file.
+struct AccessFileOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The access file.", valueName: "file", variable: "JOBBOARD_ACCESS_FILE"), completion: .file())
+    var accessFile: String
+
+    func read() throws -> AccessFile {
+        try AccessFile(try TextFile.read(accessFile, limit: AccessFile.mostBytes), path: accessFile)
+    }
+
+    /// Replaces the file at once, so that a node never reads half of it. Its owner and mode stay.
+    func change<Answer>(creating: Bool = false, _ body: (inout AccessFile) throws -> Answer) throws -> Answer {
+        let resolved = realpath(accessFile, nil)
+        defer { free(resolved) }
+        let path = resolved.map { String(cString: $0) } ?? accessFile
+        let folder = open(path.lastIndex(of: "/").map { String(path[...$0]) } ?? ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard folder >= 0 else { throw failure }
+        defer { close(folder) }
+        // Otherwise one of two commands at the same time could undo a revocation.
+        guard flock(folder, LOCK_EX) == 0 else { throw failure }
+        var old = stat()
+        let exists = stat(path, &old) == 0
+        var file = try exists || !creating ? read() : AccessFile()
+        let answer = try body(&file)
+        try file.check()
+        let (text, draft) = (file.text, "\(path).new-\(getpid())")
+        guard text.count <= AccessFile.mostBytes else { throw CommandFailure.usage("\(accessFile): would exceed 1 MiB") }
+        try NewFile.write(text, to: draft, isPrivate: true)
+        defer { unlink(draft) }
+        guard !exists || chown(draft, old.st_uid, old.st_gid) == 0 && chmod(draft, old.st_mode & 0o777) == 0,
+            rename(draft, path) == 0, fsync(folder) == 0
+        else { throw failure }
+        return answer
+    }
+
+    private var failure: CommandFailure { .usage("\(accessFile): \(String(cString: strerror(errno)))") }
+}

@@ -1,0 +1,222 @@
+import json
+import re
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from jobboard.testing import _free_ports
+from secure import wait_for
+
+# The roles besides admin that may use each operation. Other tests cover login and logout.
+OPEN = "isLive isHealthy isReady getDocument explainError getConsole getConsoleFile logOut"
+ROLES = {
+    "read post work": "getCaller getVersion",
+    "read work": "getJob findJob getOwner explainClaim",
+    "post": "postJobs",
+    "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
+    "closeSession registerEntity",
+    "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listBulk getBulk "
+    "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics",
+    "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk",
+}
+NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
+UUID = "0192f0c1-0000-7000-8000-000000000001"
+PATH = {
+    "board": "matrix",
+    "id": UUID,
+    "token": "0" * 32,
+    "operation": "1",
+    "code": "forbidden",
+    "kind": "k",
+    "name": "n",
+    "file": "x",
+}
+BODIES = {
+    "postJobs": {"name": "a"},
+    "trashJob": {"who": "w", "fence": 1},
+    "setJob": {"priority": "LOW"},
+    "setBoard": {"reset": True},
+    "releaseJob": {"reason": "r"},
+    "pauseBoard": {},
+    "resumeBoard": {},
+    "startBulk": {"action": "purge", "filter": ""},
+    "claimFromBoards": {"who": "w", "boards": [{"board": "matrix"}]},
+    "finishJobs": {"who": "w", "jobs": [{"board": "matrix", "uuid": UUID, "fence": 1, "action": "consume"}]},
+    "registerEntity": {"session": PATH["token"]},
+}
+
+
+def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster):
+    allowed = {operation: roles.split() for roles, operations in ROLES.items() for operation in operations.split()}
+    tokens = {role: cluster.token(role, "--roles", role) for role in ("read", "post", "work")} | {"admin": cluster.admin}
+    elsewhere = cluster.known_token("elsewhere", "--roles", "admin", "--boards", "other")
+    # Reads name a job that a worker may see. Writes name one that doesn't exist, so that they change nothing.
+    held = cluster.ask("/v1/boards/matrix/jobs", cluster.admin, {"name": "a"}).json["uuid"]
+    cluster.ask(f"/v1/boards/matrix/jobs/{held}/claim", cluster.admin, {"who": "w", "lease_ms": 600_000})
+    paths = cluster.ask("/openapi.json").json["paths"]
+    routes = [(path, method, route) for path, methods in paths.items() for method, route in methods.items()]
+    assert {route["operationId"] for *_, route in routes} == {*allowed, *OPEN.split(), "logIn"}
+    for path, method, route in routes:
+        operation = route["operationId"]
+        body = BODIES.get(operation, {"who": "w"}) if "requestBody" in route else None
+
+        def refusal(token, path=path, method=method, body=body):
+            url = path.format(**PATH | ({"id": held} if method == "get" else {}))
+            response = cluster.ask(url, token, body, method=method.upper(), node=2)
+            assert response.status != 400 and response.status < 500, (path, response.text)
+            return response.status if response.status in (401, 403) else None
+
+        if operation in OPEN.split():
+            assert refusal(None) is None, operation
+        elif operation != "logIn":
+            assert refusal(None) == refusal("wrong") == 401, operation
+            assert refusal(elsewhere) == (None if operation in NO_BOARD else 403), operation
+            for role, token in tokens.items():
+                assert refusal(token) == (None if role in [*allowed[operation], "admin"] else 403), (operation, role)
+
+
+def test_posters_and_workers_see_only_their_own(cluster):
+    cluster.token("shop", "--roles", "post", "--boards", "mail")
+    cluster.known_token("mailer", "--roles", "work", "--boards", "mail", "--who-prefix", "mailer-")
+    shop, mailer, admin = ([*cluster.acting(name), "--board", "mail"] for name in ("shop", "mailer", "admin"))
+    job = cluster.run("post", "a", "--key", "k", "--details", '"private"', "-o", "id", *admin).strip()
+    duplicate = cluster.run("post", "a", "--key", "k", *shop)
+    assert job in duplicate and "private" not in duplicate
+    assert "does not hold" in cluster.run("show", job, *mailer, status=6)
+    assert "without a fence" in cluster.run("trash", job, "--who", "mailer-1", *mailer, status=6)
+    assert 'must start with "mailer-"' in cluster.run("claim", job, "--who", "other", *mailer, status=6)
+    cluster.run("claim", job, "--who", "mailer-1", *mailer)
+    assert "private" in cluster.run("show", job, *mailer)
+    # The gateway's own role, read, must not show through.
+    token = (cluster.folder / "shop.token").read_text()
+    assert cluster.ask("/v1/boards/mail/jobs", token, {"name": "a", "key": "k"}).json["details"] is None
+
+
+def test_a_request_for_several_boards_is_refused_as_a_whole(cluster):
+    token = cluster.known_token("half", "--roles", "work", "--boards", "one")
+    cluster.ask("/v1/boards/one/jobs", cluster.admin, {"name": "a"})
+    assert cluster.ask("/v1/claim", token, {"who": "w", "boards": [{"board": "one"}, {"board": "two"}]}).status == 403
+    assert cluster.ask("/v1/boards/one/count?state=CLAIMED", cluster.admin).json["count"] == 0
+
+
+def test_idempotency_keys_belong_to_their_principal_and_survive_a_new_token(cluster):
+    def post(token):
+        return cluster.ask("/v1/boards/keys/jobs", token, {"name": "a"}, headers={"Idempotency-Key": "k"}).json["uuid"]
+
+    first, other = (post(cluster.known_token(name, "--roles", "post")) for name in ("first", "other"))
+    old = json.loads(cluster.run("tokens", "list", "--access-file", "access.json", "-o", "json"))
+    new = cluster.known_token("first")
+    cluster.revoke("first", "--id", next(row["id"] for row in old if row["name"] == "first"))
+    assert first != other and post(new) == first
+    assert first in cluster.run("post", "a", "--board", "keys", "--idempotency-key", "k", *cluster.acting("first"))
+
+
+def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
+    token = cluster.known_token("leaver", "--roles", "read,work")
+    options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+
+    def parked():
+        return sum(cluster.status(node)["budgets"]["parked_requests"]["used"] for node in (1, 2, 3))
+
+    before, refused = parked(), sum(cluster.status(node)["security"]["refused"]["unauthorized"] for node in (1, 2, 3))
+    watch = cluster.spawn("watch", "--board", "left", *cluster.acting("leaver"), **options)
+    claim = cluster.spawn(
+        "claim", "--next", "--wait", "60s", "--who", "w", "--board", "left", *cluster.acting("leaver"), **options
+    )
+    stream = cluster.open("/v1/events", token, headers={"Accept": "text/event-stream"}).getresponse()
+    poll = cluster.open("/v1/boards/left/claim", token, {"who": "w", "wait_ms": 30_000})
+    bystander = cluster.open("/v1/boards/stays/claim", cluster.admin, {"who": "w", "wait_ms": 30_000})
+    wait_for(lambda: parked() >= before + 4)
+    cluster.revoke("leaver")
+    assert "revoked" in watch.communicate(timeout=20)[0] and watch.returncode == 6
+    # An earlier copy of the claim may have been applied, for all the client knows.
+    assert "revoked" in claim.communicate(timeout=20)[0] and claim.returncode == 8
+    assert poll.getresponse().status == 401
+    stream.read()
+    for board in ("left", "stays"):
+        cluster.ask(f"/v1/boards/{board}/jobs", cluster.admin, {"name": "a"})
+    assert len(json.load(bystander.getresponse())["jobs"]) == 1
+    assert cluster.ask("/v1/boards/left/count?state=UNCLAIMED", cluster.admin).json["count"] == 1
+    assert sum(cluster.status(node)["security"]["refused"]["unauthorized"] for node in (1, 2, 3)) >= refused + 3
+
+
+def test_a_token_expires_on_an_open_connection(cluster):
+    cluster.known_token("brief", "--roles", "read", "--valid-for", "8s")
+    assert "expired at" in cluster.run("watch", *cluster.acting("brief"), status=6)
+
+
+def test_wrong_tokens_are_slowed_down_and_lock_out_no_valid_one(cluster):
+    def ask(token):
+        start = time.monotonic()
+        return cluster.ask("/v1/whoami", token, node=3).status, time.monotonic() - start
+
+    with ThreadPoolExecutor(8) as threads:
+        statuses, times = zip(*threads.map(ask, [f"wrong-{number}" for number in range(45)]), strict=True)
+    assert set(statuses) == {401} and max(times) >= 0.5 and ask(cluster.admin)[0] == 200
+    assert re.search(r'refused_total{.*budget="http_failed_logins"} [1-9]', cluster.ask("/metrics", cluster.admin, node=3).text)
+
+
+def test_the_login_cookie_changes_things_only_from_the_console(cluster):
+    assert cluster.ask("/v1/login", body={"token": "wrong"}).status == 401
+    cookie, *attributes = cluster.ask("/v1/login", body={"token": cluster.admin}).headers["Set-Cookie"].split("; ")
+    assert {"HttpOnly", "Secure", "SameSite=Strict"} <= set(attributes)
+    assert cluster.ask("/v1/whoami", headers={"Cookie": f"a=b; {cookie}"}).json["principal"] == "admin"
+    own = f"https://127.0.0.1:{cluster.nodes[0]['http_port']}"
+    cases = [({}, 403), ({"Sec-Fetch-Site": "same-site"}, 403), ({"Sec-Fetch-Site": "same-origin"}, 201), ({"Origin": own}, 201)]
+    for fields, status in cases:
+        assert cluster.ask("/v1/boards/c/jobs", body={"name": "a"}, headers={"Cookie": cookie, **fields}).status == status
+
+
+def test_work_passes_its_credentials_on(cluster):
+    cluster.known_token("chain", "--roles", "post,work", "--boards", "chain")
+    options = ["--config", "cluster.json", "--token-file", "chain.token", "--board", "chain"]
+    cluster.run("post", "first", *options)
+    script = "cd / && /proc/$PPID/exe post second -o id"
+    cluster.run("work", "--who", "w", "--name", "first", "--until-idle", "1s", *options, "--", "sh", "-c", script)
+    assert [job["name"] for job in cluster.ask("/v1/boards/chain/jobs", cluster.admin).json["jobs"]] == ["second"]
+
+
+def test_a_standalone_gateway_passes_its_callers_on(cluster):
+    (port,) = _free_ports(1)
+    poster = cluster.known_token("poster", "--roles", "post")
+    cluster.run("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
+    options = ["gateway", "--port", port, "--tls-cert", "pki/gateway.pem", "--tls-key", "pki/gateway.key"]
+    assert "act as a gateway" in cluster.run(*options, *cluster.acting("poster"), status=6)
+    cluster.processes["gateway"] = gateway = cluster.spawn(*options, *cluster.acting("admin"), stderr=subprocess.PIPE)
+    assert any("HTTP ready" in line for line in gateway.stderr)
+    assert cluster.ask("/v1/boards/g/jobs", poster, {"name": "a"}, port=port).status == 201
+    assert [cluster.ask("/v1/boards/g/pause", token, {}, port=port).status for token in (poster, None)] == [403, 401]
+
+
+def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
+    cluster.ask("/v1/boards/audited/set", cluster.admin, {"reset": True})
+    wait_for(lambda: re.search("administrative request.*audited.*principal=admin", "".join(map(cluster.log, (1, 2, 3)))))
+    assert "jbt_" not in "".join(map(cluster.log, (1, 2, 3))) + (cluster.folder / "access.json").read_text()
+    assert cluster.admin not in cluster.run("status", "--tls-ca", "pki/ca.pem", "--token-file", cluster.admin, status=2)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "cause"),
+    [
+        (["new"], "--roles is required"),
+        (["new", "--roles", "write"], "unknown role 'write'"),
+        (["a b", "--roles", "read"], "the name must be"),
+        (["new", "--roles", "read", "--boards", ""], "list 1 to 1024 boards"),
+        (["admin", "--roles", "read"], "exists with other roles"),
+        (["new", "--roles", "read", "--file", "admin.token"], "File exists"),
+    ],
+)
+def test_a_refused_addition_changes_nothing(cluster, arguments, cause):
+    before = (cluster.folder / "access.json").read_bytes()
+    assert cause in cluster.run("tokens", "add", *arguments, "--access-file", "access.json", status=2)
+    assert (cluster.folder / "access.json").read_bytes() == before
+
+
+def test_a_bad_access_file_leaves_the_old_one_in_force(cluster):
+    path = cluster.folder / "access.json"
+    good = path.read_text()
+    path.write_text(good[:-10])
+    wait_for(lambda: "can't reload the access file" in cluster.log())
+    assert [cluster.ask("/v1/boards", token).status for token in (cluster.admin, None)] == [200, 401]
+    path.write_text(good)

@@ -1,0 +1,85 @@
+import BoardRules
+import Testing
+import WireFormat
+
+/// Every kind of request that `Dice` makes, which is every kind that has an encoding, against every role.
+@Suite struct AccessRuleTests {
+    /// The roles besides admin that may make a request, and whether a principal that is limited to another board may.
+    private static let expected: [String: (roles: AccessRoles, elsewhere: Bool)] = [
+        (AccessRoles.all, true, "session cancel caller openSession closeSession"),
+        (.work, true, "heartbeat openOwningSession closeOwningSession"),
+        (.post, false, "post"),
+        (.work, false, "claim claimNext extend abandon consume trash register"),
+        ([.read, .work], false, "job explainClaim waitForClaimable"),
+        (.read, false, "owner jobs count boards board sessions entities status digest history explain watch waitForEnd"),
+        (.read, false, "bulkOperations bulkPreview"),
+        ([], false, "restore purge set release pause resume configure startBulk cancelBulk stepBulk expireSession"),
+        ([], false, "transferLeadership"),
+    ].reduce(into: [:]) { all, row in for kind in row.2.split(separator: " ") { all[String(kind)] = (row.0, row.1) } }
+
+    private func kind(of request: Request) -> String {
+        let text =
+            switch request {
+            case .write(let call, _): "\(call.command)"
+            case .read(let query, _): "\(query)"
+            default: "\(request)"
+            }
+        return String(text.prefix { $0 != "(" })
+    }
+
+    private var requests: [Request] {
+        var dice = Dice(seed: 1)
+        return (0..<20).flatMap { _ in dice.requests() }
+    }
+
+    @Test func `each request with each role, and with a token for another board`() throws {
+        #expect(Set(requests.map(kind)) == Set(Self.expected.keys))
+        for request in requests {
+            var (roles, elsewhere) = try #require(Self.expected[kind(of: request)])
+            if case .write(let call, _) = request {
+                if case .trash(let claim, _) = call.command, claim.fence == nil { roles = [] }
+                if case .register(let entity, _) = call.command { elsewhere = entity.board == nil }
+            }
+            for role in [AccessRoles.read, .post, .work, .admin] {
+                let (isAllowed, rule) = (role == .admin || roles.contains(role), request.accessRule)
+                var grant = Grant(principal: "p", roles: role)
+                #expect((grant.refusal(of: rule) == nil) == isAllowed, "\(kind(of: request)) as \(role.names)")
+                grant.boards = ["a board that no request names"]
+                #expect((grant.refusal(of: rule) == nil) == (isAllowed && elsewhere), "\(kind(of: request)) elsewhere")
+                guard case .board(let board) = rule.scope else { continue }
+                grant.boards = [board]
+                #expect((grant.refusal(of: rule) == nil) == isAllowed, "\(kind(of: request)) on its board")
+            }
+            #expect(Grant(principal: "p", roles: []).refusal(of: request.accessRule)?.code == .forbidden)
+        }
+    }
+
+    @Test func `the rule's board is the command's, and every owner's name is checked`() {
+        let grant = Grant(principal: "p", roles: .work, whoPrefix: "a prefix that no name has")
+        for case .write(let call, let sending) in requests {
+            let (rule, facts) = (Request.write(call, sending).accessRule, call.command.facts)
+            if let board = facts.board { #expect(rule.scope == .board(board)) }
+            if facts.who != nil { #expect(grant.refusal(of: rule) != nil, "\(call.command)") }
+        }
+    }
+
+    @Test func `a caller travels in the envelope, and a receiver that can't check it refuses the request`() throws {
+        for caller in [Caller(nil), Caller(try JobboardToken("secret"))] {
+            var frame: [UInt8] = []
+            ClientCodec.append(.read(.status, fresh: false), number: 5, for: caller, to: &frame)
+            try frame.dropFirst(Framing.prefixLength).withUnsafeBytes { body in
+                var read: Caller?
+                #expect(try ClientCodec.decodeRequest(body, caller: &read).number == 5)
+                #expect(read == caller)
+                #expect(throws: WireError.newer("a request on behalf of another caller")) { try ClientCodec.decodeRequest(body) }
+            }
+        }
+    }
+
+    @Test func `a token is never printed`() throws {
+        var text = ""
+        let token = try JobboardToken(" secret\n")
+        dump(Caller(token), to: &text)
+        #expect(!"\(token) \([token]) \(text)".contains("secret"))
+    }
+}
