@@ -70,7 +70,8 @@ import Testing
             for argument in command.arguments where argument.kind != "flag" && argument.valueName != "command" {
                 let typed = command.words + [argument.longName.map { "--\($0)=?" } ?? "?"]
                 do {
-                    _ = try RootCommand.parseAsRoot(typed)
+                    // Parsing from the root would describe all commands each time.
+                    _ = try CommandWords(typed, of: RootCommand.self).command.parseAsRoot(Array(typed.suffix(1)))
                 } catch {
                     let message = CommandFailure(error).message
                     guard message.contains("is invalid for") else { continue }

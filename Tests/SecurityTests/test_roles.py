@@ -35,6 +35,7 @@ PATH = {
 BODIES = {
     "postJobs": {"name": "a"},
     "trashJob": {"who": "w", "fence": 1},
+    "openSession": {"who": "w", "ttl_ms": 1000},
     "setJob": {"priority": "LOW"},
     "setBoard": {"reset": True},
     "releaseJob": {"reason": "r"},
