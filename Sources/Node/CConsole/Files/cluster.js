@@ -51,7 +51,7 @@ export const HealthBanner = ({ state }) => (state.text
 
 // MARK: Another node
 
-const consoleOf = (node) => (node.http_address && node.http_address !== location.host ? `http://${node.http_address}/` : null);
+const consoleOf = (node) => (node.http_address && node.http_address !== location.host ? `${location.protocol}//${node.http_address}/` : null);
 
 /** The first of the other nodes that answers. Its answer can't be read from here, and need not be. */
 const findOther = (signal) => Promise.any(known.nodes.filter(consoleOf).map(async (node) => {
