@@ -1,8 +1,8 @@
 // The frame around all pages: the strip that says how the cluster stands, navigation, keys.
 import { render, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { allBoards, go, isPaused, known, lostSince, settings, useCell, useData, useRoute } from './data.js';
+import { allBoards, ask, caller, get, go, isLoggedIn, isPaused, known, loginReason, lostSince, settings, useCell, useData, useRoute } from './data.js';
 import { commandLine, count, html, precise } from './format.js';
-import { Command, Dialogs, Empty, Field, Icon, Notes, copyWithNote, isDialogOpen, openDialog, options } from './ui.js';
+import { Command, Dialogs, Empty, Field, Icon, Notes, Problem, copyWithNote, isDialogOpen, note, openDialog, options } from './ui.js';
 import { Cluster, HealthBanner, LostBanner, health, leaderOf } from './cluster.js';
 import { Boards, Overview } from './overview.js';
 import { Jobs, isNewestFirst } from './jobs.js';
@@ -97,6 +97,76 @@ function useKeys(route) {
   }, []);
 }
 
+// MARK: Login. The page reloads when the caller changes, so that none of the previous caller's data remains.
+
+const logOut = () => ask('v1/logout', { method: 'POST' }).then(() => location.reload(), (error) => note(error.message, { isBad: true }));
+
+async function logIn(token) {
+  const { principal } = JSON.parse(await ask('v1/login', { method: 'POST', body: JSON.stringify({ token }) }));
+  const kept = await get('v1/whoami').catch((error) => { if (error.code !== 'unauthorized') throw error; });
+  if (kept?.principal !== principal) throw new Error('The browser did not keep the login cookie. Allow cookies, and use https.');
+  location.reload();
+}
+
+function Login({ reason }) {
+  const [error, setError] = useState(null);
+  const [isBusy, setBusy] = useState(false);
+  const field = useRef(null);
+  const allowsAnonymous = useData('anonymous', 0, () => ask('v1/whoami', { credentials: 'omit' })).data;
+  useEffect(() => {
+    document.title = 'Log in · jobboard';
+    field.current?.focus();
+  }, []);
+  async function submit(event) {
+    event.preventDefault();
+    setError(null);
+    setBusy(true);
+    await logIn(field.current.value.trim()).catch(setError);
+    field.current.value = '';
+    field.current.focus();
+    setBusy(false);
+  }
+  return html`
+    <main class="login">
+      <form class="panel sheet" method="post" onSubmit=${submit}>
+        <h1>Log in to jobboard</h1>
+        ${isLoggedIn() && html`<p role="status">You were logged out: ${reason}</p>`}
+        ${isSecureContext ? html`
+          <input hidden autocomplete="username" value="jobboard" />
+          <label class="field"><span>Token</span>
+            <input ref=${field} type="password" name="password" autocomplete="current-password" required /></label>
+          ${error && html`<${Problem} error=${error} />`}
+          <button class="main" disabled=${isBusy}>Log in</button>
+          <p class="muted">An operator creates tokens with <code>jobboard tokens add</code>.</p>` : html`
+          <p>Login needs https, because this connection would expose your token.
+            ${' '}<a href=${location.href.replace('http:', 'https:')}>Open this page with https</a></p>`}
+        ${allowsAnonymous && html`<button type="button" onClick=${logOut}>Continue without logging in</button>`}
+      </form>
+    </main>
+    <${Notes} />`;
+}
+
+const Account = () => (isLoggedIn()
+  ? html`<b class="principal" title="${caller.principal}: ${caller.roles.join(', ')}">${caller.principal}</b>
+    <button class="quiet" onClick=${logOut}>Log out</button>`
+  : caller.principal && html`<button class="quiet" onClick=${() => loginReason.set('')}>Log in</button>`);
+
+/** Follows who the caller is: another tab may log in, and an operator may change the roles. */
+function Identified() {
+  const first = useRef(null);
+  const { data, error } = useData('v1/whoami', first.current?.principal === null ? null : 5);
+  first.current ??= data;
+  Object.assign(caller, first.current);
+  useEffect(() => { if (JSON.stringify(data) !== JSON.stringify(first.current)) location.reload(); }, [data]);
+  return (data || error) && html`<${App} key=${Boolean(data)} />`;
+}
+
+/** The form replaces everything else, which ends all polling and streams. */
+function Root() {
+  const reason = useCell(loginReason);
+  return reason === null ? html`<${Identified} />` : html`<${Login} reason=${reason} />`;
+}
+
 // MARK: The frame
 
 function Navigation({ page }) {
@@ -129,6 +199,7 @@ function Strip({ nodes, commit, state, page }) {
         title=${paused ? 'Live updates are off (p)' : 'Live updates are on (p)'}>
         <span aria-hidden="true">${paused ? '‖' : '●'}</span> ${paused ? 'Stopped' : 'Live'}</button>
       <button class="quiet" aria-label="Keys and settings" title="Keys and settings (?)" onClick=${openHelp}>?</button>
+      <${Account} />
     </header>`;
 }
 
@@ -166,4 +237,4 @@ function App() {
 }
 
 applyTheme();
-render(html`<${App} />`, document.getElementById('app'));
+render(html`<${Root} />`, document.getElementById('app'));

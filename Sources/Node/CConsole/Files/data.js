@@ -39,6 +39,11 @@ export const lostSince = cell(null);
 export const isPaused = cell(false);
 /** The nodes of the cluster with their addresses, as last heard. */
 export const known = { nodes: [] };
+/** The answer of `v1/whoami`. Until there is one, the page assumes that everything is allowed. */
+export const caller = { principal: null, roles: ['read'] };
+export const isLoggedIn = () => ![null, 'anonymous'].includes(caller.principal);
+/** Why the login form is shown; null while it isn't. */
+export const loginReason = cell(null);
 
 // MARK: Requests
 
@@ -59,6 +64,13 @@ class Refusal extends Error {
   }
 }
 
+/** The error for a failed response. Missing or invalid credentials also bring up the login form. */
+export function refusalOf(response, text) {
+  const refusal = Refusal.of(response, text);
+  if (refusal.code === 'unauthorized' && loginReason.value === null) loginReason.set(refusal.message);
+  return refusal;
+}
+
 /** How far the cluster's clock is ahead of this one, in ms. The header field has whole seconds. */
 let clockOffset = 0;
 
@@ -69,12 +81,12 @@ export const now = () => Date.now() + clockOffset;
 const answerTime = 15000;
 
 /** Sends a request to a path such as `v1/boards`, and gives the text of the answer. */
-async function ask(path, { method, body, signal } = {}) {
+export async function ask(path, { method, body, signal, credentials } = {}) {
   const signals = [AbortSignal.timeout(answerTime), ...(signal ? [signal] : [])];
   const headers = { Accept: 'application/json', ...(body && { 'Content-Type': 'application/json' }) };
   let response, text;
   try {
-    response = await fetch(path, { method, headers, signal: AbortSignal.any(signals), cache: 'no-store', body });
+    response = await fetch(path, { method, headers, signal: AbortSignal.any(signals), cache: 'no-store', body, credentials });
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
@@ -84,7 +96,7 @@ async function ask(path, { method, body, signal } = {}) {
   const offset = Date.parse(response.headers.get('Date')) + 500 - Date.now();
   if (!Number.isNaN(offset)) clockOffset = Math.abs(offset) < 1500 ? 0 : offset;
   lostSince.set(null);
-  if (!response.ok) throw Refusal.of(response, text);
+  if (!response.ok) throw refusalOf(response, text);
   return text;
 }
 

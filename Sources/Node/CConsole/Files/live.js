@@ -4,7 +4,7 @@
 // holds a lock reads it and tells the others. Where there are no locks (pages that came by plain HTTP from another machine), views
 // learn of changes when they next ask.
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, isPaused } from './data.js';
+import { address, boardPath, isPaused, refusalOf } from './data.js';
 
 /** @typedef {{board: ?string, job: ?string}} Wish whose events are wanted */
 
@@ -97,7 +97,7 @@ async function read({ board, job }, signal) {
   for (let failures = 0; !signal.aborted; failures += 1) {
     try {
       const response = await fetch(path, { headers: { Accept: 'application/x-ndjson' }, signal });
-      if (!response.ok) throw new Error(response.status);
+      if (!response.ok) throw refusalOf(response, await response.text());
       failures = 0;
       // What happened before the stream began is in no event of it.
       tell(null);
