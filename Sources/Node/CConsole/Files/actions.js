@@ -1,6 +1,6 @@
 // What people can do from here. Each action is one request that a program could send as well, and one command.
 import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, exactly, now, post, settings, useData } from './data.js';
+import { address, boardPath, caller, exactly, now, post, settings, useData } from './data.js';
 import { commandLine, count, escaped, html, milliseconds, plural, wholeNumber, words } from './format.js';
 import { Command, Field, Problem, note, openDialog, options } from './ui.js';
 
@@ -230,6 +230,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
     commandLine(['bulk', action.bulk.action, counted], { ...(isChange && action.options(null, form)), ...rest(form), board })).join(' &&\n');
   const send = async (form) => {
     for (const board of affected) await post(`${boardPath(board)}/bulk`, { ...body(form), ...rest(form), filter: counted });
+    if (caller.boards) note('Started. Its progress is visible only with access to all boards.');
     changed();
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
@@ -251,7 +252,7 @@ const shownAfterwards = 60000;
 
 /** The operations on all matching jobs that run on a board or on all, or have just ended; `ended` is told which. */
 export function Operations({ board, ended }) {
-  const answer = useData(address('v1/bulk', { board, fresh: false }), 2);
+  const answer = useData(!caller.boards && address('v1/bulk', { board, fresh: false }), 2);
   const operations = (answer.data?.operations ?? []).filter((one) => !one.ended_on || now() - Date.parse(one.ended_on) < shownAfterwards);
   const over = operations.filter((one) => one.ended_on).map((one) => one.id).join();
   useEffect(() => ended(over), [over]);
@@ -303,7 +304,7 @@ export const openPost = (from = {}) => openDialog('Post a job', Form, {
   label: 'Post',
   fields: [
     { name: 'name', label: 'Name', initial: from.name, check: checkName },
-    { name: 'board', label: 'Board', initial: from.board ?? 'default', check: checkBoard },
+    { name: 'board', label: 'Board', initial: from.board ?? caller.boards?.[0] ?? 'default', check: checkBoard },
     {
       name: 'details', label: 'Details', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON,
       initial: from.details === null ? '' : escaped(JSON.stringify(from.details)), input: { rows: 5, spellcheck: false },

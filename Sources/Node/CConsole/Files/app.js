@@ -1,6 +1,6 @@
 // The frame around all pages: the strip that says how the cluster stands, navigation, keys.
 import { render, useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { allBoards, ask, caller, get, go, isLoggedIn, isPaused, known, loginReason, lostSince, settings, useCell, useData, useRoute } from './data.js';
+import { allBoards, ask, caller, get, go, isLoggedIn, isPaused, known, loginReason, lostSince, seesCluster, settings, useCell, useData, useRoute } from './data.js';
 import { commandLine, count, html, precise } from './format.js';
 import { Command, Dialogs, Empty, Field, Icon, Notes, Problem, copyWithNote, isDialogOpen, note, openDialog, options } from './ui.js';
 import { Cluster, HealthBanner, LostBanner, health, leaderOf } from './cluster.js';
@@ -189,7 +189,7 @@ function Strip({ nodes, commit, state, page }) {
   return html`
     <header>
       <a class="name" href="#/overview">${nodes?.find((node) => node.status)?.status.cluster ?? 'jobboard'}</a>
-      <a class="lamp ${state.level}" href="#/cluster"><i aria-hidden="true" />${state.word}</a>
+      ${state.word && html`<a class="lamp ${state.level}" href="#/cluster"><i aria-hidden="true" />${state.word}</a>`}
       <${Navigation} page=${page} />
       <span class="facts muted">
         ${leader && html`<span>leader <b>${leader.node}</b></span><span>term ${count(leader.status.term)}</span>`}
@@ -203,10 +203,29 @@ function Strip({ nodes, commit, state, page }) {
     </header>`;
 }
 
+/** What each page leaves out for a caller that is limited to boards. */
+const omissions = {
+  overview: 'Charts, the latest failures and the cluster\'s health need access to all boards.', boards: 'Other boards are not listed.',
+  workers: 'Heartbeats need access to all boards, so "Last seen" counts only claims.', events: 'Events are shown for one board at a time.',
+};
+
+const Limits = ({ page }) => html`
+  <p class="muted limits">${caller.principal} is limited to ${caller.boards.length > 5 ? `${count(caller.boards.length)} boards` : caller.boards.join(', ')}.
+    ${' '}${omissions[page]}</p>`;
+
+const NoRead = () => html`
+  <h1 class="unseen">No access</h1>
+  <${Empty} title="${caller.principal} may not read">
+    <p>The console needs the role <code>read</code> or <code>admin</code>. Log in with a token that has one of them.</p><//>`;
+
 function App() {
   const route = useRoute();
+  if (route.page === 'events' && caller.boards) route.query.board ||= caller.boards[0];
+  const mayRead = caller.roles.includes('read');
+  // The other pages' commands involve all boards.
+  const hasCommand = seesCluster() || (mayRead && ['jobs', 'events'].includes(route.page) && route.query.board !== allBoards);
   const since = useCell(lostSince);
-  const cluster = useData('v1/cluster/nodes', 2).data;
+  const cluster = useData(seesCluster() && 'v1/cluster/nodes', 2).data;
   const nodes = cluster?.nodes;
   const main = useRef(null);
   useKeys(route);
@@ -227,10 +246,11 @@ function App() {
     <${LostBanner} />
     <${HealthBanner} state=${state} />
     <main id="main" tabindex="-1" ref=${main} class=${since === null ? '' : 'old'}>
-      ${isJob ? html`<${Job} key=${place} board=${route.rest[0]} id=${route.rest[1]} />`
+      ${mayRead && caller.boards && html`<${Limits} page=${route.page} />`}
+      ${!mayRead ? html`<${NoRead} />` : isJob ? html`<${Job} key=${place} board=${route.rest[0]} id=${route.rest[1]} />`
         : page ? html`<${page.view} key=${page.id} query=${route.query} cluster=${cluster} state=${state} />`
         : html`<${Empty} title="Page not found"><p><a href="#/overview">Overview</a></p><//>`}
-      <footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>
+      ${hasCommand && html`<footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>`}
     </main>
     <${Notes} />
     <${Dialogs} />`;

@@ -1,9 +1,9 @@
 // How the cluster stands: in the strip above all pages, as a banner where something is wrong, and node by node on a page of its own.
 // And the way to another node when the one that served the page is gone.
 import { useEffect, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { known, lostSince, useCell, useRecent } from './data.js';
+import { caller, known, lostSince, seesCluster, useCell, useRecent } from './data.js';
 import { bytes, clock, count, html, plural, precise } from './format.js';
-import { Facts, Skeleton } from './ui.js';
+import { Empty, Facts, Skeleton } from './ui.js';
 import { Chart } from './charts.js';
 
 /** The node that leads, as far as it says so itself. Two may, for a moment: the newer term counts. */
@@ -16,6 +16,7 @@ export const leaderOf = (nodes) =>
  */
 export function health(nodes, since) {
   if (since !== null) return { level: 'bad', word: 'Disconnected' };
+  if (!seesCluster()) return { level: 'good', word: '' };
   if (!nodes) return { level: 'warning', word: 'Connecting' };
   const working = nodes.filter((node) => node.status && node.status.role !== 'repairing');
   const leader = leaderOf(nodes);
@@ -96,7 +97,7 @@ export function LostBanner() {
     <div class="banner bad" role="alert">
       <p>
         <b>This node has not responded since ${clock(since)}.</b> The data below is from that time.
-        ${' '}${!other ? 'Looking for another node…'
+        ${' '}${!other ? seesCluster() && 'Looking for another node…'
           : seconds === null ? html`<a href=${address}>Continue on node ${other.node}</a>`
           : html`Node ${other.node} is responding; switching to it in ${seconds} s.`}
       </p>
@@ -169,6 +170,10 @@ const Changes = ({ changes }) => html`
 
 export function Cluster({ cluster }) {
   const recent = useRecent();
+  if (caller.boards) {
+    return html`<h1>Cluster</h1>
+      <${Empty} title="The cluster's status is not available"><p>It needs access to all boards.</p><//>`;
+  }
   if (!cluster) return html`<h1>Cluster</h1><${Skeleton} />`;
   const { nodes } = cluster;
   const leader = leaderOf(nodes);

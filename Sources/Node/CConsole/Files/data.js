@@ -42,6 +42,7 @@ export const known = { nodes: [] };
 /** The answer of `v1/whoami`. Until there is one, the page assumes that everything is allowed. */
 export const caller = { principal: null, roles: ['read'] };
 export const isLoggedIn = () => ![null, 'anonymous'].includes(caller.principal);
+export const seesCluster = () => caller.roles.includes('read') && !caller.boards;
 /** Why the login form is shown; null while it isn't. */
 export const loginReason = cell(null);
 
@@ -108,8 +109,9 @@ let hasWritten = false, caughtUp;
 
 /** Pages read from their own node, which may not have applied yet what was just done through it. */
 async function catchUp() {
-  const { position } = JSON.parse(await ask('v1/boards?limit=1'));
-  await ask(`v1/boards?limit=1&fresh=false&min_position=${position}`);
+  const path = `${caller.boards ? `${boardPath(caller.boards[0])}/jobs` : 'v1/boards'}?limit=1`;
+  const { position } = JSON.parse(await ask(path));
+  await ask(`${path}&fresh=false&min_position=${position}`);
 }
 
 async function readText(path, signal) {
@@ -258,12 +260,30 @@ export function stateLink(board, state, filter = '') {
 
 export const boardPath = (board) => `v1/boards/${encodeURIComponent(board)}`;
 
+/** Calls `read` for each board of a limited caller, a few at a time. */
+export async function readOwnBoards(read) {
+  const all = [];
+  while (all.length < caller.boards.length) all.push(...await Promise.all(caller.boards.slice(all.length, all.length + 6).map(read)));
+  return all;
+}
+
+/** A page of boards. A limited caller may not list them, so it asks for each of its own. */
+export async function getBoards(signal, path = 'v1/boards?limit=1000&fresh=false') {
+  if (!caller.boards) return get(path, signal);
+  return {
+    boards: await readOwnBoards((board) => get(`${boardPath(board)}?fresh=false`, signal).catch((error) => {
+      if (error.code !== 'not_found') throw error;
+      return { board, unclaimed: 0, ready: 0, claimed: 0, complete: 0, trashed: 0 };
+    })),
+  };
+}
+
 /** Rates come from how the counters changed over this many ms. */
 const rateTime = 15000;
 
 /** Boards, each with how many jobs are `posted` and `consumed` a second. */
 async function readBoards(path, signal, last) {
-  const page = await get(path, signal);
+  const page = await getBoards(signal, path);
   const at = Date.now();
   const looks = [...(last?.looks ?? []).filter((look) => look.at > at - rateTime), { at, boards: new Map(page.boards.map((one) => [one.board, one])) }];
   const [first] = looks;
@@ -293,4 +313,4 @@ async function readRecent(path, signal, last) {
 }
 
 /** The last hour in columns: `at` has the times, the others a value for each, or null. */
-export const useRecent = () => useData('v1/metrics/recent', 5, readRecent).data ?? { at: [] };
+export const useRecent = () => useData(seesCluster() && 'v1/metrics/recent', 5, readRecent).data ?? { at: [] };

@@ -1,5 +1,5 @@
 // The page of events: the latest that fit, or those from a position on.
-import { address, allBoards, boardPath, get, go, linkTo, useBoards, useData } from './data.js';
+import { address, allBoards, boardPath, caller, get, go, linkTo, useBoards, useData } from './data.js';
 import { clock, count, html, wholeNumber } from './format.js';
 import { Empty, Failure, FilterBar, JobName, Loaded, Table, short } from './ui.js';
 import { useNews } from './live.js';
@@ -13,7 +13,7 @@ const longestGap = 60000;
 /** Events that fit the query of `path`: what is new after `last`, or else the latest. */
 export async function readLatest(path, signal, last) {
   if (last?.at > Date.now() - longestGap) return readOn(path, signal, last);
-  const { next } = await get('v1/events?limit=1', signal);
+  const { next } = await get(`${path.split('?')[0]}?limit=1`, signal);
   const among = (length) => readOn(path, signal, { events: [], next: Math.max(1, next - length) });
   const latest = await among(shown);
   return latest.events.length < shown ? among(searched) : latest;
@@ -64,7 +64,7 @@ export function Events({ query }) {
   useNews(from ? null : { board, job }, answer.reload);
   const boards = useBoards().data?.boards ?? [];
   const change = (changes) => (changes.job?.length < 36 ? go(['jobs'], { board: allBoards, job: changes.job })
-    : go(['events'], { ...query, ...(changes.job && { board: null }), ...changes }));
+    : go(['events'], { ...query, ...(changes.job && !caller.boards && { board: null }), ...changes }));
   const startFrom = ({ target }) => {
     // This page writes positions with commas.
     const position = wholeNumber(target.value.replace(/,(?=\d{3})/g, ''));
@@ -74,7 +74,7 @@ export function Events({ query }) {
   return html`
     <h1>Events</h1>
     <${FilterBar} boards=${boards} query=${query} change=${change} placeholder="name^=re  owner=w1  failure~timeout … or a uuid">
-      <option value="">All boards</option><//>
+      ${!caller.boards && html`<option value="">All boards</option>`}<//>
     <div class="filter">
       <div class="chips" role="group" aria-label="Kinds of events">${Object.keys(groups).map((name) => html`
         <button aria-pressed=${chosen.has(name)}

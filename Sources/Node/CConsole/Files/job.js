@@ -1,6 +1,6 @@
 // One job: what it is, why it isn't running, what happened to it.
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
-import { boardLink, boardPath, getExactly, linkTo, now, useData, useRecent } from './data.js';
+import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
 import { Age, Copy, Empty, Facts, Failure, JSONText, Loaded, State, withState } from './ui.js';
 import { Kind } from './events.js';
@@ -109,13 +109,13 @@ export function Job({ board, id }) {
   };
   useNews({ board, job: id }, reload);
   const isMissing = answer.error?.code === 'not_found';
-  const elsewhere = useData(isMissing && `v1/jobs/${encodeURIComponent(id)}?fresh=false`, 5);
+  const elsewhere = useData(isMissing && !caller.boards && `v1/jobs/${encodeURIComponent(id)}?fresh=false`, 5);
   const home = !elsewhere.error && elsewhere.data?.board;
   useEffect(() => { if (home && home !== board) location.replace(linkTo(['jobs', home, id])); }, [home]);
-  if (isMissing && elsewhere.error?.code !== 'not_found') return html`<${Loaded} from=${{ ...elsewhere, data: null }} />`;
+  if (isMissing && !caller.boards && elsewhere.error?.code !== 'not_found') return html`<${Loaded} from=${{ ...elsewhere, data: null }} />`;
   if (isMissing) {
     return html`<h1 class="unseen">Job</h1>
-      <${Empty} title="Job not found"><p>No board has it; it may have been deleted. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
+      <${Empty} title="Job not found"><p>${caller.boards ? 'It is not on this board' : 'No board has it'}; it may have been deleted. <a href=${boardLink(board)}>Jobs on ${board}</a></p><//>
       ${history.data?.events.length > 0 && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}`;
   }
   return html`<${Loaded} from=${answer}>${(plain) => {

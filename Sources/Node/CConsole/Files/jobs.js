@@ -1,6 +1,6 @@
 // The jobs of a board or of all: found by a filter that is part of the address, and acted on one by one, several or all at once.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, allBoards, boardLink, boardPath, get, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
+import { address, allBoards, boardLink, boardPath, caller, get, getBoards, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
 import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, short, withState } from './ui.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restore, runNow } from './actions.js';
@@ -70,20 +70,20 @@ function boardsFor(boards, query) {
 
 /** One page of each board, merged. `more` has the boards with jobs that are not among these. */
 async function searchAll(query, signal) {
-  const { boards, position } = await get('v1/boards?limit=1000&fresh=false', signal);
+  const { boards, position } = await getBoards(signal);
   const wanted = boardsFor(boards, query);
   const pages = await Promise.all(wanted.slice(0, mostBoards).map((one) => searchBoard(one.board, query, signal, one.paused || one.paused_names)));
   const rank = (job) => ['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].indexOf(job.priority);
   const jobs = pages.flatMap((page) => page.jobs)
     .sort(isNewestFirst(query.filter) ? (one, other) => other.position - one.position : (one, other) => rank(one) - rank(other) || one.position - other.position);
   const cut = new Set(jobs.splice(pageLength).map((job) => job.board));
-  return { jobs, position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
+  return { jobs, position: position ?? pages[0]?.position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
 }
 
 /** The jobs of all boards whose uuid begins like this. */
 async function searchUUID(start, signal) {
   const found = [];
-  for (const { board } of (await get('v1/boards?limit=1000&fresh=false', signal)).boards) {
+  for (const { board } of (await getBoards(signal)).boards) {
     const path = `${boardPath(board)}/jobs?uuid_prefix=${start.slice(0, 8)}&state=UNCLAIMED,CLAIMED,COMPLETE,TRASHED&fresh=false`;
     for (let page; page?.cursor !== null;) {
       page = await get(address(path, { cursor: page?.cursor }), signal);
@@ -115,7 +115,7 @@ function Found({ query: { board, job: start } }) {
   useEffect(() => { if (first && !second) location.replace(linkTo(['jobs', first.board, first.uuid])); }, [answer.data]);
   return html`<${Loaded} from=${answer}>${(jobs) => (first
     ? html`<section class="panel"><${Table} columns=${withBoard} rows=${jobs.map((job) => withState(job))} id="uuid" /></section>` : html`
-    <${Empty} title="No board has a job whose uuid begins with ${start}"><p><a href=${boardLink(board, `name^=${start}`)}>Search names instead</a></p><//>`)}<//>`;
+    <${Empty} title="${caller.boards ? 'None of your boards' : 'No board'} has a job whose uuid begins with ${start}"><p><a href=${boardLink(board, `name^=${start}`)}>Search names instead</a></p><//>`)}<//>`;
 }
 
 /** What can be done to the selected jobs, or to all that match the filter. */
@@ -215,7 +215,7 @@ export function Jobs({ query }) {
   const recount = (isAll ? boards : status).reload;
   function change(changes) {
     const next = { ...query, cursor: null, ...changes };
-    if (next.job?.length === 36) go(['jobs', isAll ? 'default' : board, next.job]);
+    if (next.job?.length === 36 && !caller.boards) go(['jobs', isAll ? 'default' : board, next.job]);
     else go(['jobs'], { ...next, only: stateOf(next.filter) === 'UNCLAIMED' ? next.only : null });
   }
   return html`
@@ -230,7 +230,7 @@ export function Jobs({ query }) {
     <${Operations} board=${isAll ? null : board} ended=${setEnded} />
     <${FilterBar} boards=${boards.data?.boards ?? []} query=${query} change=${change}
       placeholder="name^=re  failures>=3  failure~timeout  owner=w1 … or a uuid">
-      <option value=${allBoards}>All boards</option><//>
+      <option value=${allBoards}>${caller.boards ? 'All your boards' : 'All boards'}</option><//>
     <${Tabs} query=${query} boards=${counters}>
       ${stateOf(query.filter) === 'TRASHED' && counters?.some((one) => one.trashed) && html`
         <button onClick=${() => openBulk({ ...restore, label: 'Retry' }, names, query.filter, recount)}>Retry all…</button>`}<//>

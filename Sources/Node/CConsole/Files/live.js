@@ -4,7 +4,7 @@
 // holds a lock reads it and tells the others. Where there are no locks (pages that came by plain HTTP from another machine), views
 // learn of changes when they next ask.
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, isPaused, refusalOf } from './data.js';
+import { address, boardPath, caller, isPaused, refusalOf } from './data.js';
 
 /** @typedef {{board: ?string, job: ?string}} Wish whose events are wanted */
 
@@ -85,7 +85,9 @@ function stop() {
 function follow() {
   const own = ownWish();
   if (!own) return;
-  const wish = common([own, ...others.values()]);
+  const shared = common([own, ...others.values()]);
+  // A limited caller can't watch all boards, so tabs on other boards have to poll.
+  const wish = caller.boards && !shared.board ? own : shared;
   if (reading && reading.wish.board === wish.board && reading.wish.job === wish.job) return;
   reading?.abort.abort();
   reading = { wish, abort: new AbortController() };

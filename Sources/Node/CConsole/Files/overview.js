@@ -1,5 +1,5 @@
 // How things stand at a glance, what needs attention, and all boards with their counters.
-import { allBoards, boardLink, linkTo, stateLink, useBoards, useData, useRecent, waitOf } from './data.js';
+import { allBoards, boardLink, caller, linkTo, stateLink, useBoards, useData, useRecent, waitOf } from './data.js';
 import { count, html, plural, rate, span } from './format.js';
 import { Chart, Sparkline } from './charts.js';
 import { Age, Command, Empty, Failure, JobName, Loaded, Sign, Table } from './ui.js';
@@ -86,19 +86,20 @@ const Attention = ({ items }) => html`
     <h2>Needs attention</h2>
     ${items.length
       ? html`<ul>${items.map((item) => html`<li><a href=${item.href}>${item.text}</a><span class="muted">${item.detail}</span></li>`)}</ul>`
-      : html`<p class="muted"><${Sign} state="COMPLETE" /> Nothing. Jobs move, all nodes are well.</p>`}
+      : html`<p class="muted"><${Sign} state="COMPLETE" /> Nothing. Jobs move${!caller.boards && ', all nodes are well'}.</p>`}
   </section>`;
 
 function Figures({ boards, recent }) {
   const sum = (value) => count(boards.reduce((total, board) => total + value(board), 0));
+  const latest = (name) => rate(caller.boards ? boards.reduce((total, board) => total + board[name], 0) : recent[name]?.at(-1));
   const waits = boards.map(waitOf).filter((wait) => wait !== null);
   const figures = [
     ['Ready', sum((board) => board.ready), recent.jobs_ready, 'Jobs that can be claimed now'],
     ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, or in backoff after a failure'],
     ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers have claimed'],
     ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or trashed manually'],
-    ['Posted/s', rate(recent.posted?.at(-1)), recent.posted, 'Jobs posted per second', '#/events?show=Posted'],
-    ['Consumed/s', rate(recent.consumed?.at(-1)), recent.consumed, 'Jobs consumed per second', stateLink(allBoards, 'complete')],
+    ['Posted/s', latest('posted'), recent.posted, 'Jobs posted per second', '#/events?show=Posted'],
+    ['Consumed/s', latest('consumed'), recent.consumed, 'Jobs consumed per second', stateLink(allBoards, 'complete')],
     ['Oldest ready', span(waits.length ? Math.max(...waits) : null), recent.oldest_ready_ms, 'How long the first job in line has been ready', '#/boards'],
   ];
   return html`
@@ -152,10 +153,11 @@ export function Overview({ cluster, state }) {
       const shown = boards.toSorted((one, other) => (waitOf(other) ?? -1) - (waitOf(one) ?? -1) || other.claimed - one.claimed).slice(0, shownBoards);
       // Rows that change places would be hard to read.
       if (boards.length <= shownBoards) shown.sort((one, other) => (one.board < other.board ? -1 : 1));
+      const attention = html`<${Attention} items=${findings(boards, cluster?.nodes ?? [], state, recent)} />`;
       return html`
         <h1 class="unseen">Overview</h1>
         <${Figures} boards=${boards} recent=${recent} />
-        <div class="charts">
+        ${!caller.boards && html`<div class="charts">
           <${Chart} title="Jobs per second" times=${recent.at} series=${[
             { label: 'posted', state: 'ready', isFilled: true, values: recent.posted },
             { label: 'consumed', state: 'complete', values: recent.consumed },
@@ -166,14 +168,14 @@ export function Overview({ cluster, state }) {
             { label: 'ready', state: 'ready', values: recent.jobs_ready },
             { label: 'waiting', state: 'waiting', values: recent.jobs_waiting },
           ]} />
-          <${Attention} items=${findings(boards, cluster?.nodes ?? [], state, recent)} />
-        </div>
+          ${attention}
+        </div>`}
         <div class="columns">
           <section class="panel">
             <h2>Boards ${boards.length > shownBoards && html`<span class="muted">${shownBoards} of ${count(boards.length)}, longest wait first</span>`}</h2>
             <${Table} columns=${columns} rows=${shown} id="board" />
           </section>
-          <${Failures} />
+          ${caller.boards ? attention : html`<${Failures} />`}
         </div>`;
     }}<//>`;
 }
