@@ -250,7 +250,8 @@ function App() {
       ${!mayRead ? html`<${NoRead} />` : isJob ? html`<${Job} key=${place} board=${route.rest[0]} id=${route.rest[1]} />`
         : page ? html`<${page.view} key=${page.id} query=${route.query} cluster=${cluster} state=${state} />`
         : html`<${Empty} title="Page not found"><p><a href="#/overview">Overview</a></p><//>`}
-      ${hasCommand && html`<footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} /></footer>`}
+      ${hasCommand && html`<footer><span class="muted">Equivalent command <kbd>y</kbd></span><${Command} text=${commandOf(route)} />
+        ${isLoggedIn() && html`<span class="muted">Commands need <code>JOBBOARD_TLS_CA</code> and <code>JOBBOARD_TOKEN_FILE</code>.</span>`}</footer>`}
     </main>
     <${Notes} />
     <${Dialogs} />`;

@@ -1,5 +1,5 @@
 // How things stand at a glance, what needs attention, and all boards with their counters.
-import { allBoards, boardLink, caller, linkTo, stateLink, useBoards, useData, useRecent, waitOf } from './data.js';
+import { allBoards, boardLink, caller, isLoggedIn, linkTo, stateLink, useBoards, useData, useRecent, waitOf } from './data.js';
 import { count, html, plural, rate, span } from './format.js';
 import { Chart, Sparkline } from './charts.js';
 import { Age, Command, Empty, Failure, JobName, Loaded, Sign, Table } from './ui.js';
@@ -129,8 +129,11 @@ function Failures() {
 }
 
 function Welcome() {
-  const base = `${location.origin}${location.pathname}v1/boards/default`;
-  const send = (verb, body) => `curl -s -H 'Content-Type: application/json' -d '${body}' ${base}/${verb}`;
+  const needsToken = isLoggedIn() || (caller.principal && !['post', 'work'].every((role) => caller.roles.includes(role)));
+  const isSecure = needsToken || location.protocol === 'https:';
+  const base = `${isSecure ? 'https' : 'http'}://${location.host}${location.pathname}v1/boards/default`;
+  const credentials = `${isSecure ? '--cacert ca.pem ' : ''}${needsToken ? "-H @<(sed 's/^/Authorization: Bearer /' my.token) " : ''}`;
+  const send = (verb, body) => `curl -s ${credentials}-H 'Content-Type: application/json' -d '${body}' ${base}/${verb}`;
   return html`
     <section class="panel welcome">
       <h1>The board is empty</h1>
@@ -140,6 +143,8 @@ function Welcome() {
         <li><${Command} text=${send('claim', '{"who": "me", "lease_ms": 600000}')} /></li>
         <li><${Command} text=${send('jobs/UUID/consume', '{"who": "me"}')} /></li>
       </ol>
+      ${isSecure && html`<p class="muted"><code>ca.pem</code> is the cluster's certificate authority.
+        ${needsToken && html` <code>my.token</code> is a file with a token that has the roles post and work.`}</p>`}
       <p><button class="main" onClick=${() => openPost()}>Post a job from here</button></p>
     </section>`;
 }
