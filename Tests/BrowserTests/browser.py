@@ -17,14 +17,16 @@ SCREENSHOTS = os.environ.get("SCREENSHOTS")
 OTHER_HOST = "board.test"
 
 
-def open_browser():
+def open_browser(home=None):
     options = webdriver.ChromeOptions()
     options.binary_location = os.environ.get("CHROMIUM", "/usr/bin/chromium")
     for argument in ["--headless=new", "--no-sandbox", "--disable-gpu", "--hide-scrollbars",
                      "--no-proxy-server", f"--host-resolver-rules=MAP {OTHER_HOST} 127.0.0.1"]:
         options.add_argument(argument)
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    browser = webdriver.Chrome(options=options, service=webdriver.ChromeService(os.environ.get("CHROMEDRIVER", "/usr/bin/chromedriver")))
+    environment = home and {**os.environ, "HOME": home, "XDG_DATA_HOME": f"{home}/.local/share"}
+    service = webdriver.ChromeService(os.environ.get("CHROMEDRIVER", "/usr/bin/chromedriver"), env=environment)
+    browser = webdriver.Chrome(options=options, service=service)
     # A machine with other work takes long for axe.
     browser.set_script_timeout(180)
     return browser
@@ -43,12 +45,13 @@ class BrowserCase(unittest.TestCase):
     """Tests that share a cluster and a browser."""
 
     settings = {}
+    cluster_class = Cluster
 
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Cluster(PROGRAM, **cls.settings)
+        cls.cluster = cls.cluster_class(PROGRAM, **cls.settings)
         cls.addClassCleanup(cls.cluster.close)
-        cls.browser = open_browser()
+        cls.browser = open_browser(cls.cluster.browser_home)
         cls.addClassCleanup(cls.browser.quit)
         cls.axe = read_axe(cls.browser)
 

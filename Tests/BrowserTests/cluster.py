@@ -42,6 +42,8 @@ def eventually(what, ask, seconds=30):
 
 
 class Cluster:
+    browser_home = None
+
     def __init__(self, program, nodes=3, **settings):
         self.program = program
         self.folder = tempfile.TemporaryDirectory(prefix="jobboard-browser-")
@@ -53,9 +55,13 @@ class Cluster:
         with open(f"{self.folder.name}/cluster.json", "w") as file:
             json.dump({"cluster": "browser", "nodes": self.nodes, **settings}, file)
         self.processes = {}
+        self.prepare()
         for node in range(1, nodes + 1):
             self.start(node)
         self.wait_until_ready()
+
+    def prepare(self):
+        """Creates the files that the nodes need besides the cluster file."""
 
     def wait_until_ready(self):
         for node in self.processes:
