@@ -4,7 +4,7 @@
 // holds a lock reads it and tells the others. Where there are no locks (pages that came by plain HTTP from another machine), views
 // learn of changes when they next ask.
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, boardPath, isPaused } from './data.js';
+import { address, boardPath, caller, isPaused, refusalOf } from './data.js';
 
 /** @typedef {{board: ?string, job: ?string}} Wish whose events are wanted */
 
@@ -85,7 +85,9 @@ function stop() {
 function follow() {
   const own = ownWish();
   if (!own) return;
-  const wish = common([own, ...others.values()]);
+  const shared = common([own, ...others.values()]);
+  // A limited caller can't watch all boards, so tabs on other boards have to poll.
+  const wish = caller.boards && !shared.board ? own : shared;
   if (reading && reading.wish.board === wish.board && reading.wish.job === wish.job) return;
   reading?.abort.abort();
   reading = { wish, abort: new AbortController() };
@@ -97,7 +99,7 @@ async function read({ board, job }, signal) {
   for (let failures = 0; !signal.aborted; failures += 1) {
     try {
       const response = await fetch(path, { headers: { Accept: 'application/x-ndjson' }, signal });
-      if (!response.ok) throw new Error(response.status);
+      if (!response.ok) throw refusalOf(response, await response.text());
       failures = 0;
       // What happened before the stream began is in no event of it.
       tell(null);
