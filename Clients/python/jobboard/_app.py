@@ -13,6 +13,7 @@ from jobboard._client import Client
 from jobboard._context import Context, Reject, running
 from jobboard._core.jobs import Handle
 from jobboard._core.posts import JobOptions, NewJob, option_fields
+from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard.errors import InvalidArgument, JobFailed
 from jobboard.models import Job
@@ -28,17 +29,27 @@ _M = TypeVar("_M", bound=Middleware)
 
 
 class App:
-    """A set of tasks. The arguments are those of `Client`; the environment is read when the client is first used."""
+    """A set of tasks. The arguments are those of `Client`; the environment and files are read when the client is first used."""
 
     #: Set by `jobboard.testing`: every app and task then uses this client and its board.
     _redirect: ClassVar[Client | None] = None
     #: Added to the log line for a job whose name is unknown.
     _unknown_advice = ""
 
-    def __init__(self, board: str | None = None, *, urls: str | Iterable[str] | None = None, timeout: Duration = 10) -> None:
+    def __init__(
+        self,
+        board: str | None = None,
+        *,
+        urls: str | Iterable[str] | None = None,
+        timeout: Duration = 10,
+        tls_ca: File | None = None,
+        token: str | None = None,
+        token_file: File | None = None,
+    ) -> None:
         self.tasks: dict[str, Task[..., Any]] = {}
         self._middleware: list[Middleware] = []
         self._urls, self._board, self._timeout = urls, None if board is None else board_name(board), timeout
+        self._credentials = Credentials(tls_ca, token, token_file)
         self._client: Client | None = None
         self._async_client: AsyncClient | None = None
 
@@ -47,7 +58,7 @@ class App:
         if self._redirect is not None:
             return self._redirect
         if self._client is None:
-            self._client = Client(self._urls, self._board, timeout=self._timeout)
+            self._client = Client(self._urls, self._board, timeout=self._timeout, **vars(self._credentials))
         return self._client
 
     @property
@@ -55,7 +66,7 @@ class App:
         from jobboard._async_client import AsyncClient
 
         if self._async_client is None:
-            self._async_client = AsyncClient(self.client.urls)
+            self._async_client = AsyncClient(self.client.urls, tls_ca="", token_file="")
         self._async_client._cluster = self.client._cluster
         return self._async_client
 
@@ -175,22 +186,25 @@ class JobHandle(Handle):
         self.job = job
         self.uuid = job.uuid
         self._app = app
+        # Without the role read, the answer to a repeated post hides the result.
+        self._has_result = job.result is not None and not job.duplicate
 
     def result(self, timeout: Duration | None = None) -> Any:
         """Waits for the task's return value. Raises `JobFailed` if the job is trashed, or `TimeoutError`."""
-        if self.job.state != "COMPLETE" or self.job.duplicate:
+        if not self._has_result:
             self.job = self._app.client.wait(self.job, timeout)
         return self._result()
 
     async def aresult(self, timeout: Duration | None = None) -> Any:
         """`result` for coroutines."""
-        if self.job.state != "COMPLETE" or self.job.duplicate:
+        if not self._has_result:
             self.job = await self._app.async_client.wait(self.job, timeout)
         return self._result()
 
     def _result(self) -> Any:
         job = self.job
         if job.state == "COMPLETE":
+            self._has_result = True
             return job.result
         failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])
         if job.state == "TRASHED":

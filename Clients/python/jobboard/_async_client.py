@@ -18,6 +18,7 @@ from jobboard._core.calls import Call, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.forking import PerProcess
 from jobboard._core.methods import describes
+from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration
 from jobboard.models import Claim, Job
 
@@ -46,8 +47,17 @@ def _iterator(
 class AsyncClient:
     """`Client` for asyncio, with the same arguments and methods. Each event loop gets its own connections."""
 
-    def __init__(self, urls: str | Iterable[str] | None = None, board: str | None = None, *, timeout: Duration = 10) -> None:
-        self._cluster = Cluster(urls, board, timeout)
+    def __init__(
+        self,
+        urls: str | Iterable[str] | None = None,
+        board: str | None = None,
+        *,
+        timeout: Duration = 10,
+        tls_ca: File | None = None,
+        token: str | None = None,
+        token_file: File | None = None,
+    ) -> None:
+        self._cluster = Cluster(urls, board, timeout, Credentials(tls_ca, token, token_file))
         self._transport = AsyncTransport()
 
     @property

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import os
+import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing
 
 from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Stream, T
+from jobboard._core.security import tls_context, tls_reason
 
 try:
     import aiohttp
@@ -73,16 +75,21 @@ class AsyncTransport:
         http = await self._connections()
         url = URL(step.node + step.target, encoded=True)
         timeout = aiohttp.ClientTimeout(total=step.timeout, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
+        tls = tls_context(step.security.authorities) if url.scheme == "https" else True
+        headers = step.security.headers(step.headers)
+        # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
+        may_repeat = step.method in ("PUT", "DELETE")
         try:
             async with http.request(
-                step.method, url, data=step.body, headers=step.headers, timeout=timeout, allow_redirects=False
+                step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls
             ) as reply:
                 return Reply(reply.status, await reply.read(), reply.headers.get("Date"))
         except aiohttp.ClientConnectorError as error:
-            cause = error.os_error
+            cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
+            if isinstance(cause, ssl.SSLError):
+                return NoReply(tls_reason(cause), may_repeat, isinstance(cause, ssl.SSLCertVerificationError))
             reason = os.strerror(cause.errno).lower() if isinstance(cause, ConnectionError) and cause.errno else str(cause)
-            # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
-            return NoReply(reason, was_sent=step.method in ("PUT", "DELETE"))
+            return NoReply(reason, was_sent=may_repeat)
         except asyncio.TimeoutError as error:
             return NoReply("timed out", was_sent=not isinstance(error, aiohttp.ConnectionTimeoutError))
         except (aiohttp.ClientError, OSError):

@@ -12,15 +12,15 @@ from typing import NoReturn
 
 import jobboard
 from jobboard._app import App
-from jobboard._core.calls import TRANSIENT
+from jobboard._core.security import without_tokens
 from jobboard._worker import command
-from jobboard._worker.supervisor import INVALID, UNAVAILABLE
+from jobboard._worker.supervisor import INVALID, exit_code
 from jobboard.errors import InvalidArgument, JobboardError
 
 
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
-        self.exit(INVALID, f"jobboard-worker: {message}; see --help\n")
+        self.exit(INVALID, f"jobboard-worker: {without_tokens(message)}; see --help\n")
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -67,6 +67,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     if options.url is not None:
         # Also for other clients that the tasks create.
         os.environ["JOBBOARD_URL"] = options.url
+    command.export_credentials(options)
     try:
         app = _load(options.app)
         if options.url is not None:
@@ -78,7 +79,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         logging.getLogger("jobboard").setLevel(options.log_level.upper())
         return command.work(app, options, [sys.executable, *again])
     except JobboardError as error:
-        print(f"jobboard-worker: {error}", file=sys.stderr)
-        return UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID
+        print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)
+        return exit_code(error)
     except KeyboardInterrupt:
         return 130

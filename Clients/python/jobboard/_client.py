@@ -17,6 +17,7 @@ from jobboard._core.calls import Call, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.forking import PerProcess
 from jobboard._core.methods import describes
+from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration
 from jobboard._transport import Transport
 from jobboard.models import Claim, Job
@@ -42,13 +43,24 @@ def _iterator(stream: Callable[Concatenate[Cluster, _P], Stream[_T]]) -> Callabl
 class Client:
     """A client of one cluster, for any number of threads and for forked children.
 
-    `urls`: the nodes' HTTP addresses, as a list or separated by commas. Default: JOBBOARD_URL, or http://127.0.0.1:7301.
+    `urls`: the nodes' HTTP addresses, as a list or separated by commas. Default: JOBBOARD_URL, or 127.0.0.1:7301.
     `board`: default JOBBOARD_BOARD, or "default".
     `timeout`: how long a call keeps trying before it raises `Unavailable`.
+    `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
+    `token` or `token_file`: default JOBBOARD_TOKEN_FILE. With a token or a CA file, all URLs are https.
     """
 
-    def __init__(self, urls: str | Iterable[str] | None = None, board: str | None = None, *, timeout: Duration = 10) -> None:
-        self._cluster = Cluster(urls, board, timeout)
+    def __init__(
+        self,
+        urls: str | Iterable[str] | None = None,
+        board: str | None = None,
+        *,
+        timeout: Duration = 10,
+        tls_ca: File | None = None,
+        token: str | None = None,
+        token_file: File | None = None,
+    ) -> None:
+        self._cluster = Cluster(urls, board, timeout, Credentials(tls_ca, token, token_file))
         self._transport = Transport()
 
     @property

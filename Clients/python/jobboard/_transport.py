@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import ssl
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -12,10 +13,14 @@ from urllib.parse import urlsplit
 import urllib3
 from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Stream, T
 from jobboard._core.forking import PerProcess
+from jobboard._core.security import tls_context, tls_reason
 from urllib3 import exceptions
+from urllib3.util.ssl_match_hostname import CertificateError
 
 #: Idle connections that are kept per node. More can be in use.
 _POOL_SIZE = 256
+#: urllib3 1.26 hides IP addresses from `ssl`. It checks the host itself if the context doesn't.
+_CONTEXT_CHECKS_HOST = not urllib3.__version__.startswith("1.")  # type: ignore[attr-defined]
 
 
 class Transport:
@@ -57,24 +62,40 @@ class Transport:
             return None
         pools = self._pools.get()
         if (entry := pools.get(step.node)) is None:
-            entry = pools[step.node] = urllib3.connection_from_url(step.node, maxsize=_POOL_SIZE), urlsplit(step.node).path
+            entry = pools[step.node] = _pool(step), urlsplit(step.node).path
         pool, prefix = entry
         timeout = urllib3.Timeout(connect=step.connect_timeout, read=step.timeout)
         try:
-            reply = pool.urlopen(step.method, prefix + step.target, step.body, step.headers, False, False, timeout=timeout)
+            reply = pool.urlopen(
+                step.method, prefix + step.target, step.body, step.security.headers(step.headers), False, False, timeout=timeout
+            )
         except (exceptions.HTTPError, OSError) as error:
-            was_sent = not isinstance(error, exceptions.ConnectTimeoutError | exceptions.ClosedPoolError)
-            return NoReply(_reason(error), was_sent)
+            return _no_reply(error)
         return Reply(reply.status, reply.data, reply.headers.get("Date"))
 
 
-def _reason(error: BaseException) -> str:
+def _pool(step: Attempt) -> urllib3.HTTPConnectionPool:
+    options: dict[str, Any] = {"maxsize": _POOL_SIZE}
+    if step.node.startswith("https://"):
+        options["ssl_context"] = tls_context(step.security.authorities, _CONTEXT_CHECKS_HOST)
+    return urllib3.connection_from_url(step.node, **options)
+
+
+def _no_reply(error: BaseException) -> NoReply:
     """The innermost error says it best, and without the URL, which may hold a session's token."""
     cause: Any = error
     while isinstance(cause, exceptions.HTTPError) and (inner := cause.__cause__ or cause.__context__) is not None:
         cause = inner
+    if isinstance(cause, ssl.SSLCertVerificationError | CertificateError):
+        return NoReply(_reason(cause), was_sent=False, is_bad_certificate=True)
+    return NoReply(_reason(cause), was_sent=not isinstance(error, exceptions.ConnectTimeoutError | exceptions.ClosedPoolError))
+
+
+def _reason(cause: BaseException) -> str:
+    if isinstance(cause, ssl.SSLError):
+        return tls_reason(cause)
     if isinstance(cause, TimeoutError | exceptions.TimeoutError):
         return "timed out"
     if isinstance(cause, ConnectionError) and cause.errno:
         return os.strerror(cause.errno).lower()
-    return str(cause) if isinstance(cause, OSError) else "the connection closed without an HTTP answer"
+    return str(cause) if isinstance(cause, OSError | CertificateError) else "the connection closed without an HTTP answer"

@@ -48,11 +48,11 @@ class TooLarge(JobboardError, ValueError, code="too_large"):
 
 
 class Unauthorized(JobboardError, code="unauthorized"):
-    """The request has no credentials."""
+    """The token is missing, unknown or expired, or the node requires TLS."""
 
 
 class Forbidden(JobboardError, code="forbidden"):
-    """The caller lacks permission, or the node doesn't accept the host name in the URL."""
+    """The token's roles or limits don't allow the request, or the node doesn't accept the host name in the URL."""
 
 
 class NotFound(JobboardError, code="not_found"):
@@ -121,6 +121,10 @@ class Unsupported(JobboardError, code="unsupported"):
 
 class Unavailable(JobboardError, code="unavailable"):
     """No node, or no leader, answered within the timeout."""
+
+
+class CertificateError(Unavailable):
+    """No node has a certificate that the client accepts."""
 
 
 class ReadOnly(JobboardError, code="read_only"):

@@ -91,6 +91,8 @@ class Job(Model):
     position: int
     owner: str | None
     fence: int | None
+    #: The lease of claims that name none, if the post set it.
+    lease: float | None = field(metadata=_seconds("lease_ms"))
     lease_until: datetime | None = field(metadata=_TIME)
     session: int | None
     not_before: datetime | None = field(metadata=_TIME)

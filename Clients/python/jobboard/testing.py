@@ -6,19 +6,22 @@ import json
 import os
 import random
 import shutil
+import signal
 import socket
 import subprocess
 import tempfile
 import time
+from collections.abc import Iterable
 from pathlib import Path
 from uuid import uuid4
 
 from jobboard._app import App
 from jobboard._client import Client
-from jobboard._core import calls
+from jobboard._core import calls, values
+from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
 from jobboard._worker.worker import Worker
-from jobboard.errors import JobboardError, Unavailable
+from jobboard.errors import JobboardError, Unauthorized, Unavailable
 
 _PATIENCE = 60
 
@@ -50,14 +53,22 @@ def _free_ports(count: int) -> list[int]:
     return ports
 
 
-class LocalCluster:
-    """Nodes on free loopback ports with their data in a temporary folder, from `with` to the end of its block."""
+def _environment() -> dict[str, str]:
+    return {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
 
-    def __init__(self, size: int = 1, program: str | None = None) -> None:
+
+class LocalCluster:
+    """Nodes on free loopback ports with their data in a temporary folder, from `with` to the end of its block.
+
+    `secure`: with TLS and tokens. `tls_ca` is then their CA file, and `token_file` has a token with the role admin.
+    """
+
+    def __init__(self, size: int = 1, program: str | None = None, *, secure: bool = False) -> None:
         found = program or find_program()
         if found is None:
             raise FileNotFoundError("the jobboard program is not installed; run: pip install 'jobboard[server]'")
-        self.program, self.size = found, size
+        self.program, self.size, self.secure = found, size, secure
+        self.tls_ca = self.token_file = ""
         self.urls: list[str] = []
         #: The running nodes by their number, from 1.
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
@@ -69,10 +80,17 @@ class LocalCluster:
             {"id": node, "host": "127.0.0.1", "peer_port": next(ports), "client_port": next(ports), "http_port": next(ports)}
             for node in range(1, self.size + 1)
         ]
-        self.urls = [f"http://127.0.0.1:{node['http_port']}" for node in nodes]
+        self.urls = [f"{'https' if self.secure else 'http'}://127.0.0.1:{node['http_port']}" for node in nodes]
         # Small segments, since a node allocates two in advance.
-        (self.folder / "cluster.json").write_text(json.dumps({"cluster": "test", "segment_bytes": 8 << 20, "nodes": nodes}))
+        settings = {"cluster": "test", "segment_bytes": 8 << 20, "nodes": nodes}
+        (self.folder / "cluster.json").write_text(json.dumps(settings))
         try:
+            if self.secure:
+                self._run("certs", "ca", "--dir", ".")
+                self._run("certs", "node", "--dir", ".", "--config", "cluster.json")
+                self.tls_ca, self.token_file = str(self.folder / "ca.pem"), self.add_token("admin", "admin")
+                tls = {"ca_file": "ca.pem", "cert_file": "node-{node}.pem", "key_file": "node-{node}.key"}
+                (self.folder / "cluster.json").write_text(json.dumps({**settings, "tls": tls, "access_file": "access.json"}))
             self.start()
         except BaseException:
             self.__exit__()
@@ -84,18 +102,49 @@ class LocalCluster:
             self.kill(node)
         shutil.rmtree(self.folder, ignore_errors=True)
 
+    def _run(self, *arguments: str) -> None:
+        done = subprocess.run([self.program, *arguments], cwd=self.folder, env=_environment(), capture_output=True, text=True)
+        if done.returncode:
+            raise JobboardError(done.stderr.strip())
+
+    def _client(self, urls: str | list[str], timeout: float, board: str = "default") -> Client:
+        return Client(urls, board, timeout=timeout, tls_ca=self.tls_ca, token_file=self.token_file)
+
+    def add_token(self, name: str, roles: str, *, boards: Iterable[str] = (), who_prefix: str | None = None) -> str:
+        """Creates a token with roles such as "post,read", and returns its file once the running nodes know it."""
+        path = str(self.folder / f"{name}.token")
+        limits = [f"--boards={board}" for board in values.strings(boards)]
+        limits += [f"--who-prefix={who_prefix}"] if who_prefix else []
+        self._run("tokens", "add", name, "--roles", roles, *limits, "--access-file", "access.json", "--file", path)
+        end = time.monotonic() + _PATIENCE
+        for node, process in self.processes.items():
+            process.send_signal(signal.SIGHUP)
+            with Client(self.urls[node - 1], timeout=_PATIENCE, tls_ca=self.tls_ca, token_file=path) as client:
+                while not self._knows(client):
+                    if time.monotonic() > end:
+                        raise Unavailable(f"node {node} did not reload the access file")
+                    time.sleep(0.05)
+        return path
+
+    @staticmethod
+    def _knows(client: Client) -> bool:
+        try:
+            client._transport.run(calls.caller(client._cluster))
+        except Unauthorized:
+            return False
+        return True
+
     def start(self) -> None:
         """Starts the nodes that aren't running, and waits until all can serve clients."""
-        environment = {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
         for node in set(range(1, self.size + 1)) - self.processes.keys():
             arguments = [self.program, "serve", "--config", "cluster.json", "--node", str(node), "--data", f"n{node}"]
             with open(self.folder / f"n{node}.log", "ab") as log:
                 self.processes[node] = subprocess.Popen(
-                    arguments, cwd=self.folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                    arguments, cwd=self.folder, env=_environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log
                 )
         end = time.monotonic() + _PATIENCE
         for node, url in enumerate(self.urls, 1):
-            with Client(url, "default", timeout=0.5) as client:
+            with self._client(url, 0.5) as client:
                 while not self._answers(client):
                     if any(process.poll() is not None for process in self.processes.values()) or time.monotonic() > end:
                         logs = "".join(log.read_text(errors="replace")[-1000:] for log in sorted(self.folder.glob("*.log")))
@@ -112,7 +161,7 @@ class LocalCluster:
     def leader(self) -> int:
         """Waits for a leader and returns its number."""
         end = time.monotonic() + _PATIENCE
-        with Client(self.urls, "default", timeout=_PATIENCE) as client:
+        with self._client(self.urls, _PATIENCE) as client:
             while time.monotonic() < end:
                 client.count()
                 leader = client._transport.run(calls.get(client._cluster, "/v1/cluster"))["leader"]
@@ -141,12 +190,14 @@ class TestBoard:
 
     def __init__(self, nodes: LocalCluster | str) -> None:
         self.name = f"test-{uuid4().hex[:12]}"
-        self.client = Client(nodes if isinstance(nodes, str) else nodes.urls, self.name, timeout=30)
+        self.client = Client(nodes, self.name, timeout=30) if isinstance(nodes, str) else nodes._client(nodes.urls, 30, self.name)
         self.url = ",".join(self.client.urls)
         self._nodes = nodes
 
     def __enter__(self) -> TestBoard:
         variables = {"JOBBOARD_URL": self.url, "JOBBOARD_BOARD": self.name}
+        if not isinstance(self._nodes, str):
+            variables |= {CA_VARIABLE: self._nodes.tls_ca, TOKEN_VARIABLE: self._nodes.token_file}
         self._previous = App._redirect, {key: os.environ.get(key) for key in variables}
         os.environ.update(variables)
         App._redirect = self.client

@@ -12,8 +12,19 @@ from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
 from jobboard._core import values
-from jobboard._core.cluster import Cluster
-from jobboard.errors import Internal, InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
+from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.security import Security
+from jobboard.errors import (
+    CertificateError,
+    Forbidden,
+    Internal,
+    InvalidArgument,
+    JobboardError,
+    Moved,
+    Overloaded,
+    Unauthorized,
+    Unavailable,
+)
 
 T = TypeVar("T")
 log = logging.getLogger("jobboard")
@@ -21,6 +32,7 @@ log = logging.getLogger("jobboard")
 #: Long waits are made in slices, so that a silent node is noticed.
 WAIT_SLICE = 10.0
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
+DENIED = (Unauthorized, Forbidden)
 
 
 @dataclass
@@ -32,6 +44,7 @@ class Attempt:
     headers: dict[str, str]
     connect_timeout: float
     timeout: float
+    security: Security
 
 
 @dataclass
@@ -46,6 +59,7 @@ class NoReply:
     reason: str
     #: False if the request certainly didn't reach the node.
     was_sent: bool
+    is_bad_certificate: bool = False
 
 
 @dataclass
@@ -84,7 +98,7 @@ class Request:
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
 
-    def attempt(self, node: str, wait: float, limit: float) -> Attempt:
+    def attempt(self, node: str, security: Security, wait: float, limit: float) -> Attempt:
         target, body, fields = self.path, self.body, self.fields
         if wait > 0:
             fields = {**(fields or {}), "wait_ms": math.ceil(wait * 1000)}
@@ -100,7 +114,7 @@ class Request:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")
             headers["Idempotency-Key"] = self.key
-        return Attempt(node, self.method, target, body, headers, limit, wait + limit)
+        return Attempt(node, self.method, target, body, headers, limit, wait + limit, security)
 
 
 def _query_text(value: Any) -> str:
@@ -129,7 +143,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     while True:
         node, began = nodes.current, time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
-        reply = yield request.attempt(node, wait, max(min(limit, end - began), 0.01))
+        reply = yield request.attempt(node, cluster.security, wait, max(min(limit, end - began), 0.01))
         try:
             return _answer(node, request, reply)
         except TRANSIENT as error:
@@ -137,7 +151,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             request.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
             log.debug("a request to %s failed: %s", node, error)
         except JobboardError as error:
-            if request.was_repeated and request.method != "GET" and request.key is None:
+            # Access is denied before the key is looked up.
+            if request.was_repeated and request.method != "GET" and (request.key is None or isinstance(error, DENIED)):
                 error.outcome = "unknown"
             raise
         now = time.monotonic()
@@ -149,7 +164,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         if failures <= len(nodes.urls):
             end += min(now - began, wait)
         pause = 0 if failures < len(nodes.urls) else backoff(failures - len(nodes.urls))
-        if now + pause >= end:
+        if now + pause >= end or (len(errors) == len(nodes.urls) and _are_all_untrusted(errors)):
             raise _given_up(errors, request, timeout)
         if pause:
             yield Pause(pause)
@@ -157,6 +172,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
 
 def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
     if isinstance(reply, NoReply):
+        if reply.is_bad_certificate:
+            raise CertificateError(f"bad certificate: {reply.reason}")
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
     request.date = reply.date
     if reply.status == 204:
@@ -175,9 +192,15 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
     raise JobboardError(f"{node} sent HTTP status {reply.status} without a jobboard answer; is it a node's HTTP port?", "unknown")
 
 
+def _are_all_untrusted(errors: Mapping[str, JobboardError]) -> bool:
+    return all(isinstance(error, CertificateError) for error in errors.values())
+
+
 def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: float) -> JobboardError:
     reasons = "; ".join(f"{node}: {error}" for node, error in errors.items())
     result = next((error for error in errors.values() if not isinstance(error, Unavailable)), None)
+    if _are_all_untrusted(errors):
+        result = CertificateError(reasons)
     result = result or Unavailable(f"no node answered within {timeout:.3g} s ({reasons})")
     result.outcome = "unknown" if request.was_repeated and request.method != "GET" else "not_applied"
     return result
@@ -185,6 +208,20 @@ def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: fl
 
 def get(cluster: Cluster, path: str, **query: Any) -> Call[Any]:
     return send(cluster, Request("GET", path, query))
+
+
+def caller(cluster: Cluster) -> Call[Mapping[str, Any]]:
+    """The limits of the client's token: `boards` and `who_prefix`, if it has them."""
+    return (yield from get(cluster, "/v1/whoami")) if cluster.security.has_token else {}
+
+
+def worker_name(cluster: Cluster, who: str | None) -> Call[str]:
+    """By default, host name and process id, after the prefix that the token requires."""
+    if who is not None:
+        return who
+    if (prefix := cluster.security.who_prefix) is None:
+        prefix = cluster.security.who_prefix = (yield from caller(cluster)).get("who_prefix") or ""
+    return prefix + default_name().removeprefix(prefix)
 
 
 def new_key() -> str:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypedDict
 
 from jobboard._core import calls, jobs, values
 from jobboard._core.calls import Call, Request
-from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.cluster import Cluster
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, ClaimExplanation, Job
@@ -47,7 +47,8 @@ def credential(claim: Claim | Job) -> dict[str, Any]:
 
 def claim(cluster: Cluster, job: jobs.JobRef, *, who: str | None = None, lease: Duration | None = None) -> Call[Job]:
     """Claims a specific job for a lease, by default 30 s. `who` defaults to host name and process id."""
-    fields = {"who": default_name() if who is None else who, "lease_ms": values.milliseconds(lease, "lease")}
+    who = yield from calls.worker_name(cluster, who)
+    fields = {"who": who, "lease_ms": values.milliseconds(lease, "lease")}
     return Job.from_json((yield from calls.post_once(cluster, f"{jobs.path(cluster, job)}/claim", fields)))
 
 
@@ -65,7 +66,8 @@ def claim_next(
     With `boards`, jobs whose answer is lost stay claimed until their lease ends. A session has no such gap.
     """
     fields = wanted_fields(count, wanted)
-    fields |= {"who": default_name() if who is None else who, "lease_ms": values.milliseconds(lease, "lease")}
+    who = yield from calls.worker_name(cluster, who)
+    fields |= {"who": who, "lease_ms": values.milliseconds(lease, "lease")}
     key = calls.new_key() if fields.get("boards") is None else None
     end = calls.deadline(wait)
     while True:

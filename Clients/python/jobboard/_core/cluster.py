@@ -12,6 +12,7 @@ from weakref import WeakSet
 from jobboard._core import values
 from jobboard._core.forking import PerProcess
 from jobboard._core.ledger import Ledger
+from jobboard._core.security import Credentials, Security, without_tokens
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, Job
 
@@ -22,10 +23,10 @@ def default_name() -> str:
     return f"{socket.gethostname()}:{os.getpid()}"
 
 
-def _url(text: str) -> str:
+def _url(text: str, scheme: str) -> str:
     text = text.strip()
     try:
-        parts = urlsplit(text if "://" in text else f"http://{text}")
+        parts = urlsplit(text if "://" in text else f"{scheme}://{text}")
         port = f":{DEFAULT_PORT}" if parts.port is None and "://" not in text else ""
         is_valid = parts.scheme in ("http", "https") and parts.hostname and text.isascii() and len(text.split()) == 1
     except ValueError:
@@ -33,17 +34,22 @@ def _url(text: str) -> str:
     if "@" in text:
         raise InvalidArgument("a node's URL must not contain a user name or password")
     if not is_valid or parts.query or parts.fragment:
-        raise InvalidArgument(f"{text!r} is not a node's URL; write it like http://host:{DEFAULT_PORT}")
+        raise InvalidArgument(f"{without_tokens(text)!r} is not a node's URL; write it like {scheme}://host:{DEFAULT_PORT}")
     return f"{parts.scheme}://{parts.netloc}{port}{parts.path.rstrip('/')}"
 
 
 class Nodes:
     """Stays with one node until it fails."""
 
-    def __init__(self, urls: str | Iterable[str] | None) -> None:
+    def __init__(self, urls: str | Iterable[str] | None, security: Security) -> None:
         if urls is None:
             urls = os.environ.get("JOBBOARD_URL", "").strip() or f"127.0.0.1:{DEFAULT_PORT}"
-        self.urls = tuple(dict.fromkeys(_url(url) for item in values.strings(urls) for url in item.split(",") if url.strip()))
+        texts = [url for item in values.strings(urls) for url in item.split(",") if url.strip()]
+        self.urls = tuple(dict.fromkeys(_url(text, "https" if security.needs_tls else "http") for text in texts))
+        for url in self.urls:
+            if security.needs_tls and not url.startswith("https://"):
+                rule = "a token is sent only over TLS" if security.has_token else "a CA file is set"
+                raise InvalidArgument(f"{rule}, so the URL must start with https://, unlike {url}")
         if not self.urls:
             raise InvalidArgument("at least one node's URL is required")
         self.current = self.urls[0]
@@ -57,8 +63,11 @@ class Nodes:
 class Cluster:
     """What a client's calls share."""
 
-    def __init__(self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration) -> None:
-        self.nodes = Nodes(urls)
+    def __init__(
+        self, urls: str | Iterable[str] | None, board: str | None, timeout: values.Duration, credentials: Credentials
+    ) -> None:
+        self.security = Security(credentials)
+        self.nodes = Nodes(urls, self.security)
         self.ledgers: PerProcess[WeakSet[Ledger]] = PerProcess(WeakSet)
         self._set((os.environ.get("JOBBOARD_BOARD") or "default") if board is None else board, timeout)
 

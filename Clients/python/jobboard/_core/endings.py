@@ -86,7 +86,7 @@ def abandon(cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = No
 
 
 def trash(cluster: Cluster, job: jobs.JobRef, reason: str | None = None) -> Call[None]:
-    """Moves a job to the trash: one that the caller has claimed, or an unclaimed one."""
+    """Moves a job to the trash: one that the caller has claimed, or, with the role admin, an unclaimed one."""
     if isinstance(job, Claim) or (isinstance(job, Job) and job.state == "CLAIMED"):
         yield from _end(cluster, Trash(job, reason))
     else:

@@ -109,8 +109,14 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     body = values.encode_array(items) if len(items) > 1 else items[0]
     answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key))
     posted = [Job.from_json(job) for job in answer.get("jobs", [answer])]
-    # A job that our own earlier attempt posted is not a duplicate to the caller.
-    return [
-        dataclasses.replace(job, duplicate=False) if job.duplicate and job.uuid == uuid else job
-        for job, uuid in zip(posted, uuids, strict=True)
-    ]
+    return [_as_first_answered(job, new, uuid) for job, new, uuid in zip(posted, jobs, uuids, strict=True)]
+
+
+def _as_first_answered(job: Job, new: NewJob, uuid: str | None) -> Job:
+    """A job that our own earlier attempt posted is not a duplicate to the caller."""
+    if job.duplicate and job.uuid == uuid:
+        job = dataclasses.replace(job, duplicate=False)
+    if job.details is None and new._details is not None and not job.duplicate:
+        # Without the role read, the answer to a repeated post has no details.
+        job = dataclasses.replace(job, details=values.decode(new._details))
+    return job

@@ -28,6 +28,8 @@ def checked_ttl(ttl: Duration) -> float:
 class SessionState:
     def __init__(self, cluster: Cluster, who: str | None, ttl: float, on_lost: Callable[[Job], object] | None) -> None:
         self.cluster = cluster
+        self.given_who = who
+        #: Final once a session has been opened.
         self.who = default_name() if who is None else who
         self.ttl = ttl
         self.is_closed = False
@@ -83,6 +85,7 @@ def _opened(state: SessionState, timeout: float | None = None) -> Call[Ledger]:
             if ledger.is_live:
                 return ledger
             state.end(ledger, "no heartbeat was answered in time")
+        state.who = yield from calls.worker_name(state.cluster.using(timeout=timeout), state.given_who)
         sent = time.monotonic()
         request = Request("POST", "/v1/sessions", {"who": state.who, "ttl_ms": round(state.ttl * 1000)})
         token = (yield from calls.send(state.cluster, request, timeout=timeout))["token"]
@@ -104,9 +107,13 @@ def _send(state: SessionState, make: Callable[[str], Request]) -> Call[tuple[Led
             may_repeat = False
 
 
+def _name(state: SessionState, who: str | None) -> Call[str]:
+    return calls.worker_name(state.cluster, state.given_who if who is None else who)
+
+
 def claim(state: SessionState, job: jobs.JobRef, *, who: str | None = None) -> Call[Job]:
     """Claims a specific job."""
-    path, fields = f"{jobs.path(state.cluster, job)}/claim", {"who": state.who if who is None else who}
+    path, fields = f"{jobs.path(state.cluster, job)}/claim", {"who": (yield from _name(state, who))}
     ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, key=new_key()))
     if not (kept := ledger.add([Job.from_json(answer)])):
         raise Unclaimable("the claim ended before its answer arrived")
@@ -120,7 +127,7 @@ def claim_next(
 
     Closing the session ends the wait with `SessionExpired`.
     """
-    fields = claims.wanted_fields(count, wanted) | {"who": state.who if who is None else who}
+    fields = claims.wanted_fields(count, wanted) | {"who": (yield from _name(state, who))}
     path, end = claims.claim_path(state.cluster, fields), calls.deadline(wait)
     while True:
         ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, wait_until=end))
@@ -195,7 +202,7 @@ def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
         timeout = min(ledger.expires - sent, state.ttl / 2)
         answer = yield from calls.send(state.cluster, request, timeout=timeout, attempt=min(state.ttl / 4, 3))
     except JobboardError as error:
-        if isinstance(error, SessionExpired) or not ledger.is_live:
+        if isinstance(error, (SessionExpired, *calls.DENIED)) or not ledger.is_live:
             state.end(ledger, str(error))
         return None
     if not ledger.is_live:

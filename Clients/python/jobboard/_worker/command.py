@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import dataclasses
 import os
 import re
 import signal
@@ -12,6 +13,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from jobboard._app import App
+from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._worker.supervisor import PARENT_VARIABLE, supervise
 from jobboard._worker.worker import Worker
 
@@ -45,14 +47,27 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
     add("--prefetch", type=int, default=0, metavar="N", help="jobs to claim beyond those, for short tasks (default: 0)")
     add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")
-    add("--who", metavar="NAME", help="the owner of its claims (default: host name and process id)")
+    add("--who", metavar="NAME", help="the owner of its claims (default: the token's prefix, host name and process id)")
     add("--ttl", type=duration, default=30, metavar="TIME", help="how long a dead worker keeps its jobs (default: 30s)")
     add("--grace", type=duration, default=30, metavar="TIME", help="time for tasks to finish after SIGTERM (default: 30s)")
     add("--until-idle", type=duration, metavar="TIME", help="exit when there has been no job for this long")
+    add("--tls-ca", metavar="FILE", help=f"the cluster's certificate authority (default: the app's, or {CA_VARIABLE})")
+    add("--token-file", metavar="FILE", help=f"a file with the worker's token (default: the app's, or {TOKEN_VARIABLE})")
+
+
+def export_credentials(options: argparse.Namespace) -> None:
+    """For other clients and programs that the tasks start, perhaps in another folder."""
+    for option, variable in (("tls_ca", CA_VARIABLE), ("token_file", TOKEN_VARIABLE)):
+        if (path := getattr(options, option)) is not None:
+            os.environ[variable] = path and os.path.abspath(path)
 
 
 def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
-    """Runs a worker, or several processes of `command`. Returns the exit code."""
+    """Runs a worker, or several processes of `command`. Returns the exit code. Call `export_credentials` first."""
+    if options.tls_ca is not None:
+        app._credentials, app._client = dataclasses.replace(app._credentials, tls_ca=None), None
+    if options.token_file is not None:
+        app._credentials, app._client = dataclasses.replace(app._credentials, token=None, token_file=None), None
     worker = Worker(
         app,
         dict(options.board) if options.board else None,

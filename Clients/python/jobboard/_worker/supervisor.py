@@ -8,13 +8,18 @@ import subprocess
 import time
 from collections.abc import Sequence
 
-from jobboard._core.calls import backoff
+from jobboard._core.calls import DENIED, TRANSIENT, backoff
 from jobboard._worker.run import log
+from jobboard.errors import JobboardError
 
 #: Tells a child that it is one, and of which process.
 PARENT_VARIABLE = "JOBBOARD_WORKER_PARENT"
 #: The exit codes of a worker that has stopped deliberately, as `jobboard` has them.
-INVALID, UNAVAILABLE = 2, 5
+INVALID, UNAVAILABLE, NO_ACCESS = 2, 5, 6
+
+
+def exit_code(error: JobboardError) -> int:
+    return NO_ACCESS if isinstance(error, DENIED) else UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID
 
 
 def supervise(command: Sequence[str], count: int, *, until_idle: bool) -> int:
@@ -44,7 +49,7 @@ def supervise(command: Sequence[str], count: int, *, until_idle: bool) -> int:
                 stop(signal.SIGTERM)
         for child in [child for child in children if child.poll() is not None]:
             children.remove(child)
-            if child.returncode in (INVALID, UNAVAILABLE):
+            if child.returncode in (INVALID, UNAVAILABLE, NO_ACCESS):
                 status = child.returncode
                 stop(signal.SIGTERM)
             elif (child.returncode or not until_idle) and not is_stopping:

@@ -12,13 +12,12 @@ from jobboard._app import App
 from jobboard._context import Context
 from jobboard._core import calls, values
 from jobboard._core.claims import Boards
-from jobboard._core.cluster import default_name
 from jobboard._core.endings import REFUSALS, Abandon, Consume, Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker.run import Run, log
 from jobboard._worker.runners import Runners
-from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, SessionExpired
+from jobboard.errors import CertificateError, ClaimLost, InvalidArgument, JobboardError, NotFound, SessionExpired
 from jobboard.models import Job
 
 _MOST_CLAIMS = 1000
@@ -77,6 +76,15 @@ class Worker:
         _Shift(self).run()
 
 
+def _may_pass(error: JobboardError, has_started: bool) -> bool:
+    """A certificate may be renewed, and a proxy may answer anything for a while. At the start, both mean a wrong setting."""
+    if isinstance(error, calls.DENIED):
+        return False
+    if isinstance(error, CertificateError):
+        return has_started
+    return isinstance(error, (*calls.TRANSIENT, SessionExpired)) or (has_started and error.outcome == "unknown")
+
+
 class _Shift:
     """A running worker. One thread waits for jobs; another reports endings and claims their replacements.
 
@@ -85,9 +93,8 @@ class _Shift:
 
     def __init__(self, worker: Worker) -> None:
         self._worker = worker
-        self._who = worker._who or default_name()
         self._client = worker._app.client
-        self._session = self._client.session(self._who, ttl=worker._ttl, on_lost=self._lost)
+        self._session = self._client.session(worker._who or None, ttl=worker._ttl, on_lost=self._lost)
         self._lock = threading.Lock()
         self._has_free, self._has_endings, self._changed = (threading.Condition(self._lock) for _ in range(3))
         self._runners = Runners(worker._concurrency, self._lock, self._done)
@@ -209,9 +216,7 @@ class _Shift:
                     is_registered = True
                 jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards)
             except JobboardError as error:
-                # A proxy may answer anything while it is being reconfigured. At the start, that means a wrong URL.
-                may_pass = isinstance(error, (*calls.TRANSIENT, SessionExpired)) or (is_registered and error.outcome == "unknown")
-                if not may_pass or self._is_stopping or (until_idle is not None and was_idle):
+                if not _may_pass(error, is_registered) or self._is_stopping or (until_idle is not None and was_idle):
                     raise
                 log.warning("can't claim jobs, retrying: %s", error)
                 failures += 1
@@ -230,10 +235,11 @@ class _Shift:
                     self._changed.notify()
 
     def _register(self) -> None:
+        who = self._client._transport.run(calls.worker_name(self._client._cluster, self._worker._who or None))
         boards = list(self._worker._boards)
         details = {"host": socket.gethostname(), "pid": os.getpid(), "boards": boards, "concurrency": self._worker._concurrency}
-        self._session.register("worker", self._who, details, board=boards[0] if len(boards) == 1 else None)
-        log.info("%s is serving %s with %d slots", self._who, ", ".join(boards), self._worker._concurrency)
+        self._session.register("worker", who, details, board=boards[0] if len(boards) == 1 else None)
+        log.info("%s is serving %s with %d slots", who, ", ".join(boards), self._worker._concurrency)
 
     def _report_endings(self) -> None:
         while True:
@@ -254,6 +260,9 @@ class _Shift:
             count = 0 if self._is_stopping else min(len(endings), _MOST_CLAIMS - self._worker._capacity)
             finished = self._session.finish(endings, count, boards=self._worker._boards)
             again = [other for ending, error in finished.errors.items() if (other := self._instead(ending, error))]
+            if any(isinstance(error, CertificateError) for error in finished.errors.values()):
+                # That error comes at once, not after the timeout.
+                time.sleep(1)
             with self._lock:
                 self._endings += again
             self._take(finished.jobs, len(endings) - len(again))
@@ -269,6 +278,9 @@ class _Shift:
                 log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
             return None
         log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
+        if isinstance(error, calls.DENIED):
+            with self._lock:
+                self._fail(error)
         if isinstance(error, REFUSALS) and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
             return Abandon(job, failure=f"the cluster refused the outcome: {error}")
         # Leave it to the heartbeats to abandon the job.

@@ -3,6 +3,7 @@ from __future__ import annotations
 import functools
 import traceback
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
 from typing import Any, ParamSpec, TypeVar, cast
 
 from django.core.exceptions import ImproperlyConfigured
@@ -16,23 +17,25 @@ from django.utils.json import normalize_json
 from jobboard._app import App
 from jobboard._client import Client
 from jobboard._context import Failure, Reject
-from jobboard._core import values
+from jobboard._core import calls, values
+from jobboard._core.security import Credentials
 from jobboard.django import records
 from jobboard.errors import InvalidArgument, JobboardError, NotFound
 from jobboard.models import Event, Job
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+_OPTIONS = ("URL", "TIMEOUT", "TLS_CA", "TOKEN", "TOKEN_FILE")
 
 
 @functools.cache
-def _client(urls: tuple[str, ...] | None, timeout: float) -> Client:
+def _client(urls: tuple[str, ...] | None, timeout: float, credentials: Credentials) -> Client:
     """Django makes a backend for each thread; they share their connections."""
-    return Client(urls, timeout=timeout)
+    return Client(urls, timeout=timeout, **vars(credentials))
 
 
 class JobboardBackend(BaseTaskBackend):
-    """OPTIONS: "URL", a list or separated by commas (default: JOBBOARD_URL), and "TIMEOUT" in seconds (default: 10)."""
+    """OPTIONS: "URL", "TIMEOUT", "TLS_CA", and "TOKEN" or "TOKEN_FILE", like the arguments of `jobboard.Client`."""
 
     supports_defer = True
     supports_async_task = True
@@ -41,8 +44,8 @@ class JobboardBackend(BaseTaskBackend):
 
     def __init__(self, alias: str, params: dict[str, Any]) -> None:
         super().__init__(alias, params)
-        if unknown := set(self.options) - {"URL", "TIMEOUT"}:
-            raise ImproperlyConfigured(f"unknown OPTIONS in TASKS[{alias!r}]: {', '.join(unknown)}; use URL and TIMEOUT")
+        if unknown := set(self.options) - set(_OPTIONS):
+            raise ImproperlyConfigured(f"unknown OPTIONS in TASKS[{alias!r}]: {', '.join(unknown)}; use {', '.join(_OPTIONS)}")
         #: What a worker runs.
         self.app: App = _Tasks(self)
 
@@ -62,12 +65,22 @@ class JobboardBackend(BaseTaskBackend):
 
     def get_result(self, result_id: str) -> TaskResult[..., Any]:
         try:
-            job = self.app.client.get(result_id, any_board=True)
+            job = self._find(result_id)
         except (NotFound, InvalidArgument):
             raise TaskResultDoesNotExist(result_id) from None
         if (task := records.find_task(job.name)) is None:
             raise TaskResultDoesNotExist(f"{result_id} is a job named {job.name!r}, which is not a task of this project")
         return records.task_result(task, self.alias, job, self._claims(job))
+
+    def _find(self, result_id: str) -> Job:
+        client = self.app.client
+        if (allowed := client._transport.run(calls.caller(client._cluster)).get("boards")) is None:
+            return client.get(result_id, any_board=True)
+        # A token that is limited to boards can't search all of them at once.
+        for board in [board for board in allowed if board in self.queues] or allowed:
+            with suppress(NotFound):
+                return client.using(board=board).get(result_id)
+        raise NotFound(result_id)
 
     def _claims(self, job: Job) -> Sequence[Event | Job]:
         if job.claims == 0:
@@ -121,14 +134,15 @@ class _Tasks(App):
     _unknown_advice = " in INSTALLED_APPS or the package of the settings"
 
     def __init__(self, backend: JobboardBackend) -> None:
-        super().__init__()
+        options = backend.options
+        super().__init__(tls_ca=options.get("TLS_CA"), token=options.get("TOKEN"), token_file=options.get("TOKEN_FILE"))
         self._backend = backend
 
     @property
     def client(self) -> Client:
         urls = self._backend.options.get("URL")
         timeout = self._backend.options.get("TIMEOUT", 10)
-        return self._redirect or _client(None if urls is None else tuple(values.strings(urls)), timeout)
+        return self._redirect or _client(None if urls is None else tuple(values.strings(urls)), timeout, self._credentials)
 
     @property
     def boards(self) -> list[str]:

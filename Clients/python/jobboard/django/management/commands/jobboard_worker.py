@@ -9,9 +9,8 @@ from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
-from jobboard._core.calls import TRANSIENT
 from jobboard._worker import command
-from jobboard._worker.supervisor import INVALID, UNAVAILABLE
+from jobboard._worker.supervisor import INVALID, exit_code
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -27,6 +26,7 @@ class Command(BaseCommand):
         alias = options["backend"]
         if alias not in task_backends or not isinstance(backend := task_backends[alias], JobboardBackend):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND jobboard.django.JobboardBackend", returncode=INVALID)
+        command.export_credentials(argparse.Namespace(**options))
         autodiscover_modules("tasks")
         if not (log := logging.getLogger("jobboard")).hasHandlers():
             handler = logging.StreamHandler()
@@ -39,6 +39,6 @@ class Command(BaseCommand):
         try:
             status = command.work(backend.app, argparse.Namespace(**options), [sys.executable, *sys.orig_argv[1:]])
         except JobboardError as error:
-            raise CommandError(error, returncode=UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID) from None
+            raise CommandError(error, returncode=exit_code(error)) from None
         if status:
             sys.exit(status)
