@@ -9,6 +9,7 @@ from typing import Any
 
 import jobboard
 from jobboard import errors
+from jobboard._core.calls import DENIED
 from taskflow.jobs import base
 from taskflow.types import notifier
 
@@ -69,6 +70,9 @@ class Watcher:
                     self._follow()
                 except errors.Compacted:
                     self._compare()
+            except DENIED as error:
+                LOG.error("Notifications of board %s have ended: %s", self._client.board, error)
+                return
             except Exception as error:
                 LOG.warning("Can't read the events of board %s, retrying: %s", self._client.board, error)
                 self._stopped.wait(1)

@@ -6,6 +6,7 @@ import math
 import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from typing import Any
 
 import jobboard
@@ -42,7 +43,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
 
     `conf`: `hosts` (a list, or "host:port,host:port"; default JOBBOARD_URL), `path` (the board; default /taskflow/jobs),
     `ttl` (seconds that a dead process keeps its claims; 30) and `timeout` (seconds that a call keeps trying; 10).
-    `client`: a `jobboard.Client` to use instead of `hosts`. The board doesn't close it.
+    `tls_ca`, and `token` or `token_file`, are as for `jobboard.Client`.
+    `client`: a `jobboard.Client` to use instead of `hosts` and the credentials. The board doesn't close it.
     """
 
     def __init__(
@@ -63,7 +65,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         self._timeout = _seconds(conf, "timeout", 10)
         self._owns_client = client is None
         # A URI gives "hostname", with its port.
-        client = client or jobboard.Client(conf.get("hosts") or conf.get("hostname"))
+        hosts = conf.get("hosts") or conf.get("hostname")
+        client = client or jobboard.Client(hosts, **{key: conf[key] for key in ("tls_ca", "token", "token_file") if key in conf})
         self._client = client.using(board=board, timeout=self._timeout)
         self._persistence = persistence
         self._emit_notifications = bool(emit_notifications)
@@ -81,7 +84,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         with self._lock:
             if self._session is not None:
                 return
-            with translated("connect"):
+            # A token that may only post or work is refused, which also shows that the cluster knows it.
+            with translated("connect"), suppress(jobboard.errors.Forbidden):
                 self._client.count()
             # It is opened by the first claim or entity, so a board that only posts costs no session.
             self._session = self._client.session(self.name or None, ttl=self._ttl)

@@ -7,6 +7,7 @@ from concurrent.futures import Executor, Future
 from contextlib import suppress
 from typing import Any
 
+from jobboard._core.calls import DENIED
 from taskflow import exceptions
 from taskflow.conductors.backends import impl_nonblocking
 from taskflow.listeners import claims
@@ -55,6 +56,8 @@ class JobboardConductor(impl_nonblocking.NonBlockingConductor):
             try:
                 job = self._next_job()
             except exceptions.JobFailure as error:
+                if isinstance(error.cause, DENIED):
+                    raise
                 self._log.warning("%s; retrying", error)
                 self._wait_timeout.wait()
                 continue

@@ -104,10 +104,20 @@ class JobboardJob(base.Job):
         """Seconds until the claim ends unless it is renewed; negative if the job is not claimed."""
         try:
             with translated(f"read job {self.uuid}"):
-                seconds = self._board._connection().expires_in(self.uuid)
+                seconds = self._seconds_left()
         except exceptions.NotFound:
             return NOT_CLAIMED
         return NOT_CLAIMED if seconds is None else seconds
+
+    def _seconds_left(self) -> float | None:
+        try:
+            return self._board._connection().expires_in(self.uuid)
+        except jobboard.errors.Forbidden:
+            # Reading a session needs the role read on all boards, but we know our own.
+            record = self._record
+            if record and record.session and record.session.holds(record.claim):
+                return self._board._ttl
+            raise
 
     def extend_expiry(self, expiry: float) -> bool:
         """Restarts the lease of this process's claim. False if it has none. A claim without `expiry` never gets a lease."""

@@ -25,12 +25,20 @@ class JobboardTaskFlowDriver:
         from oslo_config import cfg
 
         self.persistence_driver = persistence_driver
+        own = [
+            cfg.StrOpt("jobboard_tls_ca", help="A PEM file with the jobboard cluster's certificate authority."),
+            cfg.StrOpt("jobboard_token", secret=True, help="The token for the jobboard cluster."),
+            cfg.StrOpt("jobboard_token_file", help="A file with the token for the jobboard cluster."),
+        ]
+        cfg.CONF.register_opts(own, group="task_flow")
         options = cfg.CONF.task_flow
         self._name = options.jobboard_backend_namespace
         self._conf = {"board": "jobboard", "path": self._name, "ttl": options.jobboard_expiration_time}
         hosts = [f"{netutils.escape_ipv6(host)}:{options.jobboard_backend_port}" for host in options.jobboard_backend_hosts]
         # Octavia opens a board for every post and every few seconds.
-        self._client = jobboard.Client(hosts)
+        self._client = jobboard.Client(
+            hosts, tls_ca=options.jobboard_tls_ca, token=options.jobboard_token, token_file=options.jobboard_token_file
+        )
 
     def job_board(self, persistence: Any) -> AbstractContextManager[Any]:
         board: AbstractContextManager[Any] = backends.backend(
