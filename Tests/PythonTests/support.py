@@ -2,10 +2,12 @@
 
 import asyncio
 import contextlib
+import functools
 import http.client
 import inspect
 import re
 import socket
+import ssl
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -36,10 +38,17 @@ class Proxy(ThreadingHTTPServer):
     daemon_threads = True
     request_queue_size = 128
 
-    def __init__(self, node):
+    def __init__(self, node, pki=None):
+        """`pki`: the folder of a secure cluster, whose first certificate the proxy then uses."""
         super().__init__(("127.0.0.1", 0), _Forward)
-        self.node = urlsplit(node).netloc
-        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.connect = functools.partial(http.client.HTTPConnection, urlsplit(node).netloc)
+        if pki:
+            trust = ssl.create_default_context(cafile=pki / "ca.pem")
+            self.connect = functools.partial(http.client.HTTPSConnection, urlsplit(node).netloc, context=trust)
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(pki / "node-1.pem", pki / "node-1.key")
+            self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        self.url = f"{'https' if pki else 'http'}://127.0.0.1:{self.server_port}"
         self.drops = lambda *_: False
         #: Answers in place of the node if it returns a status and a body.
         self.answers = lambda *_: None
@@ -74,7 +83,7 @@ class _Forward(BaseHTTPRequestHandler):
         if (own := self.server.answers(self.command, self.path)) is not None:
             status, answer = own
         else:
-            with contextlib.closing(http.client.HTTPConnection(self.server.node, timeout=PATIENCE)) as node:
+            with contextlib.closing(self.server.connect(timeout=PATIENCE)) as node:
                 node.request(self.command, self.path, body or None, dict(self.headers))
                 reply = node.getresponse()
                 status, answer = reply.status, reply.read()

@@ -67,7 +67,7 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
     with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:
         paths = json.load(reply)["paths"]
     used = {f"{method} {path.partition('?')[0]}" for method, path, *_ in proxy.requests}
-    about_jobs = re.compile(r"/v1/(?!cluster|metrics|version|whoami)")
+    about_jobs = re.compile(r"/v1/(?!cluster|metrics|version|whoami|login|logout)")
     routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
     assert len(routes) > 35
     assert [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)] == []

@@ -1,6 +1,7 @@
 """Octavia's own controller and programs. Scripts/check-python runs it, in an environment that has Octavia."""
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -8,8 +9,9 @@ import sysconfig
 import textwrap
 from pathlib import Path
 
-import pytest
 import jobboard
+import pytest
+from jobboard.testing import LocalCluster
 from waiting import PATIENCE, wait_for
 
 PROGRAMS = Path(sys.executable).parent
@@ -75,6 +77,21 @@ def test_the_launcher_makes_octavia_accept_the_driver(folder):
         worker.wait()
     unknown = run(folder, "jobboard-octavia", "pip")
     assert unknown.returncode == 2 and "octavia-worker" in unknown.stderr
+
+
+def test_the_driver_reads_its_credentials_from_the_configuration(folder):
+    with LocalCluster(secure=True) as nodes:
+        token_file = nodes.add_token("octavia", "read,post,work", boards=folder.name)
+        settings = re.sub(r"(?<=_port = )\d+", nodes.urls[0].rpartition(":")[2], (folder / "octavia.conf").read_text())
+        (folder / "octavia.conf").write_text(f"{settings}jobboard_tls_ca = {nodes.tls_ca}\njobboard_token_file = {token_file}\n")
+        conductor = subprocess.Popen([sys.executable, "-c", "import slow; slow.controller().run_conductor('a')"], cwd=folder)
+        try:
+            poster = run(folder, "python", "-c", "import slow; slow.controller().run_poster(slow.flow, store={'secret': 'x'})")
+            assert poster.returncode == 0, poster
+            assert (folder / "runs").read_text() == "x"
+        finally:
+            conductor.kill()
+            conductor.wait()
 
 
 def test_the_patch_applies():
