@@ -115,7 +115,7 @@ package.targets += layer(
     module("Transport", ["Primitives", "WireFormat"] + nio),
     module("TransportTLS", values + ["Transport", embedded] + tls + nio),
     module("Jobboard", values + ["Transport", logging, metrics, lifecycle, deque] + nio),
-    module("JobboardTLS", ["BoardRules", "Jobboard", "Transport", "TransportTLS"]),
+    module("JobboardTLS", ["BoardRules", "Jobboard", "Transport", "TransportTLS", "WireFormat"]),
     module("JobboardTesting", engine + ["Jobboard", heap]))
 
 package.targets += layer(

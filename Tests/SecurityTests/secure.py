@@ -58,7 +58,7 @@ class Cluster:
         self.run("certs", "node", "--dir", folder, "--config", "cluster.json", "--host", "localhost")
 
     def token(self, name, *options):
-        token = self.run("tokens", "add", name, *options, "--access-file", "access.json").strip()
+        token = self.run("tokens", "add", name, *options, "--access-file", "access.json").splitlines()[-1]
         (self.folder / f"{name}.token").write_text(token)
         return token
 

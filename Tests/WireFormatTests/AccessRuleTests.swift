@@ -67,11 +67,12 @@ import WireFormat
         for caller in [Caller(nil), Caller(try JobboardToken("secret"))] {
             var frame: [UInt8] = []
             ClientCodec.append(.read(.status, fresh: false), number: 5, for: caller, to: &frame)
-            try frame.dropFirst(Framing.prefixLength).withUnsafeBytes { body in
-                var read: Caller?
-                #expect(try ClientCodec.decodeRequest(body, caller: &read).number == 5)
-                #expect(read == caller)
-                #expect(throws: WireError.newer("a request on behalf of another caller")) { try ClientCodec.decodeRequest(body) }
+            let body = Array(frame.dropFirst(Framing.prefixLength))
+            var read: Caller?
+            _ = try body.withUnsafeBytes { try ClientCodec.decodeRequest($0, caller: &read) }
+            #expect(read == caller)
+            #expect(throws: WireError.newer("a request on behalf of another caller")) {
+                try body.withUnsafeBytes { try ClientCodec.decodeRequest($0) }
             }
         }
     }

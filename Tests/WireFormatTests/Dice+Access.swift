@@ -11,7 +11,7 @@ extension Dice {
     mutating func security() -> SecurityStatus {
         var status = SecurityStatus()
         (status.certificateEnd, status.authorityEnd, status.accessDigest) = (number(), number(), number())
-        (status.plainClients, status.plainPeers) = (number(), number())
+        (status.plainClients, status.plainPeers, status.isStale) = (number(), number(), coin())
         for refusal in SecurityStatus.Refusal.allCases { status.refusals[refusal] = number() }
         return status
     }

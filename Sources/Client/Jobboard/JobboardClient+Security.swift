@@ -17,7 +17,8 @@ extension JobboardClient.Configuration {
 }
 
 extension JobboardToken {
-    /// Reads a token from a file that contains nothing else.
+    /// Reads a token from a file that contains nothing else. Clients read the file again for each new connection, so a token can
+    /// be replaced while they run.
     /// - Throws: `invalid_argument` if the file can't be read or has no token.
     public init(file path: String) throws(JobboardError) {
         // The error would otherwise repeat the token as the name of a missing file.
@@ -31,7 +32,10 @@ extension JobboardToken {
         } catch {
             throw JobboardError(.invalidArgument, "\(path): \(error.message)")
         }
+        if FileBytes.isRegular(path) { file = path }
     }
+
+    var current: JobboardToken { file.flatMap { try? JobboardToken(file: $0) } ?? self }
 }
 
 extension JobboardClient {

@@ -1,6 +1,7 @@
 @_exported public import Jobboard
 import Transport
 import TransportTLS
+import WireFormat
 
 extension JobboardClient.Configuration.TLS {
     /// TLS 1.3 with the authorities in a PEM file. The system's authorities are not trusted.
@@ -8,7 +9,12 @@ extension JobboardClient.Configuration.TLS {
     /// The file is read again for each new connection, so an authority can be replaced while the client runs.
     /// - Throws: `invalid_argument` if the file can't be read or has no certificate.
     public init(caFile path: String) throws(JobboardError) {
-        try self.init(path) { try FileBytes.text(path, limit: PEMFile.mostBytes) }
+        let first: [UInt8]
+        do { first = try FileBytes.text(path, limit: PEMFile.mostBytes) } catch {
+            throw JobboardError(.invalidArgument, error.message)
+        }
+        let isRegular = FileBytes.isRegular(path)
+        try self.init(path) { try isRegular ? FileBytes.text(path, limit: PEMFile.mostBytes) : first }
     }
 
     /// TLS 1.3 with the authorities in PEM text. The system's authorities are not trusted.

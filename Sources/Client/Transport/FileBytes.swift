@@ -24,6 +24,12 @@ package enum FileBytes {
         }
     }
 
+    /// Only then can it be read again, and without waiting for a writer.
+    package static func isRegular(_ path: String) -> Bool {
+        var status = stat()
+        return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+    }
+
     package static func all(of file: Int32, named name: String, limit: Int) throws(WireError) -> [UInt8] {
         var bytes: [UInt8] = []
         var piece = [UInt8](repeating: 0, count: 64 << 10)

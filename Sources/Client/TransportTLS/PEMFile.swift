@@ -8,7 +8,10 @@ package struct PEMFile: Sendable {
     let path: String
     private let text: [UInt8]
 
-    package init(_ path: String, _ text: [UInt8]) { (self.path, self.text) = (path, text) }
+    package init(_ path: String, _ text: [UInt8]) {
+        // BoringSSL does not take a lone CR for a line end.
+        (self.path, self.text) = (path, text.contains(0x0a) ? text : text.map { $0 == 0x0d ? 0x0a : $0 })
+    }
 
     /// At least one.
     func certificates() throws -> [NIOSSLCertificate] {

@@ -82,7 +82,9 @@ package final class TLSIdentity: Sendable {
 
     private static func checkDates(of certificate: NIOSSLCertificate, in path: String, now: Int) throws {
         func text(_ seconds: Int) -> String { RFC3339.text(JobTimestamp(milliseconds: Int64(seconds) * 1000)) }
-        if now > certificate.notValidAfter { throw TLSFailure("\(path): expired at \(text(certificate.notValidAfter))") }
+        if now > certificate.notValidAfter {
+            throw TLSFailure("\(path): expired at \(text(certificate.notValidAfter)); renew it with 'jobboard certs'")
+        }
         if now < certificate.notValidBefore { throw TLSFailure("\(path): not valid before \(text(certificate.notValidBefore))") }
     }
 

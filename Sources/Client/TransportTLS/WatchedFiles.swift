@@ -9,6 +9,8 @@ package final class WatchedFiles<Value: Sendable>: Sendable {
         case reloaded
         /// `isNew`: the last attempt did not fail in the same way.
         case failed(String, isNew: Bool)
+
+        package var hasFailed: Bool { if case .failed = self { true } else { false } }
     }
 
     private struct State {

@@ -51,7 +51,7 @@ package final class Gateway: Service {
         let executor = EventLoopTaskExecutor(loop)
         let client = try BoardClient(settings, on: group, logger: logger)
         let services = Services(
-            client: client, callers: settings.security.nodes.map { _ in Callers(client, logger: logger) },
+            client: client, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
             tail: EventTail(loop: loop, logger: logger),
             activity: Activity(limit: settings.limits.waits, executor: executor), facts: NodeFacts(), cluster: ClusterView(),
             recent: RecentHour(), meters: meters, unsent: unsent,

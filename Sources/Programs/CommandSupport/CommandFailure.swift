@@ -81,6 +81,7 @@ package struct CommandFailure: Error, Equatable {
     private static func message(of error: JobboardError) -> String {
         var text = oneLine(error.message)
         if let owner = error.owner.map(oneLine), !text.contains(owner) { text += " (owned by \(owner))" }
+        if error.code == .unauthorized, text.hasSuffix("requires a token") { text += "; pass --token-file" }
         if error.outcome == .unknown { text += " (outcome unknown: the request may have been applied)" }
         return text
     }

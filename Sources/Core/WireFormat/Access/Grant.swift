@@ -27,13 +27,15 @@ package struct Grant: Sendable, Equatable {
         }
         if let boards {
             switch rule.scope {
-            case .board(let board) where !boards.contains(board): return forbidden("\(rule.action) on board \(board)")
+            case .board(let board) where !boards.contains(board):
+                let allowed = boards.prefix(5).joined(separator: ", ") + (boards.count > 5 ? " and others" : "")
+                return forbidden("\(rule.action) on board \(board), only on \(allowed)")
             case .cluster: return forbidden("\(rule.action) across the cluster: it is limited to certain boards")
             case .board, .own: break
             }
         }
         guard let who = rule.who, !owns(who) else { return nil }
-        return forbidden("\(rule.action) under this name: it must start with \"\(whoPrefix ?? "")\"")
+        return forbidden("\(rule.action) as this worker: its name must start with \"\(whoPrefix ?? "")\"")
     }
 
     /// The answer without what only `read` may see.
@@ -42,19 +44,40 @@ package struct Grant: Sendable, Equatable {
         switch response {
         case .job(let job) where job.state != .claimed || !owns(job.owner ?? ""):
             return .failed(forbidden("read jobs that it does not hold: that needs the role read"))
-        case .outcome(.posted(let jobs, let duplicates)) where duplicates.contains(true):
-            return .outcome(.posted(zip(jobs, duplicates).map { $1 ? Self.redacted($0) : $0 }, duplicates: duplicates))
-        case .replayed(.posted(let jobs, let duplicates)):
-            return .replayed(.posted(jobs.map(Self.redacted), duplicates: duplicates))
+        case .outcome(let outcome): return .outcome(Self.redacted(outcome))
+        case .replayed(let outcome): return .replayed(Self.redacted(outcome))
         default: return response
         }
     }
 
-    private static func redacted(_ original: Job) -> Job {
+    /// The answer to a repeated request has the job's present fields, which others may have set since.
+    private static func redacted(_ outcome: Outcome) -> Outcome {
+        switch outcome {
+        case .posted(let jobs, let duplicates):
+            .posted(zip(jobs, duplicates).map { forPoster($0, isDuplicate: $1) }, duplicates: duplicates)
+        case .claimed(let jobs): .claimed(jobs.map(withoutResult))
+        case .changed(let job): job.state == .complete ? outcome : .changed(withoutResult(job))
+        case .sessionOpened, .sessionClosed, .done, .bulk, .refused: outcome
+        }
+    }
+
+    private static func withoutResult(_ job: Job) -> Job {
+        job.result == nil ? job : changing(job) { ($0.result, $0.followUps) = (nil, nil) }
+    }
+
+    private static func forPoster(_ original: Job, isDuplicate: Bool) -> Job {
+        var job = changing(original) { rare in
+            (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
+            if isDuplicate { rare.tags = [] }
+        }
+        if isDuplicate { (job.details, job.owner, job.fence, job.claimEnd, job.isPartial) = ([], nil, nil, nil, true) }
+        return job
+    }
+
+    private static func changing(_ original: Job, _ change: (inout RareFields.Values) -> Void) -> Job {
+        guard var rare = original.rare?.values else { return original }
         var job = original
-        (job.details, job.isPartial) = ([], true)
-        guard var rare = job.rare?.values else { return job }
-        (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
+        change(&rare)
         job.rare = rare == RareFields.Values() ? nil : RareFields(rare)
         return job
     }

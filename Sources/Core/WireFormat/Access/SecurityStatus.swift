@@ -14,6 +14,8 @@ package struct SecurityStatus: Sendable, Equatable {
     package var authorityEnd: UInt64 = 0
     /// 48 bits, which a metric holds exactly; 0 without an access file.
     package var accessDigest: UInt64 = 0
+    /// A certificate or the access file can't be reloaded, so an older one is in force.
+    package var isStale = false
     /// Open connections without TLS.
     package var plainClients: UInt64 = 0
     package var plainPeers: UInt64 = 0

@@ -17,6 +17,7 @@ extension ByteWriter {
     /// Follows the fields of 0.1.0, whose clients skip it.
     mutating func security(_ status: SecurityStatus) {
         u8(1)
+        bool(status.isStale)
         let numbers = [status.certificateEnd, status.authorityEnd, status.accessDigest, status.plainClients, status.plainPeers]
         for number in numbers + SecurityStatus.Refusal.allCases.map({ status.refusals[$0] ?? 0 }) { varint(number) }
     }
@@ -46,6 +47,7 @@ extension ByteReader {
     mutating func security() throws(WireError) -> SecurityStatus? {
         guard remaining > 0, try u8() == 1 else { return nil }
         var status = SecurityStatus()
+        status.isStale = try bool()
         (status.certificateEnd, status.authorityEnd, status.accessDigest) = (try varint(), try varint(), try varint())
         (status.plainClients, status.plainPeers) = (try varint(), try varint())
         for refusal in SecurityStatus.Refusal.allCases { status.refusals[refusal] = try varint() }

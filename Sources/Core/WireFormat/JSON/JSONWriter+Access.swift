@@ -13,6 +13,7 @@ extension JSONWriter {
         field("certificate_expires", JobTimestamp(milliseconds: Int64(UInt32(clamping: status.certificateEnd)) * 1000))
         field("authority_expires", JobTimestamp(milliseconds: Int64(UInt32(clamping: status.authorityEnd)) * 1000))
         field("access_digest", status.accessDigestText)
+        field("reload_failed", status.isStale)
         field("plain_clients", status.plainClients)
         field("plain_peers", status.plainPeers)
         key("refused")

@@ -6,13 +6,14 @@ import NIOCore
 import Transport
 import WireFormat
 
-/// Asks the near node who the gateway's callers are, and remembers the answers briefly.
+/// Finds out who the gateway's callers are. A gateway on its own asks a node, and remembers the answers briefly.
 final class Callers: Sendable {
     private typealias Question = Task<Result<Grant, JobboardError>, Never>
 
     private struct State {
         var known: [Caller: (grant: Grant, asked: ContinuousClock.Instant)] = [:]
         var questions: [Caller: Question] = [:]
+        var isCutOff = false
         var failedLogins = FailedLogins<String>()
     }
 
@@ -23,10 +24,13 @@ final class Callers: Sendable {
     private static let linesPerWindow = 5
 
     private let client: BoardClient
+    private let security: GatewaySecurity
     private let logger: Logger
     private let state = NIOLockedValueBox(State())
 
-    init(_ client: BoardClient, logger: Logger) { (self.client, self.logger) = (client, logger) }
+    init(_ client: BoardClient, _ security: GatewaySecurity, logger: Logger) {
+        (self.client, self.security, self.logger) = (client, security, logger)
+    }
 
     var reading: BudgetReading {
         state.withLockedValue {
@@ -73,6 +77,7 @@ final class Callers: Sendable {
     }
 
     private func grant(of caller: Caller) async throws(JobboardError) -> Grant {
+        if let lookUp = security.lookUp { return try lookUp(caller) }
         let now = ContinuousClock.now
         if let known = state.withLockedValue({ $0.known[caller] }), now - known.asked < Self.fresh { return known.grant }
         let question = state.withLockedValue { state in
@@ -85,8 +90,25 @@ final class Callers: Sendable {
 
     private func ask(_ caller: Caller, at asked: ContinuousClock.Instant) async -> Result<Grant, JobboardError> {
         let answer: Result<Grant, JobboardError>
-        do { answer = .success(try await client.acting(for: caller).near.grant()) } catch { answer = .failure(error) }
+        do throws(JobboardError) {
+            let grant = try await client.acting(for: caller).near.grant(timeout: .seconds(3))
+            guard grant.principal != nil || !security.requiresAccessFile else {
+                throw JobboardError(
+                    .unavailable, "the cluster has no access file, and the gateway was started without --insecure")
+            }
+            answer = .success(grant)
+        } catch {
+            answer = .failure(error)
+        }
         state.withLockedValue { state in
+            if case .failure(let error) = answer, error.code == .unavailable {
+                if !state.isCutOff {
+                    logger.error("can't ask the nodes who a caller is", metadata: ["error.reason": "\(error.message)"])
+                }
+                state.isCutOff = true
+            } else {
+                state.isCutOff = false
+            }
             if state.known.count >= Self.mostKnown { state.known = [:] }
             state.known[caller] = (try? answer.get()).map { ($0, asked) }
             state.questions[caller] = nil

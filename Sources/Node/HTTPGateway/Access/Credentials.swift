@@ -19,10 +19,16 @@ enum Credentials {
         return token
     }
 
-    /// Other schemes than Bearer are ignored, since they may be meant for a proxy.
+    /// The token has been exposed already, but refusing it makes the mistake known.
+    static func refuseInPlainText(on connection: Connection, _ security: GatewaySecurity) throws(Problem) {
+        guard security.identity != nil, !connection.isEncrypted else { return }
+        throw Problem("unauthorized", "a token must be sent over https://")
+    }
+
+    /// An `Authorization` without one of our tokens is ignored, since it may be meant for a proxy.
     static func caller(of request: HTTPRequest, _ rules: CallerRules) throws(Problem) -> Caller {
         let fields = request.headerFields
-        if let value = fields[.authorization], value.prefix(7).lowercased() == "bearer " {
+        if let value = fields[.authorization], value.prefix(7).lowercased() == "bearer ", value.contains(JobboardToken.prefix) {
             return Caller(try token(value.dropFirst(7)))
         }
         guard

@@ -16,6 +16,7 @@ extension RouteTable {
             refusals: ["unauthorized", "unavailable"], noKeyBecause: "it changes nothing in the cluster"
         ) { request, services in
             guard let callers = services.callers else { return identity(.unrestricted) }
+            try Credentials.refuseInPlainText(on: request.connection, services.settings.security)
             let token = try Credentials.token(request.body.string("token") ?? "")
             var response = identity(try await callers.admit(Caller(token), from: request.connection.address))
             response.headers.append(("Set-Cookie", Credentials.cookie(for: token)))

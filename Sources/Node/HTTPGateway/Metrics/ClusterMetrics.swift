@@ -107,6 +107,9 @@ package enum ClusterMetrics {
             [([("kind", "node")], $0.certificateEnd), ([("kind", "authority")], $0.authorityEnd)]
         },
         secure("access_file_digest", "gauge", "A digest of the access file in force; 0 without one.") { [([], $0.accessDigest)] },
+        secure("security_reload_failed", "gauge", "1 while a certificate or the access file can't be reloaded.") {
+            [([], $0.isStale ? 1 : 0)]
+        },
         secure("plain_connections", "gauge", "Open connections without TLS.") {
             [([("port", "client")], $0.plainClients), ([("port", "peer")], $0.plainPeers)]
         },

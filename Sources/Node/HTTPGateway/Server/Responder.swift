@@ -27,10 +27,11 @@ struct Responder: Sendable {
         let began = ContinuousClock.now
         let requestID = Self.requestID(request)
         var operation: String?
+        var isKnown = services.callers == nil
         var response: RouteResponse
         do throws(Problem) {
             guard !connection.isSurplus else { throw .overloaded("too many connections; retry later") }
-            response = try await answer(request, connection) { operation = $0 }
+            response = try await answer(request, connection, &isKnown) { operation = $0 }
         } catch {
             response = Self.response(to: error, request, requestID)
         }
@@ -43,7 +44,7 @@ struct Responder: Sendable {
         }
         let time = ContinuousClock.now - began
         services.meters.answered(response.status, operation: operation, in: time)
-        let head = head(of: response, request, requestID, time)
+        let head = head(of: response, request, requestID, time, showsNode: isKnown)
         do {
             try await write(response, head, request.method, writer, connection)
         } catch {
@@ -57,7 +58,7 @@ struct Responder: Sendable {
 
     /// `timed`: told under which operation the request's time counts; nil for one that lasts as long as its client wants.
     private func answer(
-        _ request: HummingbirdCore.Request, _ connection: Connection, timed: (String?) -> Void
+        _ request: HummingbirdCore.Request, _ connection: Connection, _ isKnown: inout Bool, timed: (String?) -> Void
     ) async throws(Problem) -> RouteResponse {
         try callers.check(request.head)
         let text = request.head.path ?? "/"
@@ -81,6 +82,7 @@ struct Responder: Sendable {
             timed(route.operation)
             // Before the body is read, so that strangers can't make the gateway hold or parse one.
             let (caller, services) = try await admit(request.head, to: route, connection)
+            if caller != nil { isKnown = true }
             let parsed = try await parser.parse(request, address, route, path, connection)
             if route.isWait(parsed) { timed(nil) }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
@@ -105,6 +107,7 @@ struct Responder: Sendable {
         }
         guard let known = services.callers, route.access.needsCaller else { return (nil, services) }
         let caller = try Credentials.caller(of: request, callers)
+        if caller.token != nil { try Credentials.refuseInPlainText(on: connection, services.settings.security) }
         services.grant = try await known.admit(caller, from: connection.address)
         if route.access == .node { services.client = services.client.acting(for: caller) }
         return (caller, services)
@@ -114,7 +117,7 @@ struct Responder: Sendable {
     private func runReading(
         _ route: Route, _ request: RouteRequest, for caller: Caller, _ services: Services
     ) async throws(Problem) -> RouteResponse {
-        let rule = AccessRule("read this", .read, .init(request.path["board"]))
+        let rule = AccessRule("read events, status or metrics", .read, .init(request.path["board"]))
         if let refusal = services.grant.refusal(of: rule) { throw Problem(refusal) }
         var response = try await run(route, request, services)
         guard let known = services.callers else { return response }
@@ -189,7 +192,7 @@ struct Responder: Sendable {
     }
 
     private func head(
-        of response: RouteResponse, _ request: HummingbirdCore.Request, _ requestID: String, _ time: Duration
+        of response: RouteResponse, _ request: HummingbirdCore.Request, _ requestID: String, _ time: Duration, showsNode: Bool
     ) -> HTTPResponse {
         var fields = HTTPFields()
         fields[.date] = Clock.headerText(Clock.now)
@@ -201,13 +204,13 @@ struct Responder: Sendable {
         if case .bytes(let bytes) = response.body, response.status != 204, response.status != 304 {
             fields[.contentLength] = "\(bytes.count)"
         }
-        if let status = services.facts.status {
+        if showsNode, let status = services.facts.status {
             fields[.node] = "\(status.node)"
             fields[.term] = "\(status.term)"
             fields[.leader] = status.leader.map { "\($0)" }
         }
         // The answer to a write has the position of its own event, which the node may not have heard of yet.
-        if request.method == .get, let position = services.tail.last { fields[.position] = "\(position)" }
+        if showsNode, request.method == .get, let position = services.tail.last { fields[.position] = "\(position)" }
         if let read = response.read { fields[.read] = read.rawValue }
         if response.read == .stale, let lastReady = services.facts.lastReady {
             fields[.readAge] = "\(Int(lastReady.duration(to: .now) / .milliseconds(1)))"

@@ -100,7 +100,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
                     node.wait(self)
                     break
                 }
-                let maximum = hasGreeted ? Framing.maximumClientFrame : Framing.maximumHelloFrame
+                // A refused client's first requests, which tell it so, are small.
+                let maximum = hasGreeted && access?.isRefused != true ? Framing.maximumClientFrame : Framing.maximumHelloFrame
                 guard let body = try splitter.next(maximum: maximum) else { break }
                 hasAdvanced = true
                 try body.withUnsafeReadableBytes { bytes throws(WireError) in try take(bytes) }
@@ -135,11 +136,6 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private func take(_ body: UnsafeRawBufferPointer) throws(WireError) {
         guard hasGreeted else { return try greet(try ClientCodec.decodeHello(body)) }
         node.countRequest(bytes: body.count + Budget.requestOverheadBytes)
-        // Not worth decoding for a stranger, so it is unknown whether this is a repeated write.
-        if body.count > Framing.maximumHelloFrame, var refusal = access?.refusal {
-            refusal.outcome = .unknown
-            return answer(.failed(refusal), try ClientCodec.number(of: body))
-        }
         var caller: Caller?
         var decoded: (number: UInt64, request: Request)
         do throws(WireError) {
@@ -160,7 +156,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private func greet(_ hello: ClientHello) throws(WireError) {
         let delay = try access?.greet(hello)
         hasGreeted = true
-        if access?.refusal != nil, let context {
+        if access?.isRefused == true, let context {
             // It learns no addresses, and still counts as a handshake: its requests are refused until the time for that is up.
             output += ClientCodec.encode(ClientHello(cluster: node.hello.cluster, node: 0, leader: nil))
             guard let delay else { return flush() }

@@ -50,6 +50,7 @@ extension ClusterConfiguration {
         configuration.memoryBytes = memory == 0 ? nil : memory
         try section.refuseOthers()
         try configuration.check()
+        try configuration.security.check()
         return configuration
     }
 
@@ -81,7 +82,6 @@ extension ClusterConfiguration {
                 peers: peers, acceptsPlainClients: clients == "accept")
             try tls.refuseOthers()
         }
-        try settings.check()
         return settings
     }
 

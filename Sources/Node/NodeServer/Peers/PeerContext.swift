@@ -55,9 +55,10 @@ struct PeerContext: Sendable {
     /// The context for the streams that this node dials.
     var dialling: PeerContext { security?.settings.dials == true ? insideTLS : self }
 
-    /// The key of this run's datagrams to one peer.
+    /// The key of this run's datagrams to one peer. It changes when an authority is removed, since a holder of a stolen key
+    /// may know it.
     func datagramKey(for peer: NodeID) -> [UInt8] {
-        Array(HMAC<SHA256>.authenticationCode(for: Array("\(peer)".utf8), using: datagramSeed))
+        Array(HMAC<SHA256>.authenticationCode(for: Array("\(peer) \(security?.files.removals ?? 0)".utf8), using: datagramSeed))
     }
 
     /// What this node's hello tells every peer.

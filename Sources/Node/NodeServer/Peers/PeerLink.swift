@@ -69,6 +69,14 @@ final class PeerLink {
 
     /// The key of this node's datagrams to the peer, once a stream inside TLS has carried it there.
     private(set) lazy var datagramKey = DatagramKey(context.datagramKey(for: peer))
+    private var removals = 0
+
+    /// True if an authority has been removed since the last call.
+    func renewsDatagramKey() -> Bool {
+        guard let current = context.security?.files.removals, current != removals else { return false }
+        (removals, datagramKey) = (current, DatagramKey(context.datagramKey(for: peer)))
+        return true
+    }
 
     private func dial() {
         state = .dialling

@@ -41,6 +41,8 @@ struct PeerMeetings {
         return ready.map(\.go)
     }
 
+    mutating func forgetKey(of peer: NodeID) { keys[peer] = nil }
+
     private mutating func agree(_ peer: NodeID, _ facts: PeerFacts) {
         // One of the two streams may still be plain, and must not make us forget the key.
         if facts.datagramKey != nil || epochs[peer] != facts.epoch { keys[peer] = facts.datagramKey.map { DatagramKey($0) } }

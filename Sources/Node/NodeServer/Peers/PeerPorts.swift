@@ -43,7 +43,10 @@ final class PeerPorts {
     }
 
     func tick() {
-        for link in links.values { link.tick() }
+        for (peer, link) in links {
+            if link.renewsDatagramKey() { meetings.forgetKey(of: peer) }
+            link.tick()
+        }
     }
 
     /// Followers send each other no messages: only an open stream shows that a peer is up.

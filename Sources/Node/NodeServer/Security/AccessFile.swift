@@ -72,7 +72,9 @@ package struct AccessFile: Sendable, Equatable {
     package func check() throws(ConfigurationError) {
         var (names, hashes) = (Set<String>(), Set<String>())
         for entry in entries {
-            func wrong(_ what: String) -> ConfigurationError { ConfigurationError("principal \"\(entry.name)\": \(what)") }
+            func wrong(_ what: String) -> ConfigurationError {
+                ConfigurationError("principal \(entry.name.debugDescription): \(what)")
+            }
             let form = "1 to 128 ASCII letters, digits, '.', '_' or '-', starting with a letter or digit"
             guard Self.isName(entry.name) else { throw wrong("the name must be \(form)") }
             guard names.insert(entry.name).inserted else { throw wrong("the name is used twice") }

@@ -25,7 +25,7 @@ final class AccessTable: Sendable {
             return anonymous
         }
         guard let (principal, expires) = byHash[AccessFile.hash(Array(token.secret.utf8))] else {
-            throw JobboardError(.unauthorized, "the token is unknown or has been revoked")
+            throw JobboardError(.unauthorized, "the token is wrong or revoked, or the node's access file doesn't have it yet")
         }
         if let expires, expires.milliseconds <= now {
             throw JobboardError(.unauthorized, "the token of \(principal.name) expired at \(RFC3339.text(expires))")

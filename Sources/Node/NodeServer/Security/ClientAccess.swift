@@ -27,11 +27,14 @@ final class ClientAccess {
     }
 
     /// Why all requests are refused; nil if the client is known.
-    var refusal: JobboardError? { if case .failure(let error) = own { error } else { nil } }
+    private var refusal: JobboardError? { if case .failure(let error) = own { error } else { nil } }
+
+    var isRefused: Bool { if case .failure = own { true } else { false } }
 
     /// Identifies the client. Returns how long to delay its refusal, if its address has failed too often.
     func greet(_ hello: ClientHello) throws(WireError) -> TimeAmount? {
         caller = try hello.caller()
+        door.review()
         own = Result { () throws(JobboardError) in try identify() }
         door.clients[ObjectIdentifier(self)] = self
         guard let refusal else {
@@ -124,9 +127,13 @@ final class ClientAccess {
     }
 
     private func principal(for forwarding: Caller?) throws(JobboardError) -> Principal {
-        guard let forwarding, let table = door.table else { return try own.get() }
-        if let refusal { throw JobboardError(refusal.code, "the node refuses the gateway itself: \(refusal.message)") }
+        guard let forwarding, door.table != nil else { return try own.get() }
+        // The caller is not to blame.
+        if let refusal { throw JobboardError(.unavailable, "the gateway's own access is refused: \(refusal.message)") }
         if let known = forwarded[forwarding] { return known }
+        // The gateway may have seen a new token before the next periodic review.
+        door.review()
+        guard let table = door.table else { return try own.get() }
         if let error = try own.get().grant.refusal(of: AccessRule("act as a gateway", .read, .cluster)) {
             report(.forbidden, error.message)
             throw error

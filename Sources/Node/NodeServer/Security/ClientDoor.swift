@@ -31,7 +31,7 @@ final class ClientDoor: @unchecked Sendable {
         }
     }
 
-    private func review() {
+    func review() {
         now = Int64(EngineLoop.now().wall)
         let (newTable, newIdentity) = (security.files.table, security.files.identity)
         guard newTable !== table || newIdentity !== identity || now >= nextExpiry else { return }

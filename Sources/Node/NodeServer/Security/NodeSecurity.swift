@@ -1,7 +1,9 @@
+package import BoardRules
+import Consensus
 import Synchronization
 package import Transport
 import TransportTLS
-import WireFormat
+package import WireFormat
 
 /// A node's certificates and access file as they are now, and its counts of refusals.
 package final class NodeSecurity: Sendable {
@@ -29,6 +31,16 @@ package final class NodeSecurity: Sendable {
         TLSDialer(node: { [files] in files.identity }, use: use, to: peer)
     }
 
+    /// For the node's own gateway, which so knows its callers even while the node reads its log.
+    package func grant(of caller: Caller) throws(JobboardError) -> Grant {
+        do {
+            return try files.table?.principal(of: caller, now: Int64(EngineLoop.now().wall)).grant ?? .unrestricted
+        } catch {
+            refused(.unauthorized)
+            throw error
+        }
+    }
+
     /// False once an authority that may have verified the connection has been removed.
     func stillTrusts(_ secured: Secured?) -> Bool { secured.map { files.identity.trustsAll(of: $0.identity) } ?? true }
 
@@ -43,7 +55,7 @@ package final class NodeSecurity: Sendable {
         var status = counts.withLock { $0 }
         let identity = files.identity
         (status.certificateEnd, status.authorityEnd) = (identity.certificateEnd, identity.authorityEnd)
-        status.accessDigest = files.table?.digest ?? 0
+        (status.accessDigest, status.isStale) = (files.table?.digest ?? 0, files.isStale)
         return status
     }
 }

@@ -1,5 +1,6 @@
 import Dispatch
 import Glibc
+import Synchronization
 package import Logging
 package import TransportTLS
 
@@ -7,6 +8,7 @@ package import TransportTLS
 package final class SecurityFiles: Sendable {
     private let certificates: WatchedFiles<TLSIdentity>
     private let access: WatchedFiles<AccessTable>?
+    private let history = Mutex((removals: 0, isStale: false))
     /// A hanging file system must not block a thread that runs tasks.
     private let queue = DispatchQueue(label: "jobboard.reload")
 
@@ -28,7 +30,7 @@ package final class SecurityFiles: Sendable {
             }
             self.access = try access.map { path in
                 try WatchedFiles {
-                    [try PrivateFile.read(path, as: "the \"access_file\"", ifMissing: "create it with 'jobboard tokens add'")]
+                    [try PrivateFile.read(path, as: "the access file", ifMissing: "create it with 'jobboard tokens add'")]
                 } make: {
                     AccessTable(try AccessFile($0[0], path: path))
                 }
@@ -43,6 +45,12 @@ package final class SecurityFiles: Sendable {
     /// Nil if everything is allowed.
     var table: AccessTable? { access?.value }
 
+    /// How often an authority has been removed.
+    var removals: Int { history.withLock { $0.removals } }
+
+    /// A file is bad, so older contents are in force.
+    var isStale: Bool { history.withLock { $0.isStale } }
+
     /// Looks at the files every second, until the task is cancelled.
     package func watch(_ logger: Logger) async {
         while (try? await Task.sleep(for: .seconds(1))) != nil { await reload(logger, isAsked: false) }
@@ -53,12 +61,16 @@ package final class SecurityFiles: Sendable {
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
             queue.async { [self] in
                 defer { continuation.resume() }
-                let tls = certificates.refresh()
+                let before = identity
+                let (tls, tokens) = (certificates.refresh(), access?.refresh())
+                history.withLock {
+                    if !identity.trustsAll(of: before) { $0.removals += 1 }
+                    $0.isStale = tls.hasFailed || tokens?.hasFailed == true
+                }
                 if tls == .reloaded { logger.notice("reloaded the certificates") }
                 if case .failed(let reason, let isNew) = tls, isNew || isAsked {
                     logger.error("can't reload the certificates: keeping the old ones", metadata: [LogKey.reason: "\(reason)"])
                 }
-                let tokens = access?.refresh()
                 if tokens == .reloaded { logger.notice("reloaded the access file") }
                 if case .failed(let reason, let isNew)? = tokens, isNew || isAsked {
                     logger.error("can't reload the access file: keeping the old one", metadata: [LogKey.reason: "\(reason)"])

@@ -82,11 +82,11 @@ package struct ClusterOptions: ParsableArguments {
         }
     }
 
-    package func makeClient(board: String = "default") throws -> JobboardClient {
+    package func makeClient(board: String = "default", credentials given: ClientCredentials? = nil) throws -> JobboardClient {
         let file = try clusterFile()
         let (addresses, cluster) = try addresses(file)
         return try Self.makeClient(
-            addresses, cluster: cluster, board: board, timeout: timeout, credentials: try credentials(file))
+            addresses, cluster: cluster, board: board, timeout: timeout, credentials: try given ?? credentials(file))
     }
 
     package static func makeClient(

@@ -124,15 +124,21 @@ enum ClusterStatus {
             let digest = report.digest.map { "\(JSONWriter.hex($0.digest)) at \($0.index)" } ?? "-"
             table.add(cells(of: report) + (hasDigests ? [digest] : []))
         }
-        return table.text + reports.compactMap(security).joined() + changes(reports)
+        let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
+        return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
+            + changes(reports)
     }
 
     private static func security(_ report: Report) -> String? {
+        if let error = report.error, error.message.contains("TLS") || ExitStatus(error) == .notAllowed {
+            return "\(report.name): \(Console.printable(error.message))\n"
+        }
         guard let status = report.status?.security else { return nil }
         let end = JobTimestamp(milliseconds: Int64(UInt32(clamping: min(status.certificateEnd, status.authorityEnd))) * 1000)
         let access = status.accessDigestText.map { "access file \($0)" } ?? "no access file"
         return "\(report.name): certificate valid until \(RFC3339.text(end).prefix(10)), \(access), "
-            + "\(count(status.plainClients, "client")) and \(count(status.plainPeers, "peer")) without TLS\n"
+            + "\(count(status.plainClients, "client")) and \(count(status.plainPeers, "peer")) without TLS"
+            + (status.isStale ? "; a changed file can't be reloaded, see its log\n" : "\n")
     }
 
     /// The last changes of the leader, a line for each; the first leader is none.

@@ -85,6 +85,7 @@ struct GatewayCommand: AsyncParsableCommand {
         settings.version = RootCommand.number
         settings.limits.connections = min(settings.limits.connections, Descriptors.raiseLimit() / 4)
         (settings.security.nodes, settings.security.token) = (credentials.tls, credentials.token)
+        settings.security.requiresAccessFile = mustBeSecure
         if credentials.tls != nil { try await checkAccess(addresses, credentials, mustBeSecure: mustBeSecure) }
         if let files { (settings.security.identity, settings.security.requiresTLS) = ({ files.identity }, true) }
         let watching = await watch(files, logger)
@@ -101,7 +102,10 @@ struct GatewayCommand: AsyncParsableCommand {
         do { answer = .success(try await client.grant()) } catch { answer = .failure(error) }
         await client.shutdown()
         if case .failure(let error) = answer, error.code == .unauthorized { throw error }
-        guard case .success(let grant) = answer else { return }
+        guard case .success(let grant) = answer else {
+            if case .failure(let error) = answer { Console.note("jobboard: warning: \(Console.printable(error.message))") }
+            return
+        }
         if let refusal = grant.refusal(of: AccessRule("act as a gateway", .read, .cluster)) { throw refusal }
         guard mustBeSecure, grant.principal == nil else { return }
         throw CommandFailure.usage(

@@ -149,6 +149,7 @@ struct ServeCommand: AsyncParsableCommand {
         if let security {
             settings.security.identity = { security.files.identity }
             settings.security.requiresTLS = !security.settings.acceptsPlainClients
+            settings.security.lookUp = { caller throws(JobboardError) in try security.grant(of: caller) }
             settings.security.nodes = security.dialer().map { .init($0) }
         }
         return Gateway(settings, logger: logger)

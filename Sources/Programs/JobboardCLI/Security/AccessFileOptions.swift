@@ -34,6 +34,7 @@ struct AccessFileOptions: ParsableArguments {
         guard !exists || chown(draft, old.st_uid, old.st_gid) == 0 && chmod(draft, old.st_mode & 0o777) == 0,
             rename(draft, path) == 0, fsync(folder) == 0
         else { throw failure }
+        Console.note(Console.printable("\(exists ? "updated" : "created") \(accessFile); copy it to all nodes"))
         return answer
     }
 

@@ -27,11 +27,10 @@ struct CertsCommand: AsyncParsableCommand {
         var dir: String
 
         @Option(help: ArgumentHelp("How long the authority is valid.", valueName: "duration"))
-        var validFor: Duration = .seconds(3650 * 86_400)
+        var validFor = Lifetime(days: 3650)
 
         func run() async throws {
-            guard validFor >= .seconds(1) else { throw CommandFailure.usage("--valid-for must be at least 1s") }
-            try CertsCommand.write([("ca", try CertificateAuthority(lasting: validFor).own)], to: dir)
+            try CertsCommand.write([("ca", try CertificateAuthority(lasting: validFor.checked()).own)], to: dir)
         }
     }
 
@@ -40,7 +39,7 @@ struct CertsCommand: AsyncParsableCommand {
             commandName: "node", abstract: "Create node-ID.pem and node-ID.key for the nodes of a cluster file.",
             discussion: """
                 Each certificate names its cluster and node, the node's "host", and all "http_hosts". No file is overwritten, so \
-                use --out to renew certificates.
+                use --out to renew certificates, and repeat any --host.
 
                 Examples:
                   jobboard certs node --dir pki --config cluster.json
@@ -62,7 +61,7 @@ struct CertsCommand: AsyncParsableCommand {
             let issued = try (node.map { [try file.node($0)] } ?? file.nodes).map { node in
                 let hosts = Set(([node.host] + shared + issuing.hosts).filter { !$0.isEmpty }).sorted()
                 let name = NodeName(cluster: file.cluster, id: node.id)
-                return ("node-\(node.id)", try authority.issue(to: name, hosts: hosts, lasting: issuing.validFor))
+                return ("node-\(node.id)", try authority.issue(to: name, hosts: hosts, lasting: issuing.validFor.checked()))
             }
             try CertsCommand.write(issued, to: issuing.out ?? issuing.dir)
         }
@@ -82,7 +81,7 @@ struct CertsCommand: AsyncParsableCommand {
 
         func run() async throws {
             guard !issuing.hosts.isEmpty else { throw CommandFailure.usage("at least one --host is required") }
-            let issued = try issuing.authority().issue(to: nil, hosts: issuing.hosts, lasting: issuing.validFor)
+            let issued = try issuing.authority().issue(to: nil, hosts: issuing.hosts, lasting: issuing.validFor.checked())
             try CertsCommand.write([("gateway", issued)], to: issuing.out ?? issuing.dir)
         }
     }
@@ -92,7 +91,9 @@ struct CertsCommand: AsyncParsableCommand {
         let base = folder.hasSuffix("/") ? folder : folder + "/"
         let files = all.flatMap { [("\(base)\($0).pem", $1.certificate, false), ("\(base)\($0).key", $1.key, true)] }
         if let (path, _, _) = files.first(where: { FileManager.default.fileExists(atPath: $0.0) }) {
-            throw CommandFailure.usage("\(path) already exists and is never overwritten; choose another folder")
+            throw CommandFailure.usage(
+                "\(path) already exists and is never overwritten; choose a new folder with \(all[0].name == "ca" ? "--dir" : "--out")"
+            )
         }
         // If this fails, so does the first file, with a better message.
         try? FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
@@ -122,11 +123,7 @@ struct IssuingOptions: ParsableArguments {
     var hosts: [String] = []
 
     @Option(help: ArgumentHelp("How long the certificate is valid.", valueName: "duration"))
-    var validFor: Duration = .seconds(365 * 86_400)
-
-    func validate() throws {
-        if validFor < .seconds(1) { throw ValidationError("--valid-for must be at least 1s") }
-    }
+    var validFor = Lifetime(days: 365)
 
     func authority() throws -> CertificateAuthority {
         func read(_ name: String) throws -> (path: String, text: String) {

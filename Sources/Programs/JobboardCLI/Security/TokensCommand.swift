@@ -40,7 +40,7 @@ struct TokensCommand: AsyncParsableCommand {
         var whoPrefix: String?
 
         @Option(help: ArgumentHelp("How long the token is valid. Default: until it is revoked.", valueName: "duration"))
-        var validFor: Duration?
+        var validFor: Lifetime?
 
         @Option(
             help: ArgumentHelp("Write the token to this new private file instead of standard output.", valueName: "file"),
@@ -94,7 +94,12 @@ struct TokensCommand: AsyncParsableCommand {
                 throw CommandFailure.usage("\(name) exists with other roles or limits; edit them in the file, or revoke it first")
             }
             guard name != Grant.anonymous else { return nil }
-            let end = validFor.map { JobTimestamp(milliseconds: JobTimestamp.now.milliseconds + Int64($0 / .milliseconds(1))) }
+            guard validFor != nil || contents.entries[index].tokens.last?.expires == nil else {
+                throw CommandFailure.usage("the token of \(name) expires, so its replacement needs --valid-for too")
+            }
+            let end = try validFor.map {
+                JobTimestamp(milliseconds: JobTimestamp.now.milliseconds + Int64(try $0.checked() / .milliseconds(1)))
+            }
             return contents.entries[index].addToken(expires: end)
         }
     }

@@ -121,7 +121,8 @@ struct WorkCommand: AsyncParsableCommand {
         let thread = try CommandThread()
         var logger = Logger(label: "jobboard.work", factory: { _ in LineLogHandler() })
         logger.logLevel = .warning
-        let client = try cluster.makeClient(board: boards[0])
+        let credentials = try cluster.credentials()
+        let client = try cluster.makeClient(board: boards[0], credentials: credentials)
         let idle = untilIdle.map { limit in
             IdleMonitor(limit: limit) { [sources] in
                 for (board, name) in sources where try await client.explainClaim(worker: who, name: name, board: board).job != nil
@@ -135,7 +136,7 @@ struct WorkCommand: AsyncParsableCommand {
         let handler = CommandHandler(
             command: Spawn.Command(
                 words: words,
-                environment: CommandHandler.environment(nodes: nodes, credentials: try cluster.credentials().variables),
+                environment: CommandHandler.environment(nodes: nodes, credentials: credentials.variables),
                 diesWithThread: true,
                 ignoresHangup: ignoresHangup),
             limit: maxRun, thread: thread, drains: drains)
