@@ -122,3 +122,61 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, board: mail, severity: warning}
             exp_annotations: {summary: "Board mail has been paused for an hour."}
+  # Time starts at 0, so 2592600 is 30 days and 10 minutes away. Node 2's certificate has expired, and is renewed after 15 minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_certificate_expiry_seconds{cluster="c", node="1", kind="node"}', values: "31536000x30"}
+      - {series: 'jobboard_certificate_expiry_seconds{cluster="c", node="1", kind="authority"}', values: "2592600x30"}
+      - {series: 'jobboard_certificate_expiry_seconds{cluster="c", node="2", kind="node"}', values: "60x14 31536000x15"}
+      - {series: 'jobboard_http_certificate_expiry_seconds{cluster="c", node="2", instance="n"}', values: "60x30"}
+      - {series: 'jobboard_up{instance="n"}', values: "1x30"}
+      - {series: 'jobboard_http_certificate_expiry_seconds{cluster="c", node="2", instance="g"}', values: "2592600x30"}
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: JobboardCertificateExpires
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "2", kind: node, severity: warning}
+            exp_annotations: {summary: "The node certificate on node 2 has less than 30 days left."}
+      - eval_time: 20m
+        alertname: JobboardCertificateExpires
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "1", kind: authority, severity: warning}
+            exp_annotations: {summary: "The authority certificate on node 1 has less than 30 days left."}
+      - {eval_time: 9m, alertname: JobboardGatewayCertificateExpires, exp_alerts: []}
+      - eval_time: 11m
+        alertname: JobboardGatewayCertificateExpires
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "2", instance: g, severity: warning}
+            exp_annotations: {summary: "The certificate of gateway g has less than 30 days left."}
+  # A node of c never gets the new file, that of d gets it after 8 minutes, and one of e has none.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_access_file_digest{cluster="c", node="1"}', values: "7x20"}
+      - {series: 'jobboard_access_file_digest{cluster="c", node="2"}', values: "5x20"}
+      - {series: 'jobboard_access_file_digest{cluster="d", node="1"}', values: "9x20"}
+      - {series: 'jobboard_access_file_digest{cluster="d", node="2"}', values: "8x7 9x12"}
+      - {series: 'jobboard_access_file_digest{cluster="e", node="1"}', values: "3x20"}
+      - {series: 'jobboard_access_file_digest{cluster="e", node="2"}', values: "0x20"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: JobboardAccessFilesDiffer, exp_alerts: []}
+      - eval_time: 11m
+        alertname: JobboardAccessFilesDiffer
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations: {summary: "The nodes of cluster c have different access files; a revoked token may still work."}
+          - exp_labels: {cluster: e, severity: warning}
+            exp_annotations: {summary: "The nodes of cluster e have different access files; a revoked token may still work."}
+  # Refusals spread over the nodes add up. One burst and a trickle don't count.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_access_refused_total{cluster="c", node="1", reason="unauthorized"}', values: "0+5x30"}
+      - {series: 'jobboard_access_refused_total{cluster="c", node="2", reason="unauthorized"}', values: "0+5x30"}
+      - {series: 'jobboard_access_refused_total{cluster="c", node="1", reason="forbidden"}', values: "0x17 1000x12"}
+      - {series: 'jobboard_access_refused_total{cluster="c", node="1", reason="tls"}', values: "0+1x30"}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: JobboardAccessRefused, exp_alerts: []}
+      - eval_time: 20m
+        alertname: JobboardAccessRefused
+        exp_alerts:
+          - exp_labels: {cluster: c, reason: unauthorized, severity: warning}
+            exp_annotations: {summary: "Cluster c keeps refusing connections or requests (unauthorized)."}

@@ -105,3 +105,22 @@ groups:
         for: 24h
         labels: {severity: warning}
         annotations: {summary: "Cluster {{ $labels.cluster }} has run different versions for a day."}
+      - alert: JobboardCertificateExpires
+        expr: jobboard_certificate_expiry_seconds - time() < 30 * 86400
+        labels: {severity: warning}
+        annotations: {summary: "The {{ $labels.kind }} certificate on node {{ $labels.node }} has less than 30 days left."}
+      # A node serves HTTPS with its own certificate, which the rule above covers. Only nodes have jobboard_up.
+      - alert: JobboardGatewayCertificateExpires
+        expr: jobboard_http_certificate_expiry_seconds - time() < 30 * 86400 unless on (instance) jobboard_up
+        labels: {severity: warning}
+        annotations: {summary: "The certificate of gateway {{ $labels.instance }} has less than 30 days left."}
+      - alert: JobboardAccessFilesDiffer
+        expr: min by (cluster) (jobboard_access_file_digest) != max by (cluster) (jobboard_access_file_digest)
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The nodes of cluster {{ $labels.cluster }} have different access files; a revoked token may still work."}
+      - alert: JobboardAccessRefused
+        expr: sum by (cluster, reason) (rate(jobboard_access_refused_total[5m])) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Cluster {{ $labels.cluster }} keeps refusing connections or requests ({{ $labels.reason }})."}
