@@ -52,6 +52,8 @@ class InstallationTests(unittest.TestCase):
         self.assertEqual(self.machine.unit("jobboard", "ActiveState"), "inactive")
         run(start)
         self.assertIn('{"width":640}', run(FIRST_JOB))
+        run(blocks("A worker as a service")[0])
+        self.machine.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:320}'")
         run("jobboard post kept; test -f /usr/share/man/man1/jobboard-board-pause.1.gz")
         self.machine.wait("systemctl reload jobboard; journalctl --unit jobboard | grep 'reloaded the log level'")
         self.assertNotIn("thread priority", run("journalctl"))
