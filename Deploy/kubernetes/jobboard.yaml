@@ -1,4 +1,5 @@
-# Three nodes in the namespace jobboard. Docs/Install.md says how to create their secret and image first.
+# Three nodes in the namespace jobboard, with TLS and tokens. Docs/Install.md says how to create their image, and the Secret
+# with their certificates and access file. The certificates name each "host" and all "http_hosts".
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -21,8 +22,12 @@ data:
         "jobboard-console", "jobboard-console.jobboard", "jobboard-console.jobboard.svc",
         "jobboard-console.jobboard.svc.cluster.local"
       ],
-      "secret_file": "/etc/jobboard-secret/secret",
-      "insecure": true
+      "tls": {
+        "ca_file": "/etc/jobboard-secret/ca.pem",
+        "cert_file": "/etc/jobboard-secret/node-{node}.pem",
+        "key_file": "/etc/jobboard-secret/node-{node}.key"
+      },
+      "access_file": "/etc/jobboard-secret/access.json"
     }
 ---
 # The nodes' names. They must find each other before any of them is ready.
@@ -124,6 +129,7 @@ spec:
             - {name: peer-udp, containerPort: 7101, protocol: UDP}
             - {name: client, containerPort: 7201}
             - {name: http, containerPort: 7301}
+          # The health routes need neither TLS nor a token.
           # /livez also answers while the node reads its log, however long that takes.
           livenessProbe:
             httpGet: {path: /livez, port: http}
@@ -144,6 +150,7 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /etc/jobboard, readOnly: true}
+            # Without subPath, so that changes of the Secret reach the running node.
             - {name: secret, mountPath: /etc/jobboard-secret, readOnly: true}
             - {name: data, mountPath: /var/lib/jobboard}
       volumes:

@@ -22,6 +22,18 @@ def manifest(kind, name="jobboard"):
     return next(each for each in MANIFESTS if (each["kind"], each["metadata"]["name"]) == (kind, name))
 
 
+def create_secret(folder):
+    """Types the commands of Install.md for Kubernetes, and returns the folder with the files of their Secret."""
+    section = re.search(r"^### Kubernetes\n(.*?)^## ", (ROOT / "Docs/Install.md").read_text(), re.M | re.S)[1]
+    commands = "".join(re.findall(r"^```sh\n(.*?)^```", section, re.M | re.S))
+    (folder / "configmap").write_text(manifest("ConfigMap")["data"]["cluster.json"])
+    (folder / "jobboard").symlink_to(Path(os.environ["JOBBOARD"]).resolve())
+    path = f"{Path(__file__).resolve().parent}:{folder}:{os.environ['PATH']}"
+    subprocess.run(["bash", "-eo", "pipefail", "-c", commands], cwd=folder, env={**os.environ, "PATH": path}, check=True,
+                   stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+    return folder / "secret"
+
+
 def node_of(cluster, hostname):
     """The node that `serve` would run on a machine of this name. There is no network, so no name resolves."""
     with tempfile.TemporaryDirectory() as folder:
@@ -63,6 +75,13 @@ class KubernetesTests(unittest.TestCase):
     nodes = manifest("StatefulSet")["spec"]
     pod = nodes["template"]["spec"]
 
+    @classmethod
+    def setUpClass(cls):
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        cls.mounts = {mount["name"]: mount["mountPath"] for mount in cls.pod["containers"][0]["volumeMounts"]}
+        cls.secret = create_secret(Path(folder.name))
+
     def test_manifests_have_their_schemas(self):
         for each in MANIFESTS:
             kubernetes_validate.validate(each, kubernetes_validate.utils.latest_version(), strict=True)
@@ -70,8 +89,9 @@ class KubernetesTests(unittest.TestCase):
     def test_each_pod_runs_its_own_node(self):
         service = manifest("Service", self.nodes["serviceName"])
         self.assertEqual(self.nodes["replicas"], len(self.cluster["nodes"]))
+        mounted = json.loads(json.dumps(self.cluster).replace(self.mounts["secret"], str(self.secret)))
         for ordinal in range(self.nodes["replicas"]):
-            node = node_of(self.cluster, f"jobboard-{ordinal}")
+            node = node_of(mounted, f"jobboard-{ordinal}")
             self.assertEqual(node["host"], "jobboard-{}.{name}.{namespace}.svc".format(ordinal, **service["metadata"]))
             ports = [node[key] for key in ("peer_port", "peer_port", "client_port", "http_port")]
             self.assertEqual([port["port"] for port in service["spec"]["ports"]], ports)
@@ -79,10 +99,27 @@ class KubernetesTests(unittest.TestCase):
 
     def test_a_pod_can_read_its_files(self):
         container = self.pod["containers"][0]
-        mounts = {mount["name"]: Path(mount["mountPath"]) for mount in container["volumeMounts"]}
+        mounts = {name: Path(path) for name, path in self.mounts.items()}
         variables = {variable["name"]: variable["value"] for variable in container["env"]}
         self.assertEqual(Path(variables["JOBBOARD_CONFIG"]), mounts["config"] / "cluster.json")
         self.assertEqual(Path(variables["JOBBOARD_DATA"]).parent, mounts["data"])
-        self.assertEqual(Path(self.cluster["secret_file"]), mounts["secret"] / "secret")
         self.assertEqual(self.pod["volumes"][1]["secret"]["defaultMode"], 0o440)
         self.assertIn("USER {runAsUser}:{fsGroup}".format(**self.pod["securityContext"]), DOCKERFILE)
+
+    def test_the_cluster_is_secure(self):
+        # Without this key, a node that listens on all addresses requires TLS and an access file.
+        self.assertNotIn("insecure", self.cluster)
+
+    def test_the_secret_has_the_files_of_the_cluster_file_and_no_others(self):
+        paths = [*self.cluster["tls"].values(), self.cluster["access_file"]]
+        named = {path.format(node=node["id"]) for path in paths for node in self.cluster["nodes"]}
+        self.assertEqual({f"{self.mounts['secret']}/{file.name}" for file in self.secret.iterdir()}, named)
+
+    def test_certificates_name_the_pods_and_services(self):
+        services = [each["metadata"] for each in MANIFESTS if each["kind"] == "Service" and "clusterIP" not in each["spec"]]
+        forms = ("{name}", "{name}.{namespace}", "{name}.{namespace}.svc", "{name}.{namespace}.svc.cluster.local")
+        shared = {"localhost", *(form.format(**service) for form in forms for service in services)}
+        for node in self.cluster["nodes"]:
+            text = subprocess.check_output(
+                ["openssl", "x509", "-noout", "-ext", "subjectAltName", "-in", self.secret / f"node-{node['id']}.pem"], text=True)
+            self.assertEqual(set(re.findall(r"DNS:([^,\s]+)", text)), {node["host"], *shared})

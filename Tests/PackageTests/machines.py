@@ -68,6 +68,7 @@ class Network:
 class Machine:
     def __init__(self, test, namespace, hostname):
         self.namespace = namespace
+        self.variables = {}
         folder = Path(tempfile.mkdtemp(prefix="jobboard-machine-"))
         test.addCleanup(shutil.rmtree, folder)
         self.root = folder / "root"
@@ -107,12 +108,17 @@ class Machine:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text)
 
+    def copy_to(self, other, *paths):
+        """Copies files from below /srv into the other machine's /srv."""
+        for path in paths:
+            shutil.copy(self.root / "srv" / path, other.root / "srv")
+
     def attempt(self, script):
         """Runs shell commands as root in /srv, which has the packages, until one fails."""
         return subprocess.run(
             ["nsenter", "--all", "--target", self.init, "bash", "-eo", "pipefail", "-c", f"cd /srv\n{script}"],
-            env={"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8"}, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-            timeout=300, check=False)
+            env={"PATH": PATH, "HOME": "/root", "LANG": "C.UTF-8", **self.variables}, stdin=subprocess.DEVNULL,
+            capture_output=True, text=True, timeout=300, check=False)
 
     def run(self, script):
         result = self.attempt(script)

@@ -1,57 +1,89 @@
-"""The walk of Docs/Install.md, with the commands of that page, on three machines."""
+"""The walk of Docs/Install.md, with the commands of that page, on three machines and the operator's own."""
 
 import json
-import shutil
 import unittest
 
 from machines import Network, blocks, eventually
+
+PROGRAM = """#!/bin/sh -e
+jobboard show "$JOBBOARD_JOB"
+until test -e /srv/go; do sleep 0.05; done
+"""
 
 
 class WalkTests(unittest.TestCase):
     def test_three_machines(self):
         network = Network(self)
         machines = [network.machine(number) for number in (1, 2, 3)]
-        first = machines[0]
-        install, secret, start, use = blocks("Three machines")
-        for machine in machines:
+        first, own = machines[0], network.machine(4)
+        install, create, start, use = blocks("Three machines")
+        for machine in [*machines, own]:
             machine.run(install)
-        first.run(secret)
-        for machine in machines[1:]:
-            shutil.copy(first.root / "srv/secret", machine.root / "srv")
+        own.run(create)
+        for number, machine in enumerate(machines, 1):
+            own.copy_to(machine, "access.json", "pki/ca.pem", f"pki/node-{number}.pem", f"pki/node-{number}.key")
         for machine in machines[:2]:
             machine.run(start)
         eventually("the status names the missing node", lambda: first.unit("jobboard", "StatusText") == "Waiting for node 3")
         first.run("jobboard check livez")
         self.assertEqual(first.attempt("jobboard check readyz").returncode, 2)
-        self.assertIn("node 3: unreachable", first.attempt("jobboard check disk --nodes 10.0.0.1:7201 --timeout 1s").stdout)
+        disk = "jobboard check disk --nodes 10.0.0.1:7201 --timeout 1s --tls-ca pki/ca.pem --token-file ops.token"
+        self.assertIn("node 3: unreachable", own.attempt(disk).stdout)
         machines[2].run(start)
-        self.assertIn('{"width":640}', machines[2].run(use))
+        self.assertIn('{"width":640}', own.run(use))
         self.assertEqual(first.unit("jobboard", "StatusText"), "Serving")
+        own.variables = {"JOBBOARD_TLS_CA": "/srv/pki/ca.pem", "JOBBOARD_TOKEN_FILE": "/srv/ops.token"}
 
-        # A worker's restart lets its job finish.
+        # Nothing works without a token, and other users can't read the node's secrets.
+        self.assertEqual(first.attempt("jobboard post stranger").returncode, 6)
+        readable = first.run("cd /; runuser -u nobody -- find /etc/jobboard -type f -readable -printf '%f\\n' | sort")
+        self.assertEqual(readable.split(), ["ca.pem", "cluster.json", "node-1.pem"])
+
+        # The running nodes learn a token for the worker, and one for checks on their own machines.
+        add, distribute, hand_over = blocks("The worker's token")
+        own.run(add + "jobboard tokens add checks --roles read --access-file access.json --file checks.token")
+        for machine in machines:
+            own.copy_to(machine, "access.json", "checks.token")
+            machine.run(distribute)
+            machine.variables = {"JOBBOARD_TOKEN_FILE": "/srv/checks.token"}
+            machine.wait("journalctl --unit jobboard | grep 'reloaded the access file'")
+
+        # On a node's machine, a worker needs only its token.
         (worker,) = blocks("A worker as a service")
-        first.run(worker)
-        first.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:320}'")
-        first.write("/etc/jobboard/workers/resize", "#!/bin/sh\nuntil test -e /srv/go; do sleep 0.05; done\n")
-        job = first.run("jobboard post resize --max-failures 1 -o id").strip()
-        first.wait(f"jobboard show {job} | grep '\"state\":\"CLAIMED'")
-        first.run("systemctl restart --no-block jobboard-worker@resize")
-        eventually("the worker drains", lambda: first.unit("jobboard-worker@resize", "ActiveState") == "deactivating")
-        first.run("touch /srv/go")
-        eventually("the worker is back", lambda: first.unit("jobboard-worker@resize", "ActiveState") == "active")
-        shown = json.loads(first.run(f"jobboard show {job}"))
+        own.copy_to(first, "resize.token")
+        first.run(hand_over.splitlines()[0])
+        first.run(worker.replace("jobboard post", "# jobboard post"))
+        own.run("jobboard post resize --details '{\"width\":160}'")
+        first.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:160}'")
+        first.run("systemctl disable --now jobboard-worker@resize")
+
+        # Elsewhere it needs no cluster file.
+        own.variables["JOBBOARD_NODES"] = "10.0.0.1:7201,10.0.0.2:7201"
+        own.run("rm /etc/jobboard/cluster.json; cp pki/ca.pem .\n" + hand_over + worker)
+        own.wait("journalctl --unit jobboard-worker@resize | grep 'resizing {.width.:320}'")
+
+        # A worker's program can use its token, and a restart lets its job finish.
+        own.write("/etc/jobboard/workers/resize", PROGRAM)
+        job = own.run("jobboard post resize --max-failures 1 -o id").strip()
+        own.wait(f"journalctl --unit jobboard-worker@resize | grep '{job}.*CLAIMED'")
+        own.run("systemctl restart --no-block jobboard-worker@resize")
+        eventually("the worker drains", lambda: own.unit("jobboard-worker@resize", "ActiveState") == "deactivating")
+        own.run("touch /srv/go")
+        eventually("the worker is back", lambda: own.unit("jobboard-worker@resize", "ActiveState") == "active")
+        shown = json.loads(own.run(f"jobboard show {job}"))
         self.assertEqual((shown["state"], shown["claims"]), ("COMPLETE", 1))
 
         # No post fails during a rolling upgrade.
-        first.run("""systemd-run --unit load --working-directory /srv -p Type=exec sh -ec \
+        own.run("""systemd-run --unit load --working-directory /srv -p Type=exec \
+            -E JOBBOARD_NODES -E JOBBOARD_TLS_CA -E JOBBOARD_TOKEN_FILE sh -ec \
             'until test -e stop; do jobboard post load -o id >>posted; done; touch done'""")
         (upgrade,) = blocks("Upgrading")
         for machine in machines:
             before = machine.unit("jobboard", "MainPID")
             machine.run(upgrade)
             self.assertNotEqual(machine.unit("jobboard", "MainPID"), before)
-        first.wait("touch stop; test -e done")
-        self.assertEqual(first.run("jobboard count --state UNCLAIMED"), first.run("wc -l <posted"))
+        own.wait("touch stop; test -e done")
+        self.assertEqual(own.run("jobboard count --state UNCLAIMED"), own.run("wc -l <posted"))
 
         # A node comes back after a crash, and with its machine.
         first.run("systemctl kill --kill-whom main --signal KILL jobboard")
