@@ -8,7 +8,7 @@ RUN useradd --uid 10001 --user-group --no-create-home --home-dir /var/lib/jobboa
     && install -d -o jobboard -g jobboard -m 700 /var/lib/jobboard /var/lib/jobboard-secret
 COPY --from=build /tree/bin /usr/local/bin
 COPY --from=build /tree/share/doc /usr/local/share/doc
-# One node. Mount another cluster file here to run a node of a cluster.
+# One node, without TLS or tokens (see Docs/Security.md). Mount another cluster file here to run a node of a cluster.
 COPY Deploy/docker/single-node.json /etc/jobboard/cluster.json
 ENV JOBBOARD_CONFIG=/etc/jobboard/cluster.json JOBBOARD_NODE=auto JOBBOARD_DATA=/var/lib/jobboard
 # A number, so that Kubernetes can verify runAsNonRoot.

@@ -1,4 +1,5 @@
-# Three nodes on one machine. Their ports are published on loopback only, since clients are not authenticated.
+# Three nodes on one machine. Their ports are published on loopback only, since there is no TLS and clients are not
+# authenticated. Docs/Security.md says how to add both.
 name: jobboard
 
 x-node: &node
