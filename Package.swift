@@ -32,7 +32,7 @@ let tls: [Target.Dependency] = [
     .product(name: "NIOSSL", package: "swift-nio-ssl"), .product(name: "NIOTLS", package: "swift-nio"),
 ]
 let certificates: [Target.Dependency] = [
-    .product(name: "X509", package: "swift-certificates"), .product(name: "SwiftASN1", package: "swift-asn1"), crypto,
+    .product(name: "X509", package: "swift-certificates"), .product(name: "SwiftASN1", package: "swift-asn1"),
 ]
 let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
@@ -131,7 +131,7 @@ package.targets += layer(
 package.targets += layer(
     "Programs",
     .target(name: "CProcess"),
-    module("CertificateIssuing", ["Transport", "TransportTLS"] + certificates + nio),
+    module("CertificateIssuing", ["Transport", "TransportTLS", crypto] + certificates + nio),
     module(
         "CommandSupport",
         node + ["CProcess", "Jobboard", "JobboardTLS", "NodeServer", logging, signals, argumentParser, histogram] + nio),

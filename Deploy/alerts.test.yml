@@ -166,6 +166,17 @@ tests:
             exp_annotations: {summary: "The nodes of cluster c have different access files; a revoked token may still work."}
           - exp_labels: {cluster: e, severity: warning}
             exp_annotations: {summary: "The nodes of cluster e have different access files; a revoked token may still work."}
+  # Node 2 only saw a certificate before its key.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_security_reload_failed{node="1"}', values: "1x10"}
+      - {series: 'jobboard_security_reload_failed{node="2"}', values: "0x5 1 0x3"}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: JobboardReloadFails
+        exp_alerts:
+          - exp_labels: {node: "1", severity: warning}
+            exp_annotations: {summary: "Node 1 can't reload a certificate or its access file, and uses an older one."}
   # Refusals spread over the nodes add up. One burst and a trickle don't count.
   - interval: 1m
     input_series:

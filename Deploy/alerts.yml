@@ -119,6 +119,11 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations: {summary: "The nodes of cluster {{ $labels.cluster }} have different access files; a revoked token may still work."}
+      - alert: JobboardReloadFails
+        expr: jobboard_security_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} can't reload a certificate or its access file, and uses an older one."}
       - alert: JobboardAccessRefused
         expr: sum by (cluster, reason) (rate(jobboard_access_refused_total[5m])) > 0.1
         for: 15m

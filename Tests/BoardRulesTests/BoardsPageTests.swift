@@ -21,7 +21,7 @@ import Testing
         #expect(fixture.machine.boards(from: "b7", limit: 1).boards.first?.name == "b7")
     }
 
-    @Test func `a board tells its jobs by state, and since when the first one is ready`() throws {
+    @Test func `a board tells its jobs by state, and the longest wait of a ready one`() throws {
         var fixture = BoardFixture()
         let start = fixture.time
         fixture.post(newJob(1, "a"), newJob(2, "a"), newJob(3, "a") { $0.delay = .seconds(5) }, newJob(4, "a"))
@@ -37,10 +37,10 @@ import Testing
         fixture.wait(6000)
         board = try #require(fixture.machine.boards(from: "", limit: 10).boards.first)
         #expect(board.ready == 1 && board.readySince == JobTimestamp(milliseconds: start + 5000))
-        // Job 1 is before it, and ready since it was given back.
+        // Job 1 is claimed first again, but job 3 has waited longer.
         _ = fixture.abandon(jobID(1))
         board = try #require(fixture.machine.boards(from: "", limit: 10).boards.first)
-        #expect(board.ready == 2 && board.readySince == JobTimestamp(milliseconds: start + 7000))
+        #expect(board.ready == 2 && board.readySince == JobTimestamp(milliseconds: start + 5000))
         fixture.machine.checkInvariants()
     }
 

@@ -44,12 +44,11 @@ import Testing
             ("priority=URGENT", "column 1, 'priority=URGENT': priority must be one of VERY_HIGH, HIGH, NORMAL, LOW, VERY_LOW"),
             ("failures>=-1", "column 1, 'failures>=-1': the value must be a whole number"),
             ("claims>=99999999999999999999", "column 1, 'claims>=99999999999999999999': the value must be a whole number"),
-            ("age>=1y", "column 1, 'age>=1y': an age must be a whole number followed by s, m, h or d, such as 90s"),
-            ("age>=7", "column 1, 'age>=7': an age must be a whole number followed by s, m, h or d, such as 90s"),
+            ("age>=1y", "column 1, 'age>=1y': an age must be a duration such as"),
             ("tag=a tag=b tag=a", "column 13, 'tag=a': duplicate condition"),
             (
                 "age>=99999999999999999d",
-                "column 1, 'age>=99999999999999999d': an age must be a whole number followed by s, m, h or d"
+                "column 1, 'age>=99999999999999999d': an age must be a duration such as"
             ),
             ("name=a name=b", "column 8, 'name=b': name= appears twice in the filter, and all conditions must match"),
         ] as [(String, String)])

@@ -12,8 +12,8 @@ struct JobFieldTests {
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: Sample.past, position: 1,
             lastModified: Sample.past)
         #expect(keys(of: NewJob("n"), PostOptions.Values()) == Set(JobField.inputs.map(\.key)))
-        // Only the library shows a job's default lease, and `duplicate` belongs to the response.
-        let stored = keys(of: job, RareFields.Values()).subtracting(["lease_ms"]).union(["duplicate"])
+        // `duplicate` belongs to the response.
+        let stored = keys(of: job, RareFields.Values()).union(["duplicate"])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
     }
@@ -281,6 +281,6 @@ private struct Interfaces {
         guard parts.count == 2, let status = Int(parts[0].dropFirst("HTTP/1.1 ".count).prefix(3)) else {
             throw TestCluster.Failure(description: "no HTTP response to \(method) \(path)")
         }
-        return (status, parts[1])
+        return (status, parts[1].trimmingCharacters(in: .newlines))
     }
 }

@@ -186,10 +186,10 @@ import Testing
     @Test func `details from a standard input that can't be read are refused`() async throws {
         #expect(
             try await run("\"$0\" post --nodes $1 n --details - <&-").errors
-                == "jobboard: usage: --details: can't read standard input: Bad file descriptor\n")
+                == "jobboard: usage: --details: standard input: can't be read: Bad file descriptor\n")
         #expect(
             try await run("\"$0\" post --nodes $1 n --details - < /").errors
-                == "jobboard: usage: --details: can't read standard input: Is a directory\n")
+                == "jobboard: usage: --details: standard input: can't be read: Is a directory\n")
     }
 
     @Test func `a file is posted in its order, up to the line that is refused`() async throws {

@@ -152,7 +152,7 @@ import Testing
             let job = try #require(posted.headers["location"])
             #expect(try await gateway.get(job).status == 200)
             #expect(try await gateway.get("\(job)?wait_ms=1000").status == 429)
-            #expect(try await gateway.get("/v1/events", ["Accept": "text/event-stream"]).status == 429)
+            #expect(try await gateway.get("/v1/events", ["Accept": "application/x-ndjson"]).status == 429)
             #expect(try await gateway.get("/metrics").text.contains(#"op="getJob""#))
         }
     }

@@ -100,7 +100,8 @@ import Testing
 
     @Test func `every post route says whether it takes a key`() async throws {
         for route in RouteTable.all {
-            let takes = route.method == .post && !["claimFromBoards", "finishJobs", "openSession"].contains(route.operation)
+            let without = ["claimFromBoards", "finishJobs", "openSession", "logIn", "logOut"]
+            let takes = route.method == .post && !without.contains(route.operation)
             #expect(route.headers.contains { $0.name == "Idempotency-Key" } == takes, "\(route.operation)")
         }
         try await TestGateway.with { gateway in

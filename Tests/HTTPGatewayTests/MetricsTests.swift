@@ -9,20 +9,19 @@ import WireFormat
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Deploy")
 
     /// A rule over a series that no node serves would never fire.
-    @Test func `alerts and dashboard use series that a node serves`() async throws {
+    /// `Tests/SecurityTests` checks the alerts, some of which need a node with TLS.
+    @Test func `the dashboard uses series that a node serves`() async throws {
         let served = try await TestGateway.with { gateway in
             _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"}"#)
             let response = try await gateway.get("/metrics")
             #expect(response.headers["content-type"] == "text/plain; version=0.0.4; charset=utf-8")
             return Set(response.text.matches(of: #/# TYPE ([a-z0-9_]+) /#).map { String($0.1) })
         }
-        for file in ["alerts.yml", "dashboard.json"] {
-            let text = try String(contentsOf: Self.folder.appending(path: file), encoding: .utf8)
-            let names = text.matches(of: /\b(jobboard|process)_[a-z0-9_]*[a-z0-9]/).map { String($0.0) }
-            let used = Set(names.map { $0.replacing("_bucket", with: "") })
-            #expect(used.count > 5)
-            #expect(used.subtracting(served).isEmpty, "\(file): \(used.subtracting(served))")
-        }
+        let text = try String(contentsOf: Self.folder.appending(path: "dashboard.json"), encoding: .utf8)
+        let names = text.matches(of: #/\b(jobboard|process)_[a-z0-9_]*[a-z0-9]/#).map { String($0.0) }
+        let used = Set(names.map { $0.replacing("_bucket", with: "") })
+        #expect(used.count > 5)
+        #expect(used.subtracting(served) == [])
     }
 
     @Test func `trashed jobs of a board are counted from zero on`() async throws {

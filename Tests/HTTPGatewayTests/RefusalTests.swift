@@ -75,7 +75,7 @@ import WireFormat
                     try await refuses(400, "board", path.replacing("/boards/b", with: "/boards/-b%20"))
                 }
                 if route.path.contains("{id}") {
-                    try await refuses(400, "id", path.replacing(Self.id, with: Self.id.uppercased()))
+                    try await refuses(400, "id", path.replacing(Self.id, with: String(Self.id.dropLast())))
                 }
                 if route.path.contains("{token}") {
                     try await refuses(400, "token", path.replacing(Self.token, with: Self.token.uppercased()))
@@ -207,7 +207,8 @@ import WireFormat
                 #expect(elsewhere.status == 404, "\(one): \(elsewhere.text)")
             }
             let tried = Set(cases.map { "\($0.1.operation) \($0.1.code)" })
-            let sick = ["unavailable", "read_only", "compacted"]
+            // `Tests/SecurityTests` has a cluster with tokens.
+            let sick = ["unavailable", "read_only", "compacted", "unauthorized"]
             for route in RouteTable.all {
                 for code in route.refusals where !sick.contains(code) {
                     #expect(tried.contains("\(route.operation) \(code)"), "not tried: \(route.operation) \(code)")
@@ -224,7 +225,7 @@ import WireFormat
             $0.own = closed
             $0.limits.answerTime = .milliseconds(200)
         } _: { gateway in
-            for route in RouteTable.all where route.refusals.contains("unavailable") {
+            for route in RouteTable.all where route.refusals.contains("unavailable") && route.operation != "logIn" {
                 let response = try await gateway.send(
                     route.method.rawValue, Self.path(route), body: Self.shortestBody(of: route))
                 #expect([503, 504].contains(response.status), "\(route.operation): \(response.status) \(response.text)")

@@ -9,12 +9,13 @@ import Testing
     /// What they print has its own form: the course of a run, a node's log lines, a secret, a script, or a line for Nagios.
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
-        "secret new", "serve", "work",
+        "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
     private static let destructive: Set = [
         "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
+        "tokens revoke",
     ]
 
     /// What they do can be undone, or is what workers do all the time.
@@ -23,6 +24,7 @@ import Testing
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
+        "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
     ]
 
     /// The options that say where and how, by the names of their variables.

@@ -41,7 +41,7 @@ import Testing
 
     @Test func `options that would have no effect are refused`() {
         #expect(refusal(["restore", Self.id, "--reason", "r"]).contains("requires --where"))
-        #expect(refusal(["trash", Self.id]).contains("--who is required"))
+        #expect(refusal(["trash", Self.id]) == "")
         #expect(refusal(["trash", "--where", "name=a", "--fence", "1"]).contains("can't be used together"))
         #expect(refusal(["trash", "--where", "name=a"]) == "")
     }

@@ -19,7 +19,7 @@ import Testing
     }
 
     @Test func `what would move the cursor is replaced`() {
-        #expect(TextTable.printable("a\u{1B}[2Jb\n\u{202E}c") == "a\u{FFFD}[2Jb\u{FFFD}\u{FFFD}c")
+        #expect(TextTable.printable("a\u{1B}[2Jb\n\u{202E}c") == "a\u{FFFD}[2Jb \u{FFFD}c")
         #expect(Console.printable("a\u{1B}[2Jb\n\u{202E}c") == "a [2Jb  c")
     }
 

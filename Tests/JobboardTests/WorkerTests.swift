@@ -138,11 +138,12 @@ extension FakeNode.Received {
             await Self.untilCancelled()
             return .consume()
         }
-        let heartbeat = try await running.next()
-        guard case .heartbeat = heartbeat.request else { throw Unexpected() }
-        heartbeat.answer(.alive(session: 1, milliseconds: 1000, fences: [], jobs: []))
-        var next = try #require(await running.requests.next())
-        while next.answersHeartbeat { next = try #require(await running.requests.next()) }
+        // All of them, since the first may have been sent before the claim was answered.
+        var next = try await running.next()
+        while case .heartbeat = next.request {
+            next.answer(.alive(session: 1, milliseconds: 1000, fences: [], jobs: []))
+            next = try #require(await running.requests.next())
+        }
         guard case .claimNext = next.command?.command else { throw Unexpected() }
         try await running.end()
     }

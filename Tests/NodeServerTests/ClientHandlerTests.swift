@@ -57,7 +57,7 @@ import WireFormat
         let harness = try ClientHandlerHarness { $0[.requestsPerConnection] = 1 }
         try harness.greet()
         // An unknown request, an unknown field of the envelope, and a write with an unknown command.
-        for body in [[99, 7, 0, 1, 2], [6, 8, 1, 1], [1, 9, 0, 0, 1, 0, 99, 1, 1, 1]] as [[UInt8]] {
+        for body in [[99, 7, 0, 1, 2], [6, 8, 2, 1], [1, 9, 0, 0, 1, 0, 99, 1, 1, 1]] as [[UInt8]] {
             try harness.receive([UInt8(body.count), 0, 0, 0] + body)
         }
         let answers = try answers(harness)

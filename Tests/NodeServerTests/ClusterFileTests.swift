@@ -38,7 +38,7 @@ import Testing
         (#"{"cluster": "c", "nodes": [NODE], "secret": "s", "secret_file": "f"}"#, "can't be used together"),
         (#"{"cluster": "c", "nodes": [NODE], "heartbeat_ms": 400}"#, "four times"),
         (#"{"cluster": "c", "nodes": [NODE], "segment_bytes": 8388609}"#, "multiple of 4096"),
-        (#"{"cluster": "c", "nodes": [NODE], "insecure": "yes"}"#, "true or false"),
+        (#"{"cluster": "c", "nodes": [NODE], "insecure": "maybe"}"#, "true or false"),
     ]) func `a mistake is named`(text: String, part: String) {
         let message = message(text.replacing("NODE", with: Self.node))
         #expect(message?.contains(part) == true, "got \(message ?? "no error")")

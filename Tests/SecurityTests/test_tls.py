@@ -1,5 +1,6 @@
 import json
 import os
+import re
 import shutil
 import socket
 import ssl
@@ -7,6 +8,7 @@ import struct
 import subprocess
 import time
 from contextlib import suppress
+from pathlib import Path
 
 import pytest
 from secure import SECURE, TLS, Cluster, wait_for
@@ -28,6 +30,14 @@ def client_hello(extensions):
 def read_frame(connection):
     with connection.makefile("rb", buffering=0) as stream:
         return stream.read(struct.unpack("<I", stream.read(4))[0])
+
+
+def datagram_key(cluster):
+    """What node 1 tells node 2."""
+    with cluster.connect("peer_port", "pki/node-2") as connection:
+        facts = b"\x03" + b"\x01\x12\x01\x00" + bytes(16) + b"\x02\x02\x01\x01" + b"\x03\x08" + bytes(8)
+        connection.sendall(frame(peer_hello(2)[4:-1] + facts))
+        return read_frame(connection)[-32:]
 
 
 def openssl(cluster, *arguments, **options):
@@ -192,8 +202,16 @@ def test_a_wrong_file_is_refused_with_its_cause(cluster, strangers, change, caus
     assert cause in output and output.count("\n") == 1
 
 
+def test_the_alerts_use_series_that_a_node_serves(cluster):
+    alerts = (Path(__file__).parents[2] / "Deploy/alerts.yml").read_text()
+    used = {name.removesuffix("_bucket") for name in re.findall(r"\b(?:jobboard|process)_\w*[a-z0-9]", alerts)}
+    assert len(used) > 5 and used <= set(re.findall(r"# TYPE (\w+)", cluster.ask("/metrics", cluster.admin).text))
+
+
 def test_check_uses_tls(cluster):
     assert cluster.run("serve", "--check", "--config", "cluster.json", "--node", 1).count("accepts our certificate") == 2
+    for check in ("lag", "disk"):
+        assert "requires a token" in cluster.run("check", check, *cluster.acting(None), status=3)
 
 
 def test_only_a_secure_cluster_may_leave_loopback(tmp_path):
@@ -245,6 +263,8 @@ def test_from_plain_text_to_tls_under_load(tmp_path):
                 assert not any("datagram refused" in cluster.log(node) for node in (1, 2, 3))
             cluster.token("anonymous", "--roles", "admin")
             cluster.roll(keys | {"access_file": "access.json"})
+            assert cluster.ask("/v1/boards", cluster.admin, plain=True).status == 401
+            assert cluster.ask("/v1/boards", "a-proxy's-token", plain=True).status == 200
             wait_for(lambda: any(cluster.status(node)["security"]["plain_clients"] for node in (1, 2, 3)))
         with cluster.load(lambda: cluster.acting("admin")):
             cluster.revoke("anonymous")
@@ -252,7 +272,7 @@ def test_from_plain_text_to_tls_under_load(tmp_path):
         assert all(member["datagrams"] for member in cluster.status()["members"])
 
 
-def test_new_certificates_and_a_new_authority_under_load(tmp_path):
+def test_a_new_token_new_certificates_and_a_new_authority_under_load(tmp_path):
     def replace(path, text):
         (tmp_path / "draft").touch(0o600)
         (tmp_path / "draft").write_text(text)
@@ -268,6 +288,12 @@ def test_new_certificates_and_a_new_authority_under_load(tmp_path):
             replace(f"pki/{path.name}", path.read_text())
 
     with Cluster(tmp_path, 3) as cluster, cluster.load(lambda: cluster.acting("admin")):
+        first = json.loads(cluster.run("tokens", "list", "--access-file", "access.json"))["id"]
+        former, cluster.admin = cluster.admin, cluster.run("tokens", "add", "admin", "--access-file", "access.json").split()[-1]
+        wait_for(lambda: all(cluster.ask("/v1/whoami", cluster.admin, node=node).status == 200 for node in (1, 2, 3)))
+        replace("admin.token", cluster.admin)
+        cluster.revoke("admin", "--id", first)
+        wait_for(lambda: all(cluster.ask("/v1/whoami", former, node=node).status == 401 for node in (1, 2, 3)))
         shutil.copytree(tmp_path / "pki", tmp_path / "stolen")
         cluster.run("certs", "node", "--dir", "pki", "--config", "cluster.json", "--out", "renewed", "--valid-for", "2d")
         before = cluster.status()["security"]["certificate_expires"]
@@ -280,7 +306,9 @@ def test_new_certificates_and_a_new_authority_under_load(tmp_path):
         old, new = ((tmp_path / folder / "ca.pem").read_text() for folder in ("pki", "next"))
         reloaded(lambda: replace("pki/ca.pem", old + new))
         reloaded(lambda: install("next"))
+        key = datagram_key(cluster)
         reloaded(lambda: replace("pki/ca.pem", new))
+        assert datagram_key(cluster) != key
         assert thief.recv(1) == b""
         replace("pki/node-1.pem", "broken")
         wait_for(lambda: "expected certificates" in cluster.log())

@@ -78,7 +78,8 @@ struct DeclarationTests {
 
     /// Requirements of protocols of SwiftNIO and the standard library.
     private static let calledByLibraries: Set<Substring> = [
-        "channelReadComplete", "didTerminate", "enqueue", "userInboundEventTriggered",
+        "channelReadComplete", "didTerminate", "enqueue", "handlerRemoved", "initiateAAAAQuery", "initiateAQuery",
+        "userInboundEventTriggered",
     ]
 
     private static let modifiers: Set<Substring> = [

@@ -7,6 +7,7 @@ struct DocumentTests {
         "deque": "swift-collections", "heap": "swift-collections", "ordered": "swift-collections", "crypto": "swift-crypto",
         "logging": "Logging", "metrics": "Metrics", "lifecycle": "ServiceLifecycle", "signals": "UnixSignals", "nio": "NIO",
         "argumentParser": "ArgumentParser", "liblz4": "liblz4", "histogram": "hdrhistogram", "http": "Hummingbird",
+        "tls": "swift-nio-ssl", "certificates": "swift-certificates",
     ]
 
     /// The targets that ship and what the manifest lets them import.

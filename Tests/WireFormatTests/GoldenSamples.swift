@@ -203,6 +203,7 @@ enum GoldenSamples {
         request(
             "heartbeat", .heartbeat(SessionToken(high: 0x0102, low: 0x0304)), "1400000014c8010000000000000001020000000000000304"),
         request("transfer leadership", .transferLeadership(term: 300, to: 2), "0800000046c8010001ac0202"),
+        request("read caller", .read(.caller, fresh: false), "0500000050c8010000"),
         request("read sessions", .read(.sessions(after: 300, limit: 100), fresh: true), "0800000015c8010001ac0264"),
         request(
             "read entities", .read(.entities(board: "d", after: 300, limit: 100), fresh: true), "0b00000016c8010001010164ac0264"),
@@ -313,6 +314,9 @@ enum GoldenSamples {
         response(
             "elsewhere", .elsewhere(Elsewhere(.moved, addresses: ["h:1", "h:2"], retryMilliseconds: 5)),
             "0e00000010c80103050203683a3103683a32"),
+        response(
+            "caller", .caller(Grant(principal: "p", roles: [.read, .work], boards: ["b"], whoPrefix: "w")),
+            "0c00000050c801070501700101620177"),
         response("otherTerm", .otherTerm(300), "0500000012c801ac02"),
         response(
             "alive",

@@ -18,10 +18,13 @@ struct HostileBytesTests {
         }
     }
 
-    /// 0.1.0 ends the answer to a heartbeat after the fences.
+    /// 0.1.0 ends the answer to a heartbeat after the fences, and a status before its part about TLS.
     private static func isWholeInLastRelease(_ body: ArraySlice<UInt8>, _ format: Format) -> Bool {
-        guard format.testDescription == "responses", case .alive(_, _, _, [])? = response(body) else { return false }
-        return response(body) == response(body + [0])
+        guard format.testDescription == "responses" else { return false }
+        switch response(body) {
+        case .alive(_, _, _, [])?, .status?: return response(body) == response(body + [0])
+        default: return false
+        }
     }
 
     private static func response(_ body: ArraySlice<UInt8>) -> Response? {

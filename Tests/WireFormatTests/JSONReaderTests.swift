@@ -68,11 +68,11 @@ struct JSONReaderTests {
 
     @Test(
         arguments: [
-            ("0", 0), ("18446744073709551615", .max), ("18446744073709551616", nil), ("-0", nil), ("-1", nil), ("1.0", nil),
-            ("1e2", nil),
+            ("0", 0), ("18446744073709551615", .max), ("18446744073709551616", nil), ("-0", nil), ("-1", nil), ("1.0", 1),
+            ("1e2", 100), ("1.5", nil),
             ("\"1\"", nil),
         ] as [(String, UInt64?)])
-    func `only plain whole numbers are unsigned`(_ text: String, _ number: UInt64?) throws {
+    func `only whole numbers are unsigned`(_ text: String, _ number: UInt64?) throws {
         #expect(try read(text).unsigned == number)
     }
 

@@ -31,7 +31,7 @@ struct JSONTextTests {
                 + #""claims":2,"failures":1,"max_failures":4,"#
                 + #""last_failure":"f","result":[],"lost_claims":5,"max_lost_claims":6,"tags":["a","b"],"#
                 + #""progress":1,"last_progress":2,"traceparent":"t","key_until":"ended","#
-                + #""follow_ups":["00112233-4455-4677-8899-aabbccddeeff"],"duplicate":true}"#)
+                + #""follow_ups":["00112233-4455-4677-8899-aabbccddeeff"],"lease_ms":3,"duplicate":true}"#)
     }
 
     @Test func `what is not known of a job that is gone is null`() {

@@ -20,14 +20,14 @@ package enum NameResolver {
         var lastGood: [SocketAddress] = []
         /// Nil if no lookup is running.
         var waiters: [@Sendable () -> Void]?
-        /// The last lookup failed, or the current one has outlasted a caller's patience.
+        /// The last lookup failed, or the current one has outlasted a caller's timeout.
         var isFailing = false
     }
 
     private static let names = NIOLockedValueBox<[String: Name]>([:])
     private static let mostNames = 1024
     /// How long a lookup may take before the last good addresses are used.
-    private static let patience = TimeAmount.milliseconds(250)
+    private static let staleAfter = TimeAmount.milliseconds(250)
 
     package static func isFailing(_ host: String) -> Bool { names.withLockedValue { $0[host]?.isFailing ?? false } }
 
@@ -47,7 +47,7 @@ package enum NameResolver {
     > {
         let answer = loop.makePromise(of: [SocketAddress].self)
         let hasOld = names.withLockedValue { $0[host]?.lastGood.isEmpty == false }
-        let late = loop.scheduleTask(in: hasOld ? min(patience, limit) : limit) {
+        let late = loop.scheduleTask(in: hasOld ? min(staleAfter, limit) : limit) {
             answer.succeed(
                 names.withLockedValue { names in
                     names[host]?.isFailing = true

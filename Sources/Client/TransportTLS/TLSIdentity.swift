@@ -57,8 +57,8 @@ package final class TLSIdentity: Sendable {
         authorityEnd = UInt64(clamping: trusted.map(\.notValidAfter).min() ?? 0)
         guard let node, !acceptsItself else { return }
         throw TLSFailure(
-            "\(certificate.path): must be signed by a valid authority in \(node.authorities.path), and allow both server and client "
-                + "authentication")
+            "\(certificate.path): must be signed by a valid authority in \(node.authorities.path), and allow both server and "
+                + "client authentication")
     }
 
     /// False if an authority that `earlier` trusted has been removed. Connections that were verified with it must then end.

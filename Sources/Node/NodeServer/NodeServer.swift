@@ -28,8 +28,8 @@ package final class NodeServer: Service {
     private let entered: @Sendable (NodePhase) -> Void
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
-    /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe repeatedly. Throws if the node is not in the
-    /// configuration, or is to rejoin a cluster without other nodes.
+    /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe
+    /// repeatedly. Throws if the node is not in the configuration, or is to rejoin a cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
         security: NodeSecurity? = nil, logs: LogQueue? = nil, others: OtherConnections = .absent,

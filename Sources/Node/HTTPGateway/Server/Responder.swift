@@ -249,7 +249,8 @@ struct Responder: Sendable {
                 ("Access-Control-Allow-Methods", methods.joined(separator: ", ")),
                 (
                     "Access-Control-Allow-Headers",
-                    "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, traceparent, tracestate"
+                    "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
+                        + "traceparent, tracestate"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

@@ -27,10 +27,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var output: [UInt8] = []
     private var unsent = UnsentBytes()
     private var requests = OpenRequests()
-    /// The node has reached its limit of request bytes for this round; it will call `turnCame`.
-    private var waitsForTurn = false
-    /// NIO wanted to read from the socket while reading was paused.
-    private var wantsRead = false
+    private var pause = ReadPause()
     private var isTaking = false
     /// `output` has answers that no turn of the engine will flush.
     private var hasOwnAnswers = false
@@ -81,12 +78,12 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     /// Called by NIO before it reads from the socket; postponed while reading is paused.
     func read(context: ChannelHandlerContext) {
-        guard !isHeld else { return wantsRead = true }
+        guard !isHeld else { return pause.wantsRead = true }
         context.read()
     }
 
     /// Reading is paused until the client has read answers, its requests are answered, or its turn has come.
-    private var isHeld: Bool { unsent.isBlocking || waitsForTurn || accepted.requests >= budgets[.requestsPerConnection] }
+    private var isHeld: Bool { unsent.isBlocking || pause.waitsForTurn || accepted.requests >= budgets[.requestsPerConnection] }
 
     private func takeFrames() {
         guard !isTaking else { return }
@@ -96,7 +93,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         do {
             while context != nil, !isHeld {
                 if hasGreeted, !node.takesRequests {
-                    waitsForTurn = true
+                    pause.waitsForTurn = true
                     node.wait(self)
                     break
                 }
@@ -120,16 +117,16 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     /// Resumes reading: first takes the frames that are already buffered, then reads from the socket.
     private func goOnReading() {
-        guard wantsRead || splitter.count > 0, !isHeld, !isTaking else { return }
+        guard pause.wantsRead || splitter.count > 0, !isHeld, !isTaking else { return }
         takeFrames()
-        guard wantsRead, !isHeld else { return }
-        wantsRead = false
+        guard pause.wantsRead, !isHeld else { return }
+        pause.wantsRead = false
         context?.read()
     }
 
     /// Called when the node takes requests from this connection again.
     func turnCame() {
-        waitsForTurn = false
+        pause.waitsForTurn = false
         goOnReading()
     }
 
@@ -252,6 +249,13 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     func close() {
         context?.close(promise: nil)
     }
+}
+
+private struct ReadPause {
+    /// The node has reached its limit of request bytes for this round; it will call `turnCame`.
+    var waitsForTurn = false
+    /// NIO wanted to read from the socket while reading was paused.
+    var wantsRead = false
 }
 
 /// Bytes written to a client's channel that the system has not accepted yet.

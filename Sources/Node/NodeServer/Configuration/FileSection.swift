@@ -1,7 +1,8 @@
 import BoardRules
 import WireFormat
 
-/// One JSON object of a cluster file or an access file. Keys are removed as they are read, so that `refuseOthers` can report unknown ones.
+/// One JSON object of a cluster file or an access file. Keys are removed as they are read, so that `refuseOthers` can report
+/// unknown ones.
 struct FileSection {
     private let title: String
     private var rest: [(name: String, value: JSONValue)]

@@ -15,10 +15,12 @@ package enum InstalledCluster {
     /// The same, but nil if something listens at the default address. That may be a plain `jobboard serve`, whose jobs must not
     /// go to the installed cluster; a node of that cluster names the others itself.
     static func loadUnlessShadowed() throws(ConfigurationError) -> ClusterConfiguration? {
-        guard access(file, F_OK) == 0, !isListening(port: ClusterConfiguration.singleNode().nodes[0].clientPort) else {
-            return nil
-        }
-        return try load()
+        let port = ClusterConfiguration.singleNode().nodes[0].clientPort
+        guard access(file, F_OK) == 0, isListening(port: port) else { return try load() }
+        // A node with TLS can't be asked without the file's authority and host names.
+        guard let installed = try? load(), installed.security.tls?.dials == true else { return nil }
+        let local = ["127.0.0.1:\(port)", "[::1]:\(port)", "localhost:\(port)"]
+        return installed.nodes.contains { local.contains($0.localAddress(port: $0.clientPort)) } ? installed : nil
     }
 
     /// Whether something accepts connections at this port of 127.0.0.1.

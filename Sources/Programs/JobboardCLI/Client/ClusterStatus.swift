@@ -53,7 +53,12 @@ enum ClusterStatus {
 
     static func ask(_ cluster: ClusterOptions) async throws -> [Report] {
         let addresses = try cluster.addresses().addresses
-        return try await cluster.withClient { await ask(addresses, through: $0, timeout: min(cluster.timeout, .seconds(3))) }
+        let reports = try await cluster.withClient {
+            await ask(addresses, through: $0, timeout: min(cluster.timeout, .seconds(3)))
+        }
+        // That says nothing about the cluster's health.
+        if let failure = failure(reports), failure.status == .notAllowed { throw failure }
+        return reports
     }
 
     /// Asks the nodes at these addresses, all at once, and then any other nodes that the answers mention. Returns the reports in

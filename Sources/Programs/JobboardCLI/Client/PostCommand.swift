@@ -152,7 +152,7 @@ struct PostCommand: AsyncParsableCommand {
                     skipped: skip)
                 if keepState {
                     posting.trash = {
-                        _ = try await client.trash($0.id, worker: TrashCommand.nobody, reason: $1, board: $0.board)
+                        _ = try await client.trash($0.id, worker: TrashCommand.noOwner, reason: $1, board: $0.board)
                     }
                 }
                 try await posting.run()

@@ -17,7 +17,7 @@ struct TrashCommand: AsyncParsableCommand, SelectingCommand {
             """)
 
     /// The name under which unclaimed jobs are trashed without --who.
-    static let nobody = "command line"
+    static let noOwner = "command line"
 
     @OptionGroup var jobs: JobSelection
 
@@ -31,7 +31,7 @@ struct TrashCommand: AsyncParsableCommand, SelectingCommand {
 
     func run() async throws {
         try await jobs.run(.trash) { client, job in
-            try await client.trash(job, worker: jobs.options.who ?? Self.nobody, fence: fence, reason: jobs.options.reason)
+            try await client.trash(job, worker: jobs.options.who ?? Self.noOwner, fence: fence, reason: jobs.options.reason)
         }
     }
 }

@@ -18,8 +18,8 @@ struct GatewayCommand: AsyncParsableCommand {
             Every node already serves HTTP on its "http_port". Use this command on machines without a node: it needs no data \
             folder, and you can run any number of gateways. SIGTERM and SIGINT shut it down gracefully.
 
-            On other addresses than loopback it needs --tls-cert and --tls-key, and a cluster with an access file. Its own token \
-            needs the role read on all boards; the nodes decide what each caller may do. Certificates are reloaded when they change.
+            On other addresses than loopback it needs --tls-cert and --tls-key, and a cluster with an access file. Its own \
+            token needs the role read on all boards; the nodes decide what each caller may do.
 
             Examples:
               jobboard gateway --config cluster.json
@@ -50,10 +50,14 @@ struct GatewayCommand: AsyncParsableCommand {
             variable: "JOBBOARD_GATEWAY_ALLOW_ORIGIN"))
     var origins: [String] = []
 
-    @Option(help: ArgumentHelp("Serve HTTPS with this certificate.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("Serve HTTPS with this certificate.", valueName: "file", variable: "JOBBOARD_GATEWAY_TLS_CERT"),
+        completion: .file())
     var tlsCert: String?
 
-    @Option(help: ArgumentHelp("The certificate's private key.", valueName: "file"), completion: .file())
+    @Option(
+        help: ArgumentHelp("The certificate's private key.", valueName: "file", variable: "JOBBOARD_GATEWAY_TLS_KEY"),
+        completion: .file())
     var tlsKey: String?
 
     @Flag(help: "Allow listening on non-loopback addresses without TLS or without a token.")

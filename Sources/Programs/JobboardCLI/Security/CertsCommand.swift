@@ -91,9 +91,8 @@ struct CertsCommand: AsyncParsableCommand {
         let base = folder.hasSuffix("/") ? folder : folder + "/"
         let files = all.flatMap { [("\(base)\($0).pem", $1.certificate, false), ("\(base)\($0).key", $1.key, true)] }
         if let (path, _, _) = files.first(where: { FileManager.default.fileExists(atPath: $0.0) }) {
-            throw CommandFailure.usage(
-                "\(path) already exists and is never overwritten; choose a new folder with \(all[0].name == "ca" ? "--dir" : "--out")"
-            )
+            let option = all[0].name == "ca" ? "--dir" : "--out"
+            throw CommandFailure.usage("\(path) already exists and is never overwritten; choose a new folder with \(option)")
         }
         // If this fails, so does the first file, with a better message.
         try? FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

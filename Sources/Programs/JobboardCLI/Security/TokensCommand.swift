@@ -15,9 +15,9 @@ struct TokensCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Create a token and print it, once. The access file keeps only its hash.",
             discussion: """
-                Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), admin (everything). \
-                To replace a token, add a second one for the same name, and later revoke the first. The name "anonymous" gets no \
-                token: it gives roles to clients without one.
+                Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), admin (all). \
+                To replace a token, add a second one for the same name, and later revoke the first. The name "anonymous" gets \
+                no token: it gives roles to clients without one.
 
                 Copy the access file to all nodes afterwards; they reload it within a second.
 

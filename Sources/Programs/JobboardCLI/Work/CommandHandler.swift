@@ -68,8 +68,8 @@ struct CommandHandler: Sendable {
         ].map { Array($0.utf8) }
     }
 
-    /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each job
-    /// or meant for the worker alone.
+    /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each
+    /// job or meant for the worker alone.
     static func environment(nodes: String, credentials: [String: String] = [:]) -> [[UInt8]] {
         let own =
             ["JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS"]

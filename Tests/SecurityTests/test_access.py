@@ -71,7 +71,7 @@ def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster
         if operation in OPEN.split():
             assert refusal(None) is None, operation
         elif operation != "logIn":
-            assert refusal(None) == refusal("wrong") == 401, operation
+            assert refusal(None) == refusal("jbt_wrong") == 401, operation
             assert refusal(elsewhere) == (None if operation in NO_BOARD else 403), operation
             for role, token in tokens.items():
                 assert refusal(token) == (None if role in [*allowed[operation], "admin"] else 403), (operation, role)
@@ -92,6 +92,24 @@ def test_posters_and_workers_see_only_their_own(cluster):
     # The gateway's own role, read, must not show through.
     token = (cluster.folder / "shop.token").read_text()
     assert cluster.ask("/v1/boards/mail/jobs", token, {"name": "a", "key": "k"}).json["details"] is None
+
+
+def test_a_replayed_answer_does_not_show_a_later_result(cluster):
+    token = cluster.known_token("replayer", "--roles", "post,work")
+    posting, key = ("/v1/boards/replay/jobs", token, {"name": "a"}), {"Idempotency-Key": "k"}
+    path = "/v1/boards/replay/jobs/" + cluster.ask(*posting, headers=key).json["uuid"]
+    claiming = (f"{path}/claim", token, {"who": "w"})
+    cluster.ask(*claiming, headers=key)
+    cluster.ask(f"{path}/abandon", token, {"who": "w"})
+    cluster.ask(f"{path}/claim", cluster.admin, {"who": "boss"})
+    assert cluster.ask(f"{path}/consume", cluster.admin, {"who": "boss", "result": "private"}).status == 200
+    for replay in (cluster.ask(*posting, headers=key), cluster.ask(*claiming, headers=key)):
+        assert replay.headers["Idempotency-Replayed"] and "private" not in replay.text
+
+
+def test_strangers_get_no_facts_in_headers(cluster):
+    answers = [cluster.ask("/livez", plain=True), cluster.ask("/v1/boards"), cluster.ask("/v1/boards", cluster.admin)]
+    assert ["Jobboard-Position" in answer.headers for answer in answers] == [False, False, True]
 
 
 def test_a_request_for_several_boards_is_refused_as_a_whole(cluster):
@@ -153,7 +171,7 @@ def test_wrong_tokens_are_slowed_down_and_lock_out_no_valid_one(cluster):
         return cluster.ask("/v1/whoami", token, node=3).status, time.monotonic() - start
 
     with ThreadPoolExecutor(8) as threads:
-        statuses, times = zip(*threads.map(ask, [f"wrong-{number}" for number in range(45)]), strict=True)
+        statuses, times = zip(*threads.map(ask, [f"jbt_{number}" for number in range(45)]), strict=True)
     assert set(statuses) == {401} and max(times) >= 0.5 and ask(cluster.admin)[0] == 200
     assert re.search(r'refused_total{.*budget="http_failed_logins"} [1-9]', cluster.ask("/metrics", cluster.admin, node=3).text)
 
@@ -184,10 +202,13 @@ def test_a_standalone_gateway_passes_its_callers_on(cluster):
     cluster.run("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
     options = ["gateway", "--port", port, "--tls-cert", "pki/gateway.pem", "--tls-key", "pki/gateway.key"]
     assert "act as a gateway" in cluster.run(*options, *cluster.acting("poster"), status=6)
-    cluster.processes["gateway"] = gateway = cluster.spawn(*options, *cluster.acting("admin"), stderr=subprocess.PIPE)
+    cluster.known_token("relay", "--roles", "read")
+    cluster.processes["gateway"] = gateway = cluster.spawn(*options, *cluster.acting("relay"), stderr=subprocess.PIPE)
     assert any("HTTP ready" in line for line in gateway.stderr)
     assert cluster.ask("/v1/boards/g/jobs", poster, {"name": "a"}, port=port).status == 201
     assert [cluster.ask("/v1/boards/g/pause", token, {}, port=port).status for token in (poster, None)] == [403, 401]
+    cluster.revoke("relay")
+    wait_for(lambda: cluster.ask("/v1/boards", cluster.admin, port=port).status == 503)
 
 
 def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
@@ -201,6 +222,7 @@ def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
     ("arguments", "cause"),
     [
         (["new"], "--roles is required"),
+        (["new", "--roles", "read", "--valid-for", "365"], "needs a unit"),
         (["new", "--roles", "write"], "unknown role 'write'"),
         (["a b", "--roles", "read"], "the name must be"),
         (["new", "--roles", "read", "--boards", ""], "list 1 to 1024 boards"),
@@ -220,4 +242,5 @@ def test_a_bad_access_file_leaves_the_old_one_in_force(cluster):
     path.write_text(good[:-10])
     wait_for(lambda: "can't reload the access file" in cluster.log())
     assert [cluster.ask("/v1/boards", token).status for token in (cluster.admin, None)] == [200, 401]
+    assert "can't be reloaded" in cluster.run("status", "-o", "table", *cluster.acting("admin"))
     path.write_text(good)
