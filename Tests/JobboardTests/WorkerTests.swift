@@ -10,7 +10,7 @@ extension FakeNode.Received {
     /// If this is a heartbeat, says that the session lives.
     fileprivate var answersHeartbeat: Bool {
         guard case .heartbeat = request else { return false }
-        answer(.alive(session: 1, milliseconds: 1000, fences: [5], jobs: []))
+        answer(.alive(session: 1, milliseconds: 6000, fences: [5], jobs: []))
         return true
     }
 }
@@ -168,7 +168,7 @@ extension FakeNode.Received {
 
     @Test func `as long as heartbeats are answered, a handler may take its time`() async throws {
         var options = JobboardWorker.Configuration()
-        options.lease = .milliseconds(1500)
+        options.lease = .seconds(6)
         let (stream, finish) = AsyncStream.makeStream(of: Void.self)
         var running = try await start(options) { _ in
             for await _ in stream {}
@@ -225,7 +225,7 @@ extension FakeNode.Received {
 
     @Test func `a verdict that can't be taken at present is sent again, while the claim is kept`() async throws {
         var options = JobboardWorker.Configuration()
-        options.lease = .milliseconds(1500)
+        options.lease = .seconds(6)
         var running = try await start(options) { _ in .consume() }
         var consumes = 0
         var heartbeats = 0

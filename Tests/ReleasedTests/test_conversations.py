@@ -17,6 +17,17 @@ def allow_bodies(step):
     return step
 
 
+def allow_own_address(value):
+    """0.1.0 left out the HTTP address of the node that was asked."""
+    if isinstance(value, list):
+        return [allow_own_address(item) for item in value]
+    if isinstance(value, dict):
+        return {
+            key: "<any>" if key == "http_address" and item is None else allow_own_address(item) for key, item in value.items()
+        }
+    return value
+
+
 class Conversations(unittest.TestCase):
     def replay(self, name, differences):
         for release in NUMBERED:
@@ -27,7 +38,7 @@ class Conversations(unittest.TestCase):
     @staticmethod
     def check_steps(steps, cluster):
         talk = Conversation(cluster)
-        return [line for step in steps for line in talk.check(allow_bodies(step))]
+        return [line for step in steps for line in talk.check(allow_own_address(allow_bodies(step)))]
 
     def test_command_line(self):
         self.replay("commands", self.check_steps)

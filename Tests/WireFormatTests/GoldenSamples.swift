@@ -1,6 +1,5 @@
 import Consensus
 import BoardRules
-import Testing
 import WireFormat
 
 /// One message of each kind with fixed values and every optional field set, and some without optional fields.
@@ -333,20 +332,4 @@ enum GoldenSamples {
                     next: 300)),
             "1600000016c80101ac020101016b016e01640131ac020177d00f"),
     ]
-}
-
-struct GoldenSample: Sendable, CustomTestStringConvertible {
-    var testDescription: String
-    var bytes: [UInt8]
-    var golden: String
-
-    init(_ name: String, _ bytes: [UInt8], _ golden: String) {
-        testDescription = name
-        self.bytes = bytes
-        self.golden = golden
-    }
-
-    var hex: String {
-        bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-    }
 }

@@ -84,13 +84,13 @@ struct WorkCommand: AsyncParsableCommand {
         parsing: .postTerminator, help: ArgumentHelp("The program and its arguments.", valueName: "command"), completion: .file())
     var command: [String] = []
 
-    @Option(help: ArgumentHelp("The board; can be repeated. Default: default.", valueName: "name", variable: "JOBBOARD_BOARD"))
-    var board: [String] = []
+    @Option(help: ArgumentHelp("The board; can be repeated.", valueName: "name", variable: "JOBBOARD_BOARD"))
+    var board = ["default"]
 
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var log: LogOptions
 
-    private var boards: [String] { board.isEmpty ? ["default"] : Set(board).sorted() }
+    private var boards: [String] { Set(board).sorted() }
     private var names: [String] { Set(name).sorted() }
     /// Each board with each name.
     private var sources: [(board: String, name: String?)] {
