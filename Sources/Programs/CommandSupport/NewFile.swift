@@ -13,4 +13,11 @@ package enum NewFile {
         unlink(path)
         throw .failed("\(path): \(reason)")
     }
+
+    /// Returns false and sets `errno` if it fails.
+    package static func copyOwnerAndMode(from model: String, to path: String) -> Bool {
+        var status = stat()
+        return stat(model, &status) == 0 && chown(path, status.st_uid, status.st_gid) == 0
+            && chmod(path, status.st_mode & 0o777) == 0
+    }
 }

@@ -22,8 +22,7 @@ struct AccessFileOptions: ParsableArguments {
         defer { close(folder) }
         // Otherwise one of two commands at the same time could undo a revocation.
         guard flock(folder, LOCK_EX) == 0 else { throw failure }
-        var old = stat()
-        let exists = stat(path, &old) == 0
+        let exists = access(path, F_OK) == 0
         var file = try exists || !creating ? read() : AccessFile()
         let answer = try body(&file)
         try file.check()
@@ -31,9 +30,9 @@ struct AccessFileOptions: ParsableArguments {
         guard text.count <= AccessFile.mostBytes else { throw CommandFailure.usage("\(accessFile): would exceed 1 MiB") }
         try NewFile.write(text, to: draft, isPrivate: true)
         defer { unlink(draft) }
-        guard !exists || chown(draft, old.st_uid, old.st_gid) == 0 && chmod(draft, old.st_mode & 0o777) == 0,
-            rename(draft, path) == 0, fsync(folder) == 0
-        else { throw failure }
+        guard !exists || NewFile.copyOwnerAndMode(from: path, to: draft), rename(draft, path) == 0, fsync(folder) == 0 else {
+            throw failure
+        }
         Console.note(Console.printable("\(exists ? "updated" : "created") \(accessFile); copy it to all nodes"))
         return answer
     }
