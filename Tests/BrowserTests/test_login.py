@@ -79,7 +79,7 @@ class LoginTests(SecureCase):
         self.show("overview")
         wrong = self.cluster.admin[:-8] + "A" * 8
         self.submit(wrong)
-        self.find("[role=alert]", "the token is unknown")
+        self.find("[role=alert]", "the token is wrong or revoked")
         self.assert_not_exposed(wrong)
         self.inspect("wrong-token")
         self.submit(self.cluster.admin)

@@ -253,6 +253,28 @@ import WireFormat
         #expect(left.closes == [connection] && left.connect != nil)
     }
 
+    @Test func `a node that is slow to greet gets more time, until it has greeted`() {
+        var directory = NodeDirectory(nodes: ["a:1", "b:1"], start: 0)
+        func timeout(_ node: String) -> Int64 {
+            directory.handshakeDeadline(at: node, timeout: 10, now: Moment(nanoseconds: 0)).nanoseconds
+        }
+        for expected: Int64 in [10, 20, 40, 80, 80] {
+            #expect(timeout("a:1") == expected && timeout("b:1") == 10)
+            directory.handshakeTimedOut(at: "a:1")
+        }
+        directory.handshakeSucceeded(at: "a:1")
+        #expect(timeout("a:1") == 10)
+
+        let harness = ClientHarness(nodes: ["a:1"])
+        harness.submit(1, .post("x"))
+        for milliseconds: Int64 in [1000, 2000] {
+            let connection = harness.connection
+            harness.play { machine, now, _ in _ = machine.connected(connection, now: now) }
+            #expect(harness.wait(milliseconds: milliseconds - 1).closes.isEmpty)
+            #expect(harness.wait(milliseconds: 1).closes == [connection])
+        }
+    }
+
     @Test func `after all nodes failed there is a pause before each attempt`() {
         let harness = ClientHarness(nodes: ["a:1", "b:1"])
         harness.submit(1, .post("x"))

@@ -11,12 +11,13 @@ import Testing
         ConnectionAddress(try SocketAddress(ipAddress: "10.0.\(number / 256).\(number % 256)", port: 1))
     }
 
-    @Test func `past its share an address loses its own oldest silent connection`() throws {
+    @Test func `one address may take all free handshakes, and is the first to lose them`() throws {
         var table = ConnectionTable(limits: limits)
         #expect(table.accept(1, on: .client, from: try address(1)) == nil)
-        for number in UInt64(2)...11 { #expect(table.accept(number, on: .client, from: try address(2)) == nil) }
-        #expect(table.accept(12, on: .client, from: try address(2)) == 2)
-        #expect(table.greetingClients == 11)
+        for number in UInt64(2)...30 { #expect(table.accept(number, on: .client, from: try address(2)) == nil) }
+        #expect(table.accept(31, on: .client, from: try address(2)) == 2)
+        #expect(table.accept(32, on: .client, from: try address(3)) == 3)
+        #expect(table.greetingClients == 30)
     }
 
     @Test func `past the total the oldest silent connection of all goes`() throws {
@@ -35,7 +36,7 @@ import Testing
             #expect(victim != 1)
             if let victim { table.close(victim) }
         }
-        #expect(table.clients == 11)
+        #expect(table.clients == 31)
     }
 
     @Test func `a flood of clients takes nothing from the peers' port, and the other way round`() throws {

@@ -38,7 +38,8 @@ extension JobboardClient.Configuration {
         /// such as the `wait` of `claimNext`, comes on top. Default: 10 s.
         public var call: Duration = .seconds(10)
         /// For opening a TCP connection to a node, and again for the handshake. Default: 1.5 s, since the system repeats a
-        /// lost request for a connection after 1 s.
+        /// lost request for a connection after 1 s. After a handshake times out, the next one with that node gets twice as long,
+        /// up to 8 times this.
         public var connect: Duration = .milliseconds(1500)
         /// How long the cluster remembers this client's requests after the last one, from 1 s to 1 h. Within this time it
         /// recognises a retry; after it, a request whose answer was lost ends with `session_expired`. Default: 10 min.

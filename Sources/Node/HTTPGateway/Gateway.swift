@@ -151,7 +151,7 @@ package final class Gateway: Service {
             }, configuration: configuration)
         return Server(
             childChannelSetup: child,
-            // The same as for the ports of the binary protocol, where `NodeServer.listener` says why.
+            // A long backlog and large bursts of accepts let honest clients through a flood of connections.
             configuration: ServerConfiguration(address: .hostname(settings.host, port: port ?? settings.port), backlog: 4096),
             onServerRunning: { [bound, logger, settings] channel in
                 try? await channel.setOption(.maxMessagesPerRead, value: 256).get()

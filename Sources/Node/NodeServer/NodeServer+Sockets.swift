@@ -101,8 +101,9 @@ extension NodeServer {
             // The system's own limit is usually lower.
             .serverChannelOption(.backlog, value: 4096)
             // NIO accepts 4 connections in each round of the loop by default. Under a flood of connections the queue would then
-            // be full all the time, and the system would drop most attempts of honest clients.
-            .serverChannelOption(.maxMessagesPerRead, value: 256)
+            // be full all the time, and the system would drop most attempts of honest clients. But a burst must stay well
+            // below the budget of handshakes, or its connections would push each other out before their hellos are read.
+            .serverChannelOption(.maxMessagesPerRead, value: 64)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {

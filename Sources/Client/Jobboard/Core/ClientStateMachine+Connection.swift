@@ -5,7 +5,7 @@ extension ClientStateMachine {
     /// The TCP connection is established, and our hello is being sent. False if this connection is no longer wanted.
     package mutating func connected(_ which: UInt64, now: Moment) -> Bool {
         guard which == connection, case .connecting(let node) = state else { return false }
-        state = .greeting(node, until: now.adding(configuration.handshakeTimeout))
+        state = .greeting(node, until: directory.handshakeDeadline(at: node, timeout: configuration.handshakeTimeout, now: now))
         return true
     }
 
@@ -17,6 +17,7 @@ extension ClientStateMachine {
         }
         if configuration.learnsNodes { directory.learned(members: hello.members) }
         state = .ready(node, Health(term: hello.term))
+        directory.handshakeSucceeded(at: node)
         directory.reached(node, naming: hello.leader, now: now)
         // Only a leader names a term.
         let isRelayed = hello.term > 0 && hello.leader == directory.unreachableLeader

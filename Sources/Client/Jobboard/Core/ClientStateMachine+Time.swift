@@ -12,6 +12,7 @@ extension ClientStateMachine {
         case .backingOff(let until) where until <= now:
             if calls.count == 0 { state = .idle } else { connect(actions: &actions) }
         case .greeting(let node, let until) where until <= now:
+            directory.handshakeTimedOut(at: node)
             directory.fellSilent(node, now: now)
             leave(node, because: "\(node) did not complete the handshake", now: now, actions: &actions)
         case .ready(let node, let health):

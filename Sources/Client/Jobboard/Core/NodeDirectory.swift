@@ -21,6 +21,8 @@ package struct NodeDirectory: Sendable {
     private var lastReached: (node: String, at: Moment)?
     /// A node that others named as the leader, and how often in a row no connection to it came about.
     private var missed: (leader: String, count: Int)?
+    /// By node: how many handshakes in a row have timed out, up to 3.
+    private var slowHandshakes: [String: Int] = [:]
 
     /// - Parameter start: the index of the first node to try. Random, so that clients don't all start with the same node.
     package init(nodes: [String], start: Int) {
@@ -97,6 +99,18 @@ package struct NodeDirectory: Sendable {
         if known[next] == node { next = (next + 1) % known.count }
         if let silent, now < silent.until, known[next] == silent.node { next = (next + 1) % known.count }
     }
+
+    /// The timeout doubles with each handshake that exceeds it. Otherwise, when thousands of clients queue at a node, each would
+    /// give up before its turn and queue again, and none would ever get through.
+    package func handshakeDeadline(at node: String, timeout: Int64, now: Moment) -> Moment {
+        (0..<1 << slowHandshakes[node, default: 0]).reduce(now) { end, _ in end.adding(timeout) }
+    }
+
+    package mutating func handshakeTimedOut(at node: String) {
+        if known.contains(node) { slowHandshakes[node] = min(3, slowHandshakes[node, default: 0] + 1) }
+    }
+
+    package mutating func handshakeSucceeded(at node: String) { slowHandshakes[node] = nil }
 
     /// The node hangs. For a while it is tried only if another node names it as the leader. To be called before `failed`.
     package mutating func fellSilent(_ node: String, now: Moment) { silent = (node, now.adding(Self.avoidance)) }

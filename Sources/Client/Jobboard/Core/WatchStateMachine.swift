@@ -89,7 +89,7 @@ package struct WatchStateMachine: Sendable {
     /// Nil if this connection is no longer wanted.
     package mutating func connected(_ which: UInt64, now: Moment) -> [Action]? {
         guard which == connection, case .connecting(let node) = state else { return nil }
-        state = .greeting(node, until: now.adding(handshakeTimeout))
+        state = .greeting(node, until: directory.handshakeDeadline(at: node, timeout: handshakeTimeout, now: now))
         return []
     }
 
@@ -97,6 +97,7 @@ package struct WatchStateMachine: Sendable {
         guard which == connection, case .greeting(let node, _) = state else { return [] }
         guard cluster.isEmpty || hello.cluster == cluster else { return leave(now: now) }
         if learnsNodes { directory.learned(members: hello.members) }
+        directory.handshakeSucceeded(at: node)
         state = .asking(node, until: now.adding(handshakeTimeout))
         return [.send(.watch(board: board, after: cursor, filter: filter))]
     }
@@ -144,7 +145,10 @@ package struct WatchStateMachine: Sendable {
         guard nextWakeup <= now else { return [] }
         switch state {
         case .backingOff: return [connect()]
-        case .greeting, .asking: return leave(now: now)
+        case .greeting(let node, _):
+            directory.handshakeTimedOut(at: node)
+            return leave(now: now)
+        case .asking: return leave(now: now)
         case .idle, .connecting, .streaming, .ended: return []
         }
     }

@@ -27,12 +27,12 @@ extension Budget {
     package static let handshakesPerAddress = Budget(
         "handshakes_per_address", per: .address, 128, .count,
         meaning: "Incomplete client handshakes from one address (for IPv6, one /64).",
-        whenExceeded: "The oldest from that address is closed.")
+        whenExceeded: "When `handshakes` is used up, the oldest of such an address is closed first.")
 
     package static let peerHandshakes = Budget(
         "peer_handshakes", per: .node, 128, .count,
-        meaning: "Unauthenticated connections to the peer port; at most half of them from one address.",
-        whenExceeded: "The oldest is closed.")
+        meaning: "Unauthenticated connections to the peer port.",
+        whenExceeded: "The oldest is closed, first of an address that has half of them.")
 
     package static let receivedBytes = Budget(
         "received_bytes", per: .node, 256 << 20, .bytes,

@@ -2,22 +2,20 @@ import DequeModule
 
 /// The connections of one port that have not completed their handshake, from the oldest to the newest.
 ///
-/// When a limit is reached, the oldest is closed. So a client that sends its hello at once gets through a flood of silent
-/// connections: to push it out, as many connections as the limit would have to arrive between its own arrival and its hello.
+/// When it is full, the oldest is closed, first of an address that has more than its share. So a client that sends its hello at
+/// once gets through a flood of silent connections. Until then one address may take all of it: thousands of workers may share an
+/// address, and they reconnect together after a fail-over.
 struct HandshakeQueue {
     private var order: Deque<(number: UInt64, address: ConnectionAddress)> = []
     private var perAddress: [ConnectionAddress: Int] = [:]
 
     var count: Int { order.count }
 
-    /// Adds a connection. If a limit is reached, removes and returns the one that must be closed.
-    mutating func add(_ number: UInt64, from address: ConnectionAddress, limit: Int, perAddress limitPerAddress: Int) -> UInt64? {
-        let ofAddress = perAddress[address, default: 0]
+    /// Adds a connection. If the queue is full, removes and returns the one that must be closed.
+    mutating func add(_ number: UInt64, from address: ConnectionAddress, limit: Int, perAddress share: Int) -> UInt64? {
         var victim: UInt64?
-        if ofAddress >= limitPerAddress {
-            victim = order.first { $0.address == address }?.number
-        } else if order.count >= limit {
-            victim = order.first?.number
+        if order.count >= limit {
+            victim = (order.first { perAddress[$0.address, default: 0] >= share } ?? order.first)?.number
         }
         if let victim { remove(victim) }
         order.append((number, address))
