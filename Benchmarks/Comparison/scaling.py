@@ -25,12 +25,11 @@ def note(words):
 class Cluster:
     """A cluster whose nodes can be stopped and started again with their data."""
 
-    def __init__(self, program, folder, nodes, serves_http=False, **settings):
+    def __init__(self, program, folder, nodes, **settings):
         self.stage = Stage(folder)
         self.system = Jobboard()
         self.system.program = program
         self.system.nodes = nodes
-        self.system.serves_http = serves_http
         self.system.settings = settings
         try:
             self.system.start(self.stage)

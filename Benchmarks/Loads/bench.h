@@ -96,10 +96,28 @@ static inline void b_uuid(char out[37]) {
     }
     out[36] = 0;
 }
-/* the job: id, name and a JSON details payload of about 200 bytes */
-#define B_DETAILS "{\"flow\":\"resize-volume\",\"store\":{\"volume_id\":\"3f6e2a1c-55c1-4b6e-9f0e-6f2d1f0c9a77\"," \
-    "\"size_gb\":128,\"tenant\":\"acme-prod\",\"retries\":3},\"book\":\"8c1f7f0a-0b7d-4a52-a6b3-1f6b2f9d4c10\",\"p\":1}"
+/* one of 4,096 JSON texts of 184 bytes: the same as `jobboard bench` makes */
+#define B_TEXTS 4096
+#define B_TEXT_BYTES 184
+static inline const char *b_details(void) {
+    static const char *words[16] = {"width ", "height ", "resize ", "customer ", "invoice ", "4711 ", "1920 ", "bucket/",
+        "upload-", "retry ", "eu-west ", "png ", "thumbnail ", "urgent ", "0815 ", "batch "};
+    static char texts[B_TEXTS][B_TEXT_BYTES + 16];
+    if (!texts[0][0]) {
+        uint32_t x = 2463534242u;
+        for (int i = 0; i < B_TEXTS; i++) {
+            char *end = stpcpy(texts[i], "{\"text\":\"");
+            while (end - texts[i] < B_TEXT_BYTES - 2) {
+                x ^= x << 13; x ^= x >> 17; x ^= x << 5;
+                end = stpcpy(end, words[x % 16]);
+            }
+            strcpy(texts[i] + B_TEXT_BYTES - 2, "\"}");
+        }
+    }
+    return texts[b_rand() % B_TEXTS];
+}
+/* the job: id, name and details */
 static inline int b_job(char *out, size_t cap, const char *uuid) {
-    return snprintf(out, cap, "{\"uuid\":\"%s\",\"name\":\"job-resize\",\"details\":" B_DETAILS "}", uuid);
+    return snprintf(out, cap, "{\"uuid\":\"%s\",\"name\":\"job-resize\",\"details\":%s}", uuid, b_details());
 }
 #endif

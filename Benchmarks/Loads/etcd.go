@@ -10,6 +10,7 @@ import (
 	"crypto/rand"
 	"flag"
 	"fmt"
+	mathrand "math/rand"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -65,8 +66,23 @@ func (h *hist) us(p float64) float64 {
 	return 0
 }
 
-const details = `{"flow":"resize-volume","store":{"volume_id":"3f6e2a1c-55c1-4b6e-9f0e-6f2d1f0c9a77",` +
-	`"size_gb":128,"tenant":"acme-prod","retries":3},"book":"8c1f7f0a-0b7d-4a52-a6b3-1f6b2f9d4c10","p":1}`
+// 4,096 JSON texts of 184 bytes: the same as `jobboard bench` makes.
+var details = func() (texts [4096]string) {
+	words := [16]string{"width ", "height ", "resize ", "customer ", "invoice ", "4711 ", "1920 ", "bucket/",
+		"upload-", "retry ", "eu-west ", "png ", "thumbnail ", "urgent ", "0815 ", "batch "}
+	x := uint32(2463534242)
+	for i := range texts {
+		text := `{"text":"`
+		for len(text) < 182 {
+			x ^= x << 13
+			x ^= x >> 17
+			x ^= x << 5
+			text += words[x%16]
+		}
+		texts[i] = text[:182] + `"}`
+	}
+	return
+}()
 
 func uuid() string {
 	var b [16]byte
@@ -144,7 +160,7 @@ func main() {
 			for time.Now().Before(end) {
 				id := uuid()
 				job, lock := "/taskflow/jobs/"+id+".data", "/taskflow/jobs/"+id+".lock"
-				val := `{"uuid":"` + id + `","name":"job-resize","details":` + details + `}`
+				val := `{"uuid":"` + id + `","name":"job-resize","details":` + details[mathrand.Intn(len(details))] + `}`
 				t := time.Now()
 				if !txn([]clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(job), "=", 0)}, clientv3.OpPut(job, val)) {
 					continue

@@ -17,7 +17,7 @@ static const char *nm[3] = { "post", "claim", "consume" };
 static void send_op(worker *w, int op) {
     const char *v[3]; int n = 0;
     w->st = op; w->t0 = now_ns();
-    if (op == OP_POST) { b_uuid(w->id); v[0] = w->id; v[1] = "job-resize"; v[2] = B_DETAILS; n = 3; }
+    if (op == OP_POST) { b_uuid(w->id); v[0] = w->id; v[1] = "job-resize"; v[2] = b_details(); n = 3; }
     else if (op == OP_CLAIM) { v[0] = w->who; n = 1; }
     else { v[0] = w->id; v[1] = w->who; n = 2; }
     if (!PQsendQueryPrepared(w->c, nm[op], n, v, 0, 0, 0)) { fprintf(stderr, "pg: %s", PQerrorMessage(w->c)); exit(1); }

@@ -69,8 +69,7 @@ static void *later(void *x) { usleep(5000); start(x); return 0; }
 static void start(worker *w) {
     if (now_ns() >= B_end) { __sync_fetch_and_sub(&live, 1); return; }
     char u[37];
-    pthread_mutex_lock(&mu); b_uuid(u); pthread_mutex_unlock(&mu);
-    w->vlen = b_job(w->val, sizeof w->val, u);
+    pthread_mutex_lock(&mu); b_uuid(u); w->vlen = b_job(w->val, sizeof w->val, u); pthread_mutex_unlock(&mu);
     w->t0 = now_ns();
     int rc = zoo_acreate(*w->zh, "/jobs/job-", w->val, w->vlen, &ZOO_OPEN_ACL_UNSAFE, ZOO_PERSISTENT_SEQUENTIAL, on_post, w);
     if (rc) { pthread_t t; pthread_create(&t, 0, later, w); pthread_detach(t); }

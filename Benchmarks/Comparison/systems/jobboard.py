@@ -21,13 +21,12 @@ class Jobboard(System):
     name = "jobboard"
     title = "jobboard"
     synced = "yes: fdatasync on a majority"
-    note = "one client with one connection; default settings"
+    note = "one client with one connection; default settings, HTTP on"
 
     def __init__(self):
         self.program = None
         # Settings in the cluster file besides the nodes.
         self.settings = {}
-        self.serves_http = False
 
     def build(self, folder):
         if not (ROOT / "Package.swift").exists():
@@ -39,12 +38,10 @@ class Jobboard(System):
 
     def start(self, stage):
         nodes = [
-            {"id": node, "host": "127.0.0.1", "peer_port": PORT + node, "client_port": PORT + 10 + node}
+            {"id": node, "host": "127.0.0.1", "peer_port": PORT + node, "client_port": PORT + 10 + node,
+             "http_port": HTTP_PORT + node}
             for node in range(1, self.nodes + 1)
         ]
-        if self.serves_http:
-            for node in nodes:
-                node["http_port"] = HTTP_PORT + node["id"]
         (stage.folder / "cluster.json").write_text(json.dumps({"cluster": "compare", "nodes": nodes, **self.settings}))
         for node in range(1, self.nodes + 1):
             stage.data_folder(f"node-{node}")

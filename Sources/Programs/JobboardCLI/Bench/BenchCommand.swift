@@ -128,7 +128,7 @@ struct BenchCommand: AsyncParsableCommand {
             let (addresses, name) = try cluster.addresses()
             return try await measure(addresses, cluster: name, own: nil, folder: ".")
         }
-        var description = try ClusterDescription(name: "bench", nodesOnLoopback: localNodes)
+        var description = try ClusterDescription(name: "bench", nodesOnLoopback: localNodes, serveHTTP: true)
         // Take no snapshots: they would slow down some measurements and not others.
         description.snapshotBytes = 1 << 40
         if tls { description.anonymousRoles = [] }
@@ -162,7 +162,7 @@ struct BenchCommand: AsyncParsableCommand {
                 let action = graceful ? "transferring the leadership" : "killing the leader"
                 Console.note("\(action) \(Figures.grouped(kills)) times, \(inFlight) in flight")
                 let bench = FailoverBench(
-                    kills: kills, inFlight: inFlight, details: BenchDetails.make(detailsBytes), isGraceful: graceful)
+                    kills: kills, inFlight: inFlight, details: BenchDetails(bytes: detailsBytes), isGraceful: graceful)
                 series.append((inFlight, try await bench.run(on: measured, own)))
             }
             await measured.shutdown()
@@ -195,12 +195,12 @@ struct BenchCommand: AsyncParsableCommand {
     }
 
     private func measure(on measured: MeasuredCluster) async throws -> [BenchSeries] {
-        let details = BenchDetails.make(detailsBytes)
+        let details = BenchDetails(bytes: detailsBytes)
         if held > 0 { Console.note("posting \(Figures.grouped(held)) jobs") }
         try await measured.fill(held, details: details)
         let target =
             mode.commands(batch: batch) > 0
-            ? nil : try await measured.clients[0].post(NewJob(name: "bench", details: details, priority: .veryLow)).job.id
+            ? nil : try await measured.clients[0].post(NewJob(name: "bench", details: details[0], priority: .veryLow)).job.id
         let watch = mode == .watch ? BenchWatch(watchers: watchers, operation: mode.operations.count - 1) : nil
         return try await withThrowingTaskGroup(of: Void.self) { group in
             for offset in 0..<watchers {

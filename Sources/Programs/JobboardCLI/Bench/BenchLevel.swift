@@ -15,7 +15,7 @@ struct BenchLevel: Sendable {
     let mode: BenchMode
     let inFlight: Int
     let batch: Int
-    let details: [UInt8]
+    let details: BenchDetails
     let warmUp: Duration
     let limit: Limit
 

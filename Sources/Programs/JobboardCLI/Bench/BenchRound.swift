@@ -7,7 +7,7 @@ struct BenchRound: Sendable {
     let mode: BenchMode
     let client: JobboardClient
     let who: String
-    let details: [UInt8]
+    let details: BenchDetails
     /// The number of jobs in a round of the batch mode.
     let batch: Int
     /// Is notified of each post before that is sent; nil if there are no watchers.
@@ -78,7 +78,7 @@ struct BenchRound: Sendable {
     }
 
     private func newJob(_ random: inout SplitMix64) -> NewJob {
-        NewJob(id: .random(using: &random), name: "bench", details: details)
+        NewJob(id: .random(using: &random), name: "bench", details: details[random.next()])
     }
 
     private func consume(_ job: Job) async throws {

@@ -21,7 +21,7 @@ struct FailoverBench {
 
     let kills: Int
     let inFlight: Int
-    let details: [UInt8]
+    let details: BenchDetails
     /// Transfers instead of kills. Then a failed call ends the measurement.
     let isGraceful: Bool
 
@@ -101,7 +101,7 @@ struct FailoverBench {
     }
 
     private func live(_ who: String, _ client: JobboardClient, _ clock: FailoverClock) async throws {
-        let job = try await client.post(NewJob(name: "bench", details: details)).job
+        let job = try await client.post(NewJob(name: "bench", details: details[.random(in: 0 ... .max)])).job
         clock.tick()
         let claim = try await client.claim(job.id, worker: who)
         clock.tick()

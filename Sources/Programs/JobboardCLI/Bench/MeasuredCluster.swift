@@ -59,11 +59,11 @@ final class MeasuredCluster: Sendable {
     }
 
     /// Posts `count` jobs of the lowest priority, which stay on the board. This is not measured.
-    func fill(_ count: Int, details: [UInt8]) async throws {
+    func fill(_ count: Int, details: BenchDetails) async throws {
         var posted = 0
         while posted < count {
-            let jobs = (0..<min(Self.held, count - posted)).map { _ in
-                NewJob(name: "held", details: details, priority: .veryLow)
+            let jobs = (0..<min(Self.held, count - posted)).map {
+                NewJob(name: "held", details: details[UInt64(posted + $0)], priority: .veryLow)
             }
             _ = try await clients[0].post(jobs)
             posted += jobs.count
