@@ -1,3 +1,4 @@
+package import BoardRules
 import TransportTLS
 import WireFormat
 import HTTPTypes
@@ -17,6 +18,7 @@ package final class Gateway: Service {
     private let bound = NIOLockedValueBox<Int?>(nil)
     private let meters = GatewayMeters()
     private let unsent: UnsentAnswers
+    private let tail = EventTail()
 
     package init(_ settings: GatewaySettings, logger: Logger) {
         self.settings = settings
@@ -29,6 +31,9 @@ package final class Gateway: Service {
 
     /// How many connections are open.
     package var connections: Int { meters.reading.connections }
+
+    /// Must be given to the node that the gateway is part of. Nil if it runs alone: then it watches a node.
+    package var observer: (any EventObserver)? { settings.own == nil ? nil : tail }
 
     /// Runs until graceful shutdown or cancellation.
     /// - Throws: `GatewayError` when it can't listen.
@@ -50,9 +55,11 @@ package final class Gateway: Service {
         // in one tick travels together.
         let executor = EventLoopTaskExecutor(loop)
         let client = try BoardClient(settings, on: group, logger: logger)
+        tail.wakeReaders(on: loop)
+        defer { tail.wakeReaders(on: nil) }
         let services = Services(
             client: client, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
-            tail: EventTail(loop: loop, logger: logger),
+            tail: tail,
             activity: Activity(limit: settings.limits.waits, executor: executor), facts: NodeFacts(), cluster: ClusterView(),
             recent: RecentHour(), meters: meters, unsent: unsent,
             settings: settings, document: OpenAPI.document(of: RouteTable.all, version: settings.version))
@@ -69,7 +76,7 @@ package final class Gateway: Service {
 
     private func serve(_ services: Services, _ group: MultiThreadedEventLoopGroup) async throws {
         try await withThrowingTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { await services.tail.run(services.client) }
+            if settings.own == nil { tasks.addTask { [logger] in await services.tail.watch(services.client, logger: logger) } }
             tasks.addTask { await services.facts.run(services.client) }
             tasks.addTask { await services.recent.run(services) }
             tasks.addTask { [settings] in

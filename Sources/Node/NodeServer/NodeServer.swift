@@ -1,3 +1,4 @@
+package import BoardRules
 import Consensus
 import Dispatch
 import EventLog
@@ -25,6 +26,7 @@ package final class NodeServer: Service {
     let logger: Logger
     private let logs: LogQueue?
     private let others: OtherConnections
+    private let observer: (any EventObserver)?
     private let entered: @Sendable (NodePhase) -> Void
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
@@ -33,7 +35,7 @@ package final class NodeServer: Service {
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
         security: NodeSecurity? = nil, logs: LogQueue? = nil, others: OtherConnections = .absent,
-        entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
+        observer: (any EventObserver)? = nil, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
     ) throws(ConfigurationError) {
         let own = try configuration.node(node)
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
@@ -46,6 +48,7 @@ package final class NodeServer: Service {
         self.emptyLog = emptyLog
         self.logs = logs
         self.others = others
+        self.observer = observer
         self.entered = entered
         self.dataFolder = dataFolder
         var logger = logger
@@ -100,9 +103,9 @@ package final class NodeServer: Service {
         let result: NodeEnding?
         do {
             try await listen(node, group)
-            try await loop.submit {
+            try await loop.submit { [observer] in
                 node.connections.countDescriptors()
-                node.start()
+                node.start(observer: observer)
             }.get()
             entered(.serving)
             logger.info(

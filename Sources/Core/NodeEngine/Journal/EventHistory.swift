@@ -100,6 +100,12 @@ package struct EventHistory: Sendable {
         return skipped == 0 ? page : EventPage(page[Int(skipped)...])
     }
 
+    /// The events from an available position to the end of its page, without a copy.
+    package func run(from position: UInt64) -> ArraySlice<JobEvent> {
+        let (page, skipped) = (position - firstPosition).quotientAndRemainder(dividingBy: Self.pageEvents)
+        return pages[Int(page)][Int(skipped)...]
+    }
+
     /// The events from `position` on; nil if some of them are no longer available.
     package func events(from position: UInt64) -> [JobEvent]? {
         guard position >= oldest else { return nil }

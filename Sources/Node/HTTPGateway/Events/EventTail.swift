@@ -4,11 +4,11 @@ import DequeModule
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
+import Transport
 import WireFormat
 
-/// The latest events of all boards, as the near node applies them: one watch for all streams of the gateway, which read from here
-/// and wait here.
-final class EventTail: Sendable {
+/// The latest events of all boards, as the near node applies them. All streams of the gateway read from here and wait here.
+final class EventTail: EventObserver {
     /// Events kept. A reader that is further behind asks the node until it has caught up.
     private static let kept = 8192
     /// A slice, and a page of events, end when their texts are this long. A single failure can have 16 KiB.
@@ -28,30 +28,27 @@ final class EventTail: Sendable {
         /// The event with this position and those before it are not kept. Positions may have gaps.
         var forgotten: UInt64 = 0
         var events: Deque<JobEvent> = []
+        /// Events since a reader last came. After `kept` of them none are kept, so that the tail costs nothing without readers.
+        var unread = 0
         var counts = EventCounts()
-        var waiters: [UInt64: CheckedContinuation<Void, Never>] = [:]
-        var nextWaiter: UInt64 = 0
-        var wakes = false
+        var readers = WaitingReaders()
+        /// Nil unless the gateway runs.
+        var loop: (any EventLoop)?
     }
 
     private let state = NIOLockedValueBox(State())
-    private let loop: any EventLoop
-    private let logger: Logger
-
-    init(loop: any EventLoop, logger: Logger) {
-        self.loop = loop
-        self.logger = logger
-    }
 
     /// The position of the last event that the near node is known to have applied.
     var last: UInt64? { state.withLockedValue { $0.last } }
 
     var counts: EventCounts { state.withLockedValue { $0.counts } }
 
+    func wakeReaders(on loop: (any EventLoop)?) { state.withLockedValue { $0.loop = loop } }
+
     // MARK: Feeding
 
-    /// Follows the node until the task is cancelled.
-    func run(_ client: BoardClient) async {
+    /// Follows a node of another process until the task is cancelled.
+    func watch(_ client: BoardClient, logger: Logger) async {
         while !Task.isCancelled {
             do throws(JobboardError) {
                 try await follow(client)
@@ -67,7 +64,7 @@ final class EventTail: Sendable {
         guard status.role != .repairing else { return }
         begin(after: status.position)
         var events = client.near.watchAllBoards(from: status.position + 1).makeAsyncIterator()
-        while let event = try await events.next() { add(event) }
+        while let event = try await events.next() { add([event]) }
     }
 
     /// What was kept stays when the events go on where it ends.
@@ -75,43 +72,46 @@ final class EventTail: Sendable {
         state.withLockedValue { state in
             if state.last != position { (state.events, state.forgotten) = ([], position) }
             state.last = position
+            announce(&state)
         }
-        wakeSoon()
     }
 
-    func add(_ event: JobEvent) {
+    func add(_ events: ArraySlice<JobEvent>) {
+        guard let last = events.last?.position else { return }
         state.withLockedValue { state in
-            state.events.append(event)
-            state.counts.add(event)
-            if state.events.count > Self.kept { state.forgotten = state.events.removeFirst().position }
-            state.last = event.position
+            state.counts.add(events)
+            state.last = last
+            state.unread += events.count
+            if state.unread > Self.kept, state.readers.isEmpty {
+                (state.events, state.forgotten) = ([], last)
+            } else {
+                state.events += events
+                while state.events.count > Self.kept { state.forgotten = state.events.removeFirst().position }
+            }
+            announce(&state)
         }
-        wakeSoon()
     }
 
-    /// Once in a tick of the loop, however many events come in it.
-    private func wakeSoon() {
-        let isFirst = state.withLockedValue { state in
-            defer { state.wakes = true }
-            return !state.wakes
-        }
-        if isFirst { loop.execute { self.wake() } }
+    /// With the lock held, so that the loop can't end meanwhile.
+    private func announce(_ state: inout State) {
+        if state.readers.announce() { state.loop?.execute { self.wake() } }
     }
 
-    /// Lets all readers look again.
+    /// Lets some readers look again. The others follow after the sockets were read, so that requests don't wait for all streams.
     private func wake() {
-        let waiters = state.withLockedValue { state in
-            state.wakes = false
-            defer { state.waiters.removeAll() }
-            return state.waiters
+        let (woken, loop) = state.withLockedValue { state in
+            (state.readers.takeSome(), state.readers.isWaking ? state.loop : nil)
         }
-        for waiter in waiters.values { waiter.resume() }
+        for reader in woken { reader.resume() }
+        guard let loop else { return }
+        loop.execute { loop.executeAfterSockets { self.wake() } }
     }
 
     // MARK: Reading
 
     func events(after position: UInt64, limit: Int) -> Slice {
         state.withLockedValue { state in
+            state.unread = 0
             guard let last = state.last, position < last else { return .caughtUp }
             guard position >= state.forgotten else { return .tooOld }
             // By bisection: the first event after the position.
@@ -131,16 +131,14 @@ final class EventTail: Sendable {
 
     /// Returns when there may be an event after this position, the time is up or the task is cancelled.
     func wait(after position: UInt64, upTo limit: Duration) async {
-        let ticket = state.withLockedValue { state in
-            state.nextWaiter += 1
-            return state.nextWaiter
-        }
+        let (ticket, loop) = state.withLockedValue { ($0.readers.newTicket(), $0.loop) }
+        guard let loop else { return }
         let timeout = loop.scheduleTask(in: TimeAmount(limit)) { self.end(ticket) }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let waits = state.withLockedValue { state in
                     guard !Task.isCancelled, (state.last ?? 0) <= position else { return false }
-                    state.waiters[ticket] = continuation
+                    state.readers.add(continuation, as: ticket)
                     return true
                 }
                 if !waits { continuation.resume() }
@@ -152,7 +150,7 @@ final class EventTail: Sendable {
     }
 
     private func end(_ ticket: UInt64) {
-        state.withLockedValue { $0.waiters.removeValue(forKey: ticket) }?.resume()
+        state.withLockedValue { $0.readers.remove(ticket) }?.resume()
     }
 
     /// Where the near node stands, as soon as it has said so; nil when it has not in time.

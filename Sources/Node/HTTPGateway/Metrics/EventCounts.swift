@@ -7,23 +7,38 @@ struct EventCounts: Sendable {
     /// No board can have this name.
     private static let others = "_other"
 
-    private var counts: [String: [JobEvent.Kind: UInt64]] = [:]
-    private var totals: [JobEvent.Kind: UInt64] = [:]
+    /// By the number of the kind, which may be one that only newer nodes know.
+    private typealias Row = [UInt64]
+    private static let empty = Row(repeating: 0, count: 256)
 
-    mutating func add(_ event: JobEvent) {
-        totals[event.kind, default: 0] += 1
-        let isNamed = counts[event.board] != nil || counts.count < Self.boards
-        counts[isNamed ? event.board : Self.others, default: [:]][event.kind, default: 0] += 1
+    private var counts: [String: Row] = [:]
+
+    /// Looks up a board once for each run of its events.
+    mutating func add(_ events: ArraySlice<JobEvent>) {
+        var rest = events
+        while let board = rest.first?.board {
+            let isNamed = counts.count < Self.boards || counts[board] != nil
+            Self.count(&rest, of: board, in: &counts[isNamed ? board : Self.others, default: Self.empty])
+        }
+    }
+
+    private static func count(_ events: inout ArraySlice<JobEvent>, of board: String, in row: inout Row) {
+        var index = events.startIndex
+        while index < events.endIndex, events[index].board == board {
+            row[Int(events[index].kind.rawValue)] += 1
+            index += 1
+        }
+        events = events[index...]
     }
 
     /// Of all boards.
-    func total(_ kind: JobEvent.Kind) -> UInt64 { totals[kind] ?? 0 }
+    func total(_ kind: JobEvent.Kind) -> UInt64 { counts.values.reduce(0) { $0 + $1[Int(kind.rawValue)] } }
 
     /// In the order of the boards' names. TRASHED is there from zero on: Prometheus sees no increase in the first value of a
     /// series, so the alert would miss many jobs that fail at once.
     var lines: [(board: String, kind: JobEvent.Kind, count: UInt64)] {
-        counts.sorted { $0.key < $1.key }.flatMap { board, kinds in
-            JobEvent.Kind.allCases.filter { kinds[$0] != nil || $0 == .trashed }.map { (board, $0, kinds[$0] ?? 0) }
+        counts.sorted { $0.key < $1.key }.flatMap { board, row in
+            JobEvent.Kind.allCases.map { (board, $0, row[Int($0.rawValue)]) }.filter { $0.2 > 0 || $0.1 == .trashed }
         }
     }
 }

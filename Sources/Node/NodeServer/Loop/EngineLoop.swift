@@ -75,8 +75,9 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     }
 
     /// Starts the timer that drives the engine, the links and the periodic checks.
-    func start() {
+    func start(observer: (any EventObserver)? = nil) {
         loop.preconditionInEventLoop()
+        if let observer { turns.observe(with: observer) }
         let timer = loop.scheduleRepeatedTask(initialDelay: .milliseconds(1), delay: .milliseconds(10)) { [weak self] _ in
             self?.tick()
         }
@@ -260,6 +261,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         var effects = turns.run(at: Self.now())
         carryOut(effects)
         turns.reuse(&effects)
+        if !phase.contains(.isStopped) { turns.passEvents() }
         finishLeadershipTransfer()
         if turns.engine.hasDeferredWork { scheduleDeferred() }
     }

@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import NodeEngine
 
@@ -7,6 +8,7 @@ struct EngineTurns {
     private(set) var commits = CommitClock()
     private var inputs: [EngineInput] = []
     private var effects: [EngineEffect] = []
+    private var feed: EventFeed?
 
     init(_ engine: Engine) { self.engine = engine }
 
@@ -30,6 +32,10 @@ struct EngineTurns {
         inputs.removeAll(keepingCapacity: true)
         return effects
     }
+
+    mutating func observe(with observer: any EventObserver) { feed = EventFeed(observer, engine.state.history) }
+
+    mutating func passEvents() { feed?.pass(engine.state.history) }
 
     mutating func reuse(_ array: inout [EngineEffect]) {
         array.removeAll(keepingCapacity: true)

@@ -113,7 +113,7 @@ struct ServeCommand: AsyncParsableCommand {
             emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
             logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
-            entered: phases.enter)
+            observer: gateway?.observer, entered: phases.enter)
         jobboard_close_sockets_on_crash()
         let signals = await listenToSignals(level, security, logger)
         defer { signals.cancel() }
