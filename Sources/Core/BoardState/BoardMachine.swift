@@ -33,7 +33,6 @@ package struct BoardMachine: Sendable {
     var lastFence: UInt64 = 0
 
     var slots = JobSlots()
-    var ids = SplitMap()
     var completed = CompletedMemory()
     var boards = BoardTable()
     /// The slots of the jobs that hold a key while they are on the board.

@@ -3,6 +3,7 @@
 struct JobSlots: Sendable {
     private var records = Pages<JobRecord>()
     private var free = Pages<Int32>()
+    private(set) var index = JobIndex()
     /// The accounted size of all jobs (`StateCost`): on boards, in the trash and remembered.
     var bytes = 0
 
@@ -16,17 +17,22 @@ struct JobSlots: Sendable {
         @inline(__always) _modify { yield &records[Int(slot)] }
     }
 
+    /// The slot of a job; nil if there is none. An id is unique on its board only.
+    @inline(__always)
+    func find(_ id: JobID, on board: Int32) -> Int32? {
+        index.slot(board, id) { self[$0].job.id == id && self[$0].board == board }
+    }
+
+    /// Precondition: its board has no job with this id.
     mutating func insert(_ record: consuming JobRecord) -> Int32 {
-        if let slot = free.popLast() {
-            self[slot] = record
-            return slot
-        }
-        let slot = capacity
-        records.append(record)
+        let slot = free.popLast() ?? capacity
+        index.insert(record.board, record.job.id, slot: slot)
+        if slot < capacity { self[slot] = record } else { records.append(record) }
         return slot
     }
 
     mutating func remove(_ slot: Int32) {
+        index.remove(self[slot].board, self[slot].job.id, slot: slot)
         self[slot] = JobRecord.vacant
         free.append(slot)
     }

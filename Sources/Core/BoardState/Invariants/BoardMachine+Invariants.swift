@@ -66,7 +66,7 @@ extension BoardMachine {
             let job = record.job
             bytes += StateCost.job(job)
             try require(!job.isPartial, "\(job.id) is marked as partial")
-            try require(ids[record.board, job.id] == slot, "\(job.id) is not found in its slot")
+            try require(slots.find(job.id, on: record.board) == slot, "\(job.id) is not found in its slot")
             try require(job.board == boards[Int(record.board)].name, "\(job.id) is on another board than it says")
             try require(job.position <= lastPosition && positions.insert(job.position).inserted, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
@@ -88,7 +88,7 @@ extension BoardMachine {
             }
         }
         try require(bytes == slots.bytes, "the bytes of the jobs differ from a recount")
-        try require(occupied == slots.count && occupied == ids.count, "slots and identities differ in number")
+        try require(occupied == slots.count && occupied == slots.index.count, "slots and identities differ in number")
     }
 
     private func checkBoards(isWhole: Bool) throws(BrokenInvariant) {

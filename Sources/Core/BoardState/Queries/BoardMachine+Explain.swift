@@ -2,7 +2,7 @@ extension BoardMachine {
     /// Why a job is not running; nil if there is no such job. The caller, who knows which claims wait, completes it with
     /// `JobExplanation.add(waitingClaims:)`.
     package func explain(_ id: JobID, on board: String) -> JobExplanation? {
-        guard let index = boards.indexes[board], let slot = ids[index, id] else { return nil }
+        guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
         let job = slots[slot].job
         var explanation = JobExplanation(reasons: [], lastClaim: boards[Int(index)].lastClaim)
         switch job.state {

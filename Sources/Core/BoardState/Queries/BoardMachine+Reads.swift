@@ -1,13 +1,13 @@
 extension BoardMachine {
     /// A job on a board, in the trash, or complete and remembered (then without its details).
     package func job(_ id: JobID, on board: String) -> Job? {
-        guard let index = boards.indexes[board], let slot = ids[index, id] else { return nil }
+        guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
         return slots[slot].job
     }
 
     /// The position of a job's last event; nil if there is no such job.
     package func lastEvent(of id: JobID, on board: String) -> UInt64? {
-        guard let index = boards.indexes[board], let slot = ids[index, id] else { return nil }
+        guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
         return slots[slot].lastEvent
     }
 
@@ -15,7 +15,7 @@ extension BoardMachine {
     package func job(_ id: JobID) -> Job? {
         var found: Job?
         for index in boards.indexes.unorderedIndexes {
-            guard let slot = ids[index, id] else { continue }
+            guard let slot = slots.find(id, on: index) else { continue }
             if let other = found?.board, other < slots[slot].job.board { continue }
             found = slots[slot].job
         }

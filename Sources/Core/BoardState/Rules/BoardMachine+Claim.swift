@@ -28,7 +28,7 @@ extension BoardMachine {
     /// The slot of a job. Throws `not_found`, also if the job is on another board.
     @inline(__always)
     func find(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
-        guard let index = boards.indexes[board], let slot = ids[index, id] else { throw Self.noJob(id, on: board) }
+        guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { throw Self.noJob(id, on: board) }
         return slot
     }
 

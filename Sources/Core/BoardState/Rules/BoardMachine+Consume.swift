@@ -5,7 +5,7 @@ extension BoardMachine {
     /// to be posted.
     @inline(__always)
     func consumedBefore(_ credential: ClaimCredential, _ followUps: [NewJob]) -> Job? {
-        guard let fence = credential.fence, let board = boards.indexes[credential.board], let slot = ids[board, credential.job],
+        guard let fence = credential.fence, let board = boards.indexes[credential.board], let slot = slots.find(credential.job, on: board),
             slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == credential.who,
             let posted = postedBefore(followUps, with: slot)
         else { return nil }
@@ -24,7 +24,7 @@ extension BoardMachine {
         }
         var posted: [JobID] = []
         for job in followUps {
-            if let other = ids[board, job.id], slots[other].content != job.content(on: name) { return nil }
+            if let other = slots.find(job.id, on: board), slots[other].content != job.content(on: name) { return nil }
             guard let id = known(job, on: board) else { return nil }
             posted.append(id)
         }
@@ -33,7 +33,7 @@ extension BoardMachine {
 
     /// The job that a post of this one would find, by its id or its key, to post nothing. Does not compare contents.
     func known(_ job: NewJob, on board: Int32) -> JobID? {
-        if ids[board, job.id] != nil { return job.id }
+        if slots.find(job.id, on: board) != nil { return job.id }
         guard let key = job.key, job.onConflict == .same else { return nil }
         return switch holder(of: key, on: board) {
         case .job(let slot)?: slots[slot].job.id

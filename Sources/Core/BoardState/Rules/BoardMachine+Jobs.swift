@@ -141,7 +141,6 @@ extension BoardMachine {
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Int32) {
         slots.bytes -= StateCost.job(slots[slot].job)
-        ids[slots[slot].board, slots[slot].job.id] = nil
         slots.remove(slot)
     }
 

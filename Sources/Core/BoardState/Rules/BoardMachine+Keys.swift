@@ -12,7 +12,7 @@ extension BoardMachine {
     func holder(of key: String, on board: Int32, leaving: Int32? = nil) -> KeyHolder? {
         if let slot = keys[board, key], slot != leaving { return .job(slot) }
         guard !timedKeys.isEmpty, let timed = timedKeys.find(key, on: board) else { return nil }
-        if let slot = ids[board, timed.job], slots[slot].job.position == timed.position { return .job(slot) }
+        if let slot = slots.find(timed.job, on: board), slots[slot].job.position == timed.position { return .job(slot) }
         return .gone(timed.job)
     }
 

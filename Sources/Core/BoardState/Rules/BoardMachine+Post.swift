@@ -165,7 +165,7 @@ extension BoardMachine {
     private func plan(
         _ job: NewJob, on name: String, board: Int32?, leaving: Int32?, _ index: Int = 0, of count: Int = 1
     ) throws(JobboardError) -> PostStep {
-        if let board, let slot = ids[board, job.id] {
+        if let board, let slot = slots.find(job.id, on: board) {
             guard slot != leaving else {
                 throw JobboardError(.duplicate, "\(Self.which(index, of: count))uuid \(job.id) is that of the consumed job")
             }
@@ -220,7 +220,6 @@ extension BoardMachine {
         slots.bytes += StateCost.job(job)
         // This is the last use of `job`, so it is moved into the record and not copied.
         let slot = slots.insert(JobRecord(job: job, content: new.content(on: name), board: board))
-        ids[board, new.id] = slot
         if let key = new.key { takeKey(key, for: slot) }
         lanes[lane(board, new.priority)].onBoard.insert(OrderedJob(position: position, slot: slot))
         count(board, from: nil, to: .unclaimed)

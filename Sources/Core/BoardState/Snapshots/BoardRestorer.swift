@@ -212,15 +212,13 @@ package struct BoardRestorer: Sendable {
             (job.position...machine.lastPosition).contains(saved.lastEvent), "\(job.id): bad position of its last event")
         try require(machine.limits.allow(job), "\(job.id) has a text longer than the limits allow")
         let board = Int32(saved.board)
-        try require(machine.ids[board, job.id] == nil, "there are two jobs \(job.id)")
+        try require(machine.slots.find(job.id, on: board) == nil, "there are two jobs \(job.id)")
         let name = machine.boards[Int(board)].name
         try require(!job.isPartial, "\(job.id) is marked as partial")
         machine.slots.bytes += StateCost.job(job)
         try requireWithinCount()
-        let slot = machine.slots.insert(
+        return machine.slots.insert(
             JobRecord(job: job.with(board: name), content: saved.content, board: board, lastEvent: saved.lastEvent))
-        machine.ids[board, job.id] = slot
-        return slot
     }
 
     /// Adds a session that owns claims. They must all be added before the jobs.

@@ -1,0 +1,116 @@
+/// Finds a job's slot by its board and id, mostly with one cache miss. An entry holds only 32 bits of the hash, so the caller
+/// confirms a match by the job's record, which it is about to read anyway.
+///
+/// Extendible hashing over pages of 16 KiB: growth splits one page, and the first change after a copy (for a snapshot) copies one
+/// page. Within a page, linear probing without tombstones.
+struct JobIndex: Sendable {
+    private struct Entry: Sendable {
+        var hash: UInt32
+        /// Negative if the entry is vacant.
+        var slot: Int32
+
+        static var vacant: Entry { Entry(hash: 0, slot: -1) }
+        var home: Int { Int(hash) & JobIndex.mask }
+    }
+
+    private struct Page: Sendable {
+        /// At least a quarter of them are vacant.
+        var entries = ContiguousArray(repeating: Entry.vacant, count: JobIndex.mask + 1)
+        var count = 0
+        /// Its entries agree in this many of the bits that select a page.
+        let depth: Int
+
+        mutating func insert(_ entry: Entry) {
+            var offset = entry.home
+            while entries[offset].slot >= 0 { offset = (offset + 1) & JobIndex.mask }
+            entries[offset] = entry
+            count += 1
+        }
+
+        mutating func remove(_ entry: Entry) {
+            var hole = entry.home
+            while entries[hole].slot != entry.slot {
+                guard entries[hole].slot >= 0 else { fatalError("slot \(entry.slot) is not in the index") }
+                hole = (hole + 1) & JobIndex.mask
+            }
+            // Move up the following entries that belong at or before the hole (Knuth, volume 3, section 6.4, algorithm R).
+            var next = (hole + 1) & JobIndex.mask
+            while entries[next].slot >= 0 {
+                if (next - entries[next].home) & JobIndex.mask >= (next - hole) & JobIndex.mask {
+                    entries[hole] = entries[next]
+                    hole = next
+                }
+                next = (next + 1) & JobIndex.mask
+            }
+            entries[hole] = .vacant
+            count -= 1
+        }
+    }
+
+    /// The low bits of a hash select an entry in its page, and the others select the page.
+    private static var shift: Int { 11 }
+    private static var mask: Int { 1 << shift - 1 }
+
+    private var pages: ContiguousArray = [Page(depth: 0)]
+    /// The number of the page for each hash. Its length is a power of two.
+    private var directory: ContiguousArray<Int32> = [0]
+    /// Different in each process, so that clients can't choose ids that collide. The layout must never affect a result.
+    private let keys = (
+        UInt64(bitPattern: Int64(0.hashValue)), UInt64(bitPattern: Int64(1.hashValue)) | 1,
+        UInt64(bitPattern: Int64(2.hashValue)) | 1
+    )
+
+    var count: Int { pages.reduce(0) { $0 + $1.count } }
+
+    /// The slot that may be this job's and for which `isJob` is true.
+    @inline(__always)
+    func slot(_ board: Int32, _ id: JobID, where isJob: (Int32) -> Bool) -> Int32? {
+        let hash = hash(board, id)
+        let page = page(of: hash)
+        var offset = Int(hash) & Self.mask
+        while true {
+            let entry = pages[page].entries[offset]
+            guard entry.slot >= 0 else { return nil }
+            if entry.hash == hash, isJob(entry.slot) { return entry.slot }
+            offset = (offset + 1) & Self.mask
+        }
+    }
+
+    /// Precondition: the job is not in the index.
+    mutating func insert(_ board: Int32, _ id: JobID, slot: Int32) {
+        let hash = hash(board, id)
+        while 4 * pages[page(of: hash)].count >= 3 * Self.mask { splitPage(of: hash) }
+        pages[page(of: hash)].insert(Entry(hash: hash, slot: slot))
+    }
+
+    /// Precondition: the job is in the index.
+    mutating func remove(_ board: Int32, _ id: JobID, slot: Int32) {
+        let hash = hash(board, id)
+        pages[page(of: hash)].remove(Entry(hash: hash, slot: slot))
+    }
+
+    private mutating func splitPage(of hash: UInt32) {
+        let number = page(of: hash)
+        let old = pages[number]
+        guard Self.shift + old.depth < UInt32.bitWidth else { fatalError("too many jobs have the same hash") }
+        let bit = 1 << old.depth
+        if directory.count == bit { directory += directory }
+        for index in stride(from: Int(hash) >> Self.shift & (bit - 1) | bit, to: directory.count, by: 2 * bit) {
+            directory[index] = Int32(pages.count)
+        }
+        pages[number] = Page(depth: old.depth + 1)
+        pages.append(Page(depth: old.depth + 1))
+        for entry in old.entries where entry.slot >= 0 { pages[page(of: entry.hash)].insert(entry) }
+    }
+
+    @inline(__always)
+    private func page(of hash: UInt32) -> Int { Int(directory[Int(hash) >> Self.shift & (directory.count - 1)]) }
+
+    /// Multiplies both halves and folds the product, as wyhash does. The last step mixes the board in.
+    @inline(__always)
+    private func hash(_ board: Int32, _ id: JobID) -> UInt32 {
+        let product = (id.high ^ keys.0).multipliedFullWidth(by: id.low ^ keys.1)
+        let mixed = ((product.high ^ product.low) &+ UInt64(truncatingIfNeeded: board)) &* keys.2
+        return UInt32(mixed >> 32)
+    }
+}

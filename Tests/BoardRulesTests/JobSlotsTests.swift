@@ -1,0 +1,55 @@
+import Testing
+
+@testable import BoardRules
+@testable import BoardState
+
+@Suite struct JobSlotsTests {
+    private struct Key: Hashable {
+        var board: Int32
+        var id: JobID
+
+        var record: JobRecord {
+            let time = JobTimestamp(milliseconds: 0)
+            let job = Job(
+                id: id, board: "b", name: "n", details: [], priority: .normal, createdOn: time, position: 1, lastModified: time)
+            return JobRecord(job: job, content: 0, board: board)
+        }
+    }
+
+    @Test func `jobs are found as in a dictionary while the index splits, empties and fills again`() {
+        var random = SeededRandom(seed: 7)
+        let ids = (0..<10_000).map { _ in JobID(high: random.next(), low: random.next()) }
+        let counted = (0..<5000).map { Key(board: 1, id: JobID(high: 0, low: $0)) }
+        let keys = ids.map { Key(board: 1, id: $0) } + (2..<2000).map { Key(board: $0, id: ids[0]) } + counted
+        var slots = JobSlots()
+        var model: [Key: Int32] = [:]
+        for step in 1...200_000 {
+            let adds = random.below(10) < (step / 40_000 % 2 == 0 ? 8 : 2)
+            let key = keys[random.below(keys.count)]
+            if adds, model[key] == nil { model[key] = slots.insert(key.record) }
+            if !adds, let slot = model.removeValue(forKey: key) { slots.remove(slot) }
+            guard step % 20_000 == 0 else { continue }
+            #expect(keys.allSatisfy { slots.find($0.id, on: $0.board) == model[$0] })
+            #expect(slots.count == model.count && slots.index.count == model.count)
+        }
+    }
+
+    @Test func `entries with the same hash are told apart by their records`() {
+        let id = JobID(high: 1, low: 2)
+        var index = JobIndex()
+        for slot: Int32 in 0..<3 { index.insert(7, id, slot: slot) }
+        index.remove(7, id, slot: 1)
+        #expect((0..<4).map { slot in index.slot(7, id) { $0 == slot } } == [0, nil, 2, nil])
+    }
+
+    @Test func `a copy keeps what it had`() {
+        let keys = (0..<5000).map { Key(board: 7, id: JobID(high: 1, low: $0)) }
+        var slots = JobSlots()
+        let first = slots.insert(keys[0].record)
+        let copy = slots
+        for key in keys.dropFirst() { _ = slots.insert(key.record) }
+        slots.remove(first)
+        #expect(keys.filter { copy.find($0.id, on: 7) != nil } == [keys[0]])
+        #expect(keys.filter { slots.find($0.id, on: 7) == nil } == [keys[0]])
+    }
+}
