@@ -23,6 +23,13 @@ extension EventLog {
         }
     }
 
+    /// Whether the write only adds up to 64 KiB of entries to the current segment.
+    package func takesOneSmallSync(_ write: LogWrite) -> Bool {
+        guard write.hardState == nil, write.truncateFrom == nil, write.reset == nil else { return false }
+        let bytes = write.entries.reduce(0) { $0 + FramePrefix.byteCount + $1.block.count }
+        return bytes <= 64 << 10 && segments.tail + UInt64(bytes) <= segments.last.capacity
+    }
+
     /// The frame of a truncation contains the summary of the new last entry, which is unknown if that entry's block is missing.
     private func refuseTruncationIntoHole(_ writes: [LogWrite]) throws(EventLogError) {
         guard let missing else { return }

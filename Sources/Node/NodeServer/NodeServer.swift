@@ -119,11 +119,12 @@ package final class NodeServer: Service {
             _ = try? await stop(node, storage, group)
             throw error
         }
+        var isAsked = false
         if case .asked? = result {
             entered(.stopping)
-            try await loop.flatSubmit { node.transferLeadership() }.get()
+            isAsked = true
         }
-        let isFinished = try await stop(node, storage, group)
+        let isFinished = try await stop(node, storage, group, transfersLeadership: isAsked)
         if !isFinished { logger.warning("the disk is still busy: exiting without waiting for it") }
         switch result {
         case .broken(let error)?: throw error
@@ -241,7 +242,12 @@ package final class NodeServer: Service {
     }
 
     /// Returns false if the disk has not finished its work in time.
-    private func stop(_ node: EngineLoop, _ storage: StorageWorkers, _ group: MultiThreadedEventLoopGroup) async throws -> Bool {
+    private func stop(
+        _ node: EngineLoop, _ storage: StorageWorkers, _ group: MultiThreadedEventLoopGroup, transfersLeadership: Bool = false
+    ) async throws -> Bool {
+        // The loop itself may be stuck in a sync.
+        guard await BlockingWork.ends(within: .seconds(Self.stopSeconds), storage.disk.stopLending) else { return false }
+        if transfersLeadership { try await node.loop.flatSubmit { node.transferLeadership() }.get() }
         try await node.loop.submit { node.stop() }.get()
         let isFinished = await storage.stop(within: .seconds(Self.stopSeconds))
         try await group.shutdownGracefully()

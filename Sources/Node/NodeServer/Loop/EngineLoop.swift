@@ -286,9 +286,10 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             case .halt: fatalError("handled above")
             }
         }
-        storage.submit()
-        clients.flush()
+        // The disk comes last, since it may sync on this thread.
         peers.flush()
+        clients.flush()
+        storage.submit()
     }
 
     /// The message of a halt: which node is at fault, and what the operator can do.

@@ -1,6 +1,6 @@
 import DequeModule
 
-/// The work for the disk's thread, which sleeps while there is none.
+/// The work for the disk's thread, which sleeps while there is none. Meanwhile another thread may borrow the log.
 ///
 /// `@unchecked`: all state is guarded by `condition`.
 final class DiskInbox: @unchecked Sendable {
@@ -13,6 +13,33 @@ final class DiskInbox: @unchecked Sendable {
     private var hasEnded = false
     /// Idle checks that a timer asked for are in `work`.
     private var hasChecks = false
+    /// The disk's thread must not wake up, since another one uses the log.
+    private var isLent = false
+    private var lends = true
+
+    /// Returns true if the caller may use the log until it calls `giveBack`.
+    func borrow() -> Bool {
+        condition.withLock {
+            isLent = lends && isWaiting
+            return isLent
+        }
+    }
+
+    func giveBack() {
+        let isAwaited = condition.withLock {
+            isLent = false
+            return !isWaiting || !lends
+        }
+        if isAwaited { condition.broadcast() }
+    }
+
+    /// Blocks until the log is given back. It can't be borrowed again.
+    func stopLending() {
+        condition.withLock {
+            lends = false
+            condition.wait { !isLent }
+        }
+    }
 
     /// Queues idle checks, unless they are queued already: while the disk stands still, they would pile up.
     func addChecks() {
@@ -38,7 +65,7 @@ final class DiskInbox: @unchecked Sendable {
         condition.withLock {
             condition.wait {
                 isWaiting = work.isEmpty && !isStopped
-                return !isWaiting
+                return !isWaiting && !isLent
             }
             guard !work.isEmpty else { return nil }
             hasChecks = false
@@ -51,7 +78,7 @@ final class DiskInbox: @unchecked Sendable {
     /// Blocks until the thread has done its work and ended.
     func stop() {
         condition.withLock {
-            isStopped = true
+            (isStopped, isWaiting) = (true, false)
             condition.broadcast()
             condition.wait { hasEnded }
         }

@@ -4,7 +4,7 @@ import NodeEngine
 import PeerProtocol
 import WireFormat
 
-/// Where the disk's thread reports to. Called on that thread.
+/// Where the disk's thread reports to. Called on that thread, or on one that has borrowed the log.
 struct DiskListener: Sendable {
     let report: @Sendable (EngineInput) -> Void
     /// Sends an answer to a peer.

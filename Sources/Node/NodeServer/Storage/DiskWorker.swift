@@ -10,10 +10,10 @@ import NodeStorage
 import PeerProtocol
 import WireFormat
 
-/// The only thread that uses the log. It takes all queued work at once, makes the writes durable with a single sync, and reports
+/// The thread that owns the log. It takes all queued work at once, makes the writes durable with a single sync, and reports
 /// the result.
 ///
-/// `@unchecked`: mutable state is used on the thread only.
+/// `@unchecked`: mutable state is used on that thread, or on one that has borrowed it from `inbox`.
 final class DiskWorker: @unchecked Sendable {
     enum Work {
         case write(LogWrite)
@@ -36,6 +36,8 @@ final class DiskWorker: @unchecked Sendable {
         case meetGrown(NodeID, OpeningMark)
         /// Periodic work: scrubs, checks the free space, marks an idle log as durable, and reports the disk's figures.
         case runIdleChecks
+        /// A write on another thread has failed.
+        case fail(EventLogError)
     }
 
     private let inbox = DiskInbox()
@@ -85,6 +87,19 @@ final class DiskWorker: @unchecked Sendable {
 
     /// Queues work. Writes that are queued while the disk is busy share the next sync.
     func add(_ work: [Work]) { inbox.add(work) }
+
+    /// Does a write on the calling thread, which saves two wake-ups, if it is likely to be quick. Otherwise queues it.
+    func addOrPerform(_ write: LogWrite) {
+        guard inbox.borrow() else { return add([.write(write)]) }
+        defer { inbox.giveBack() }
+        guard writes.areQuick(at: DispatchTime.now().uptimeNanoseconds), !spares.isBusy, log.takesOneSmallSync(write) else {
+            return add([.write(write)])
+        }
+        do { try persist([write]) } catch { add([.fail(error)]) }
+    }
+
+    /// Blocks while `addOrPerform` writes. From then on, it only queues.
+    func stopLending() { inbox.stopLending() }
 
     /// Queues idle checks for the timer, unless they are queued already.
     func addChecks() { inbox.addChecks() }
@@ -162,6 +177,7 @@ final class DiskWorker: @unchecked Sendable {
         case .meetGrown(let peer, let opening):
             if try log.meet(peer.rawValue, grownTo: opening) { listener.noted(peer, opening) }
         case .runIdleChecks: try runIdleChecks()
+        case .fail(let error): throw error
         }
     }
 

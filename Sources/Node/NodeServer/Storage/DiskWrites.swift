@@ -10,9 +10,17 @@ struct DiskWrites {
     private(set) var lastAt: UInt64 = 0
     private(set) var times = WriteTimes()
 
+    /// The moving average of the writes' times, in nanoseconds.
+    private var average: UInt64 = 0
+    /// Until then the disk counts as slow.
+    private var slowUntil: UInt64 = 0
+
     init(lastIndex: LogIndex) {
         self.lastIndex = lastIndex
     }
+
+    /// Whether recent writes took less than 1 ms on average, and none in the last second took more than 20 ms.
+    func areQuick(at now: UInt64) -> Bool { waiting.isEmpty && lastAt > 0 && average < 1_000_000 && now >= slowUntil }
 
     mutating func add(_ new: [LogWrite]) { waiting += new }
 
@@ -21,6 +29,8 @@ struct DiskWrites {
         let writes = waiting.prefix(count)
         waiting.removeFirst(count)
         guard let last = writes.last else { return nil }
+        average = lastAt == 0 ? now - start : (15 * average + now - start) / 16
+        if now - start > 20_000_000 { slowUntil = now + 1_000_000_000 }
         lastAt = now
         times.add(nanoseconds: now - start)
         for write in writes {

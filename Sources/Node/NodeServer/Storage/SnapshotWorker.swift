@@ -6,6 +6,7 @@ import Logging
 import NodeEngine
 import NodeStorage
 import PeerProtocol
+import Synchronization
 import WireFormat
 
 /// Writes, serves and receives a node's snapshots, apart from the log's thread. Writing has a queue of its own, so that a long
@@ -18,6 +19,7 @@ final class SnapshotWorker: @unchecked Sendable {
     private let writing = DispatchQueue(label: "jobboard.snapshot.write", qos: .utility)
     private let serving = DispatchQueue(label: "jobboard.snapshot.serve", qos: .utility)
     private let computing = DispatchQueue(label: "jobboard.digest", qos: .background)
+    private let unwritten = Atomic(0)
     private let scrubbing = PeriodicWork()
     private let writer: SnapshotService
     private let server: SnapshotService
@@ -53,9 +55,13 @@ final class SnapshotWorker: @unchecked Sendable {
         computing.async { former.free() }
     }
 
+    var isWriting: Bool { unwritten.load(ordering: .relaxed) > 0 }
+
     func take(_ state: AppliedState, upTo last: EntrySummary) {
         let start = DispatchTime.now().uptimeNanoseconds
+        unwritten.add(1, ordering: .relaxed)
         writing.async { [self] in
+            defer { unwritten.subtract(1, ordering: .relaxed) }
             do {
                 let taken = try writer.write(state, upTo: last)
                 report(taken)

@@ -49,10 +49,15 @@ struct StorageWorkers {
         }
     }
 
-    /// Hands over the work for the log.
+    /// Hands over the work for the log. May block for one quick sync.
     mutating func submit() {
         guard !work.isEmpty else { return }
-        disk.add(work)
+        // The sync of a snapshot can hold up others on the same file system.
+        if work.count == 1, case .write(let write) = work[0], !snapshots.isWriting {
+            disk.addOrPerform(write)
+        } else {
+            disk.add(work)
+        }
         work.removeAll(keepingCapacity: true)
     }
 
