@@ -28,7 +28,7 @@ package enum TransferCodec {
 
     /// Appends the whole TCP frame.
     package static func append(_ transfer: Transfer, from node: NodeID, to output: inout [UInt8]) {
-        var writer = ByteWriter(taking: &output)
+        var writer = ByteWriter()
         let offset = writer.beginFrame()
         func head(_ tag: Tag) {
             writer.u8(tag.rawValue)
@@ -94,7 +94,7 @@ package enum TransferCodec {
             writer.u32(opening.stamp)
         }
         writer.endFrame(offset)
-        writer.give(to: &output)
+        writer.append(to: &output)
     }
 
     /// Reads a body. Any invalid input causes a `WireError`.

@@ -38,12 +38,12 @@ package struct SnapshotEncoder: Sendable {
 
     /// Returns the next bytes; nil at the end.
     package mutating func next() -> [UInt8]? {
-        var writer = ByteWriter(taking: &output)
-        while writer.bytes.count < Self.pieceBytes {
+        var writer = ByteWriter()
+        while output.count + writer.count < Self.pieceBytes {
             if case .done = stage { break }
             write(to: &writer)
         }
-        writer.give(to: &output)
+        writer.append(to: &output)
         guard !output.isEmpty else { return nil }
         var piece: [UInt8] = []
         if output.count > Self.pieceBytes {
@@ -80,7 +80,7 @@ package struct SnapshotEncoder: Sendable {
         case .items(let section):
             if !writeItem(section, to: &writer) { stage = section.next.map { .section($0) } ?? .end }
         case .end:
-            let (records, bytes) = (records, given + UInt64(writer.bytes.count))
+            let (records, bytes) = (records, given + UInt64(output.count + writer.count))
             let frame = begin(&writer)
             writer.u8(SnapshotFormat.endKind)
             writer.varint(records)

@@ -15,24 +15,15 @@ struct BatchQueue: Sendable {
 
     /// Adds a command; false if the queue would then exceed `limit` bytes.
     mutating func add(_ write: Write, growth: UInt64, limit: Int, isFull: (Batch) -> Bool) -> Bool {
+        var command = ByteWriter()
+        CommandCodec.append(write.call, to: &command)
+        guard hasCapacity(for: command.count, limit: limit) else { return false }
         if batches.isEmpty || isFull(batches[batches.count - 1]) {
             batches.append(Batch())
             begun += 1
         }
-        let last = batches.count - 1
-        let before = batches[last].byteCount
-        CommandCodec.append(write.call, to: &batches[last].payload)
-        let added = batches[last].byteCount - before
-        guard byteCount + added <= limit else {
-            batches[last].payload.removeLast(added)
-            if batches[last].writes.isEmpty {
-                batches.removeLast()
-                begun -= 1
-            }
-            return false
-        }
-        batches[last].add(write, growth: growth)
-        byteCount += added
+        batches[batches.count - 1].add(write, command, growth: growth)
+        byteCount += command.count
         return true
     }
 
@@ -55,16 +46,16 @@ struct BatchQueue: Sendable {
 /// The writes of one future block.
 struct Batch: Sendable {
     var writes: [Write] = []
-    var payload = ByteWriter()
+    var payload: [UInt8] = []
     /// The most jobs that its claims of the next job can take, and that other writes look at besides their own.
     var claimedJobs = 0
     /// The most bytes that its writes can add to the state.
     var growth: UInt64 = 0
 
-    var byteCount: Int { payload.bytes.count }
+    var byteCount: Int { payload.count }
 
-    /// Adds a write whose command is in the payload already.
-    fileprivate mutating func add(_ write: Write, growth: UInt64) {
+    fileprivate mutating func add(_ write: Write, _ command: borrowing ByteWriter, growth: UInt64) {
+        command.append(to: &payload)
         claimedJobs += write.call.command.mostJobs
         writes.append(write)
         self.growth += growth

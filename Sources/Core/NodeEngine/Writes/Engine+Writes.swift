@@ -116,7 +116,7 @@ extension Engine {
             let batch = leader.writes.propose(as: replica.log.lastIndex + 1, term: replica.term)
         {
             drive(
-                .propose(kind: .commands, payload: batch.payload.bytes, commandCount: UInt32(batch.writes.count)))
+                .propose(kind: .commands, payload: batch.payload, commandCount: UInt32(batch.writes.count)))
         }
     }
 

@@ -16,9 +16,9 @@ struct WritesAwaitingTermStart: Sendable {
         guard writes.count < maxCount else { return false }
         var size = ByteWriter()
         CommandCodec.append(write.call, to: &size)
-        guard byteCount + size.bytes.count <= maxBytes else { return false }
+        guard byteCount + size.count <= maxBytes else { return false }
         guard clients.insert(write.client).inserted else { return true }
-        byteCount += size.bytes.count
+        byteCount += size.count
         writes.append(write)
         return true
     }

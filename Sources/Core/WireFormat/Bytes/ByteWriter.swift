@@ -1,62 +1,72 @@
 /// Writes numbers and text as bytes, little-endian and compact.
 ///
 /// Each value has exactly one encoding, and `ByteReader` accepts no other. So decoding and encoding again gives the same bytes.
-package struct ByteWriter: Sendable {
-    /// The bytes written so far.
-    package private(set) var bytes: [UInt8]
+///
+/// It owns its memory, since an array would check for each field whether it is shared. All writes go through `room(for:)`.
+package struct ByteWriter: ~Copyable {
+    private var memory = UnsafeMutableRawBufferPointer.allocate(byteCount: 512, alignment: 8)
+    /// The number of bytes written so far.
+    package private(set) var count = 0
 
-    package init() {
-        bytes = []
-    }
+    package init() {}
 
-    /// Moves the bytes out of `output`, to append to them without a copy. `give(to:)` moves them back.
-    package init(taking output: inout [UInt8]) {
-        bytes = []
-        swap(&bytes, &output)
-    }
+    deinit { memory.deallocate() }
 
-    /// Moves the bytes to `output`; the writer is empty afterwards.
-    package mutating func give(to output: inout [UInt8]) {
-        output = []
-        swap(&bytes, &output)
-    }
+    /// A copy of the bytes written so far.
+    package var bytes: [UInt8] { Array(written) }
 
-    /// Removes the last `count` bytes.
-    package mutating func removeLast(_ count: Int) { bytes.removeLast(count) }
+    package func append(to output: inout [UInt8]) { output.append(contentsOf: written) }
 
-    package mutating func u8(_ value: UInt8) {
-        bytes.append(value)
-    }
+    private var written: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: memory.baseAddress, count: count) }
 
-    package mutating func bool(_ value: Bool) {
-        bytes.append(value ? 1 : 0)
-    }
-
-    package mutating func u16(_ value: UInt16) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
-    }
-
-    package mutating func u32(_ value: UInt32) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
-    }
-
-    package mutating func u64(_ value: UInt64) {
-        withUnsafeBytes(of: value.littleEndian) { bytes.append(contentsOf: $0) }
-    }
-
-    /// Seven bits per byte, the lowest first. The top bit is set if more bytes follow (LEB128, as in DWARF 5, section 7.6).
-    package mutating func varint(_ value: UInt64) {
-        if value < 0x80 { u8(UInt8(truncatingIfNeeded: value)) } else { longVarint(value) }
+    /// Where the next `size` bytes may be written.
+    @inline(__always)
+    private mutating func room(for size: Int) -> UnsafeMutableRawPointer {
+        if memory.count - count < size { grow(by: size) }
+        return memory.baseAddress! + count
     }
 
     @inline(never)
-    private mutating func longVarint(_ value: UInt64) {
-        var rest = value
+    private mutating func grow(by size: Int) {
+        let larger = UnsafeMutableRawBufferPointer.allocate(byteCount: 2 * memory.count + size, alignment: 8)
+        larger.copyMemory(from: written)
+        memory.deallocate()
+        memory = larger
+    }
+
+    @inline(__always)
+    private mutating func store<Value: BitwiseCopyable>(_ value: Value) {
+        room(for: MemoryLayout<Value>.size).storeBytes(of: value, as: Value.self)
+        count += MemoryLayout<Value>.size
+    }
+
+    @inline(__always)
+    private mutating func copy(_ source: UnsafeRawBufferPointer) {
+        guard let start = source.baseAddress else { return }
+        room(for: source.count).copyMemory(from: start, byteCount: source.count)
+        count += source.count
+    }
+
+    package mutating func u8(_ value: UInt8) { store(value) }
+
+    package mutating func bool(_ value: Bool) { u8(value ? 1 : 0) }
+
+    package mutating func u16(_ value: UInt16) { store(value.littleEndian) }
+
+    package mutating func u32(_ value: UInt32) { store(value.littleEndian) }
+
+    package mutating func u64(_ value: UInt64) { store(value.littleEndian) }
+
+    /// Seven bits per byte, the lowest first. The top bit is set if more bytes follow (LEB128, as in DWARF 5, section 7.6).
+    package mutating func varint(_ value: UInt64) {
+        let target = UnsafeMutableRawBufferPointer(start: room(for: 10), count: 10)
+        var (rest, last) = (value, 0)
         while rest > 0x7f {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
+            target[last] = UInt8(truncatingIfNeeded: rest) | 0x80
+            (rest, last) = (rest >> 7, last + 1)
         }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
+        target[last] = UInt8(truncatingIfNeeded: rest)
+        count += last + 1
     }
 
     /// A varint in which small negative numbers are short too: 0, -1, 1, -2, … become 0, 1, 2, 3, …
@@ -66,48 +76,48 @@ package struct ByteWriter: Sendable {
 
     /// Sixteen bytes, the most significant first, as UUIDs and digests are printed.
     package mutating func pair(high: UInt64, low: UInt64) {
-        withUnsafeBytes(of: (high.bigEndian, low.bigEndian)) { bytes.append(contentsOf: $0) }
+        store(high.bigEndian)
+        store(low.bigEndian)
     }
 
     /// The bytes alone, without a length.
     package mutating func raw(_ value: [UInt8]) {
-        bytes.append(contentsOf: value)
+        value.withUnsafeBytes { copy($0) }
     }
 
     /// The length as a varint, then the bytes.
     package mutating func byteString(_ value: [UInt8]) {
         varint(UInt64(value.count))
-        bytes.append(contentsOf: value)
+        raw(value)
     }
 
     /// The length as a `u32`, then the bytes: for blocks, whose length can then be patched or skipped in place.
     package mutating func longByteString(_ value: [UInt8]) {
         precondition(value.count <= UInt32.max, "\(value.count) bytes do not fit a 32-bit length")
         u32(UInt32(value.count))
-        bytes.append(contentsOf: value)
+        raw(value)
     }
 
     /// The length in UTF-8 bytes as a varint, then the text.
     package mutating func string(_ value: String) {
-        let utf8 = value.utf8
-        varint(UInt64(utf8.count))
-        let appended: Void? = utf8.withContiguousStorageIfAvailable { bytes.append(contentsOf: $0) }
-        if appended == nil { bytes.append(contentsOf: utf8) }
+        var value = value
+        value.withUTF8 { utf8 in
+            varint(UInt64(utf8.count))
+            copy(UnsafeRawBufferPointer(utf8))
+        }
     }
 
     /// Begins a frame, or an item of an answer, and leaves space for its length. Returns the offset to pass to `endFrame`.
     package mutating func beginFrame() -> Int {
-        let offset = bytes.count
+        let offset = count
         u32(0)
         return offset
     }
 
     /// Ends the frame that began at `offset`, by writing its length there.
     package mutating func endFrame(_ offset: Int) {
-        let length = bytes.count - offset - Framing.prefixLength
-        precondition(length >= 0 && length <= UInt32.max, "a frame of \(length) bytes")
-        bytes.withUnsafeMutableBytes { all in
-            all.storeBytes(of: UInt32(length).littleEndian, toByteOffset: offset, as: UInt32.self)
-        }
+        let length = count - offset - Framing.prefixLength
+        precondition(offset >= 0 && length >= 0 && length <= UInt32.max, "a frame of \(length) bytes")
+        memory.storeBytes(of: UInt32(length).littleEndian, toByteOffset: offset, as: UInt32.self)
     }
 }

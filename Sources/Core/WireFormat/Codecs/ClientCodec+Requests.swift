@@ -30,7 +30,7 @@ extension ClientCodec {
 
     /// Appends a request's whole frame.
     package static func append(_ request: Request, number: UInt64, for caller: Caller? = nil, to output: inout [UInt8]) {
-        var writer = ByteWriter(taking: &output)
+        var writer = ByteWriter()
         let frame = writer.beginFrame()
         writer.u8(tag(request).rawValue)
         writer.varint(number)
@@ -71,7 +71,7 @@ extension ClientCodec {
             writer.varint(other)
         }
         writer.endFrame(frame)
-        writer.give(to: &output)
+        writer.append(to: &output)
     }
 
     /// Reads a request's body. Throws an error that `isNewer` for a request of a newer client, which can be answered under its

@@ -38,7 +38,7 @@ extension ClientCodec {
 
     /// Appends a response's whole frame.
     package static func append(_ response: Response, number: UInt64, to output: inout [UInt8]) {
-        var writer = ByteWriter(taking: &output)
+        var writer = ByteWriter()
         let frame = writer.beginFrame()
         writer.u8(tag(response).rawValue)
         writer.varint(number)
@@ -85,7 +85,7 @@ extension ClientCodec {
         case .otherTerm(let term): writer.varint(term)
         }
         writer.endFrame(frame)
-        writer.give(to: &output)
+        writer.append(to: &output)
     }
 
     /// Reads a response's body, and skips what a newer node adds at the end of the response, of a job or of an event. Throws an

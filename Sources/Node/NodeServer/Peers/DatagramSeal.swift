@@ -46,7 +46,7 @@ package struct DatagramSeal {
         writer.u64(epoch)
         writer.u64(counter)
         writer.raw(PeerCodec.encodeBody(frame))
-        guard writer.bytes.count + DatagramKey.codeBytes <= Self.maximumBytes else { return nil }
+        guard writer.count + DatagramKey.codeBytes <= Self.maximumBytes else { return nil }
         writer.raw(key.code(over: writer.bytes))
         return writer.bytes
     }
