@@ -88,7 +88,10 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         receive(.tick)
         ticks?.count += 1
         let count = ticks?.count ?? 0
-        if count % 20 == 0 { storage.disk.addChecks() }
+        if count % 20 == 0 {
+            storage.disk.addChecks()
+            storage.journal?.flush()
+        }
         if count % 100 == 0 {
             storage.snapshots.scrub()
             connections.sweep()
@@ -263,7 +266,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         turns.reuse(&effects)
         if !phase.contains(.isStopped) { turns.passEvents() }
         finishLeadershipTransfer()
-        if turns.engine.hasDeferredWork { scheduleDeferred() }
+        if turns.hasDeferredWork { scheduleDeferred() }
     }
 
     private func carryOut(_ effects: [EngineEffect]) {

@@ -2,15 +2,21 @@ import BoardRules
 import Consensus
 import NodeEngine
 
-/// An engine and the inputs for its next turn. The arrays are reused, so that turns don't allocate them each time.
-struct EngineTurns {
+/// An engine and the inputs for its next turn. The arrays are reused, so that turns don't allocate them each time. Not
+/// copyable, since the compiler would copy the whole engine to read one property through the loop's reference.
+struct EngineTurns: ~Copyable {
     private(set) var engine: Engine
     private(set) var commits = CommitClock()
     private var inputs: [EngineInput] = []
     private var effects: [EngineEffect] = []
     private var feed: EventFeed?
+    /// As of the end of the last turn.
+    private(set) var hasDeferredWork: Bool
 
-    init(_ engine: Engine) { self.engine = engine }
+    init(_ engine: Engine) {
+        self.engine = engine
+        hasDeferredWork = engine.hasDeferredWork
+    }
 
     /// A turn starts early once this many inputs are pending. When hundreds of requests arrive together, the first are written to
     /// disk and sent to peers while the rest is still being read; otherwise the nodes would wait for each other in turn.
@@ -18,15 +24,16 @@ struct EngineTurns {
 
     var isFull: Bool { inputs.count >= Self.inputsPerTurn }
     /// There is something to do.
-    var isDue: Bool { !inputs.isEmpty || engine.hasDeferredWork }
+    var isDue: Bool { !inputs.isEmpty || hasDeferredWork }
 
-    mutating func add(_ input: EngineInput) { inputs.append(input) }
+    mutating func add(_ input: consuming EngineInput) { inputs.append(input) }
 
     /// Runs one turn with all inputs, and returns its effects. The array should be given back with `reuse`.
     mutating func run(at moment: Moment) -> [EngineEffect] {
         var effects: [EngineEffect] = []
         swap(&effects, &self.effects)
         engine.step(inputs, at: moment, into: &effects)
+        hasDeferredWork = engine.hasDeferredWork
         commits.turned(
             isLeader: engine.replica.isLeader, last: engine.replica.log.lastIndex, commit: engine.replica.commit)
         inputs.removeAll(keepingCapacity: true)

@@ -10,6 +10,10 @@ import WireFormat
 ///
 /// `@unchecked`: `service`, `reported` and `messages` are used on the queue only.
 final class JournalWorker: @unchecked Sendable {
+    /// Pages are written together once they have this size: waking the queue for each would cost as much as writing it.
+    private static let gatheredBytes = 512 << 10
+
+    private let gathered = NIOLockedValueBox((pages: [EventPage](), bytes: 0))
     private let queue = DispatchQueue(label: "jobboard.journal", qos: .utility)
     private let service: JournalService
     /// Events that wait to be written, in bytes.
@@ -38,7 +42,24 @@ final class JournalWorker: @unchecked Sendable {
     func start() { queue.async { self.tell() } }
 
     /// Waits until all queued work is done.
-    func stop() { queue.sync {} }
+    func stop() {
+        flush()
+        queue.sync {}
+    }
+
+    /// Queues the pages that were gathered. To be called a few times a second.
+    func flush() {
+        let (pages, bytes) = gathered.withLockedValue { gathered in
+            defer { gathered = ([], 0) }
+            return gathered
+        }
+        guard !pages.isEmpty else { return }
+        queue.async { [self] in
+            for page in pages { service.write(page) }
+            unwritten.giveBack(bytes)
+            tell()
+        }
+    }
 
     var readings: [BudgetReading] { [size.withLockedValue { $0 }, unwritten.reading] }
 
@@ -47,13 +68,15 @@ final class JournalWorker: @unchecked Sendable {
         switch work {
         case .write(let page):
             let bytes = page.byteCount
-            guard unwritten.take(bytes) else { return }
-            queue.async { [self] in
-                service.write(page)
-                unwritten.giveBack(bytes)
-                tell()
+            guard unwritten.take(bytes) else { return flush() }
+            let isEnough = gathered.withLockedValue { gathered in
+                gathered.pages.append(page)
+                gathered.bytes += bytes
+                return gathered.bytes >= Self.gatheredBytes
             }
+            if isEnough { flush() }
         case .read(let number, let question):
+            flush()
             queue.async { [self] in
                 let answer = service.answer(question)
                 tell()
