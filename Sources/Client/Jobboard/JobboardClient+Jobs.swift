@@ -22,9 +22,11 @@ extension JobboardClient {
     ///   or memory; `invalid_argument`, `too_large`, `overloaded`.
     @discardableResult
     public func post(_ job: NewJob, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> PostedJob {
-        let posted = try await post([job], board: board, timeout: timeout)
-        guard let first = posted.first else { throw Self.unexpectedResponse }
-        return first
+        let outcome = try await outcome(of: .post(board: board ?? self.board, jobs: [job]), timeout: timeout)
+        guard case .posted(let jobs, let duplicates) = outcome, jobs.count == 1, duplicates.count == 1 else {
+            throw Self.unexpectedResponse
+        }
+        return PostedJob(job: jobs[0], duplicate: duplicates[0])
     }
 
     /// Puts several jobs on a board in one atomic step: all or none.
@@ -143,16 +145,15 @@ extension JobboardClient {
         ClaimCredential(board: board ?? self.board, job: job, who: worker, fence: fence)
     }
 
+    @inline(__always)
     func change(_ command: Command, timeout: Duration?) async throws(JobboardError) -> Job {
         guard case .changed(let job) = try await outcome(of: command, timeout: timeout) else { throw Self.unexpectedResponse }
         return job
     }
 
+    @inline(__always)
     func outcome(of command: Command, timeout: Duration?) async throws(JobboardError) -> Outcome {
-        guard case .outcome(let outcome) = try await ask(.write(command), timeout: timeout).response() else {
-            throw Self.unexpectedResponse
-        }
-        return outcome
+        try await ask(.write(command), timeout: timeout).outcome()
     }
 
     static func lease(_ lease: Duration?) -> UInt32? {
@@ -174,5 +175,10 @@ extension Reply {
         case .response(.replayed(let outcome)): return .outcome(outcome)
         case .response(let response): return response
         }
+    }
+
+    fileprivate func outcome() throws(JobboardError) -> Outcome {
+        guard case .outcome(let outcome) = try response() else { throw JobboardClient.unexpectedResponse }
+        return outcome
     }
 }

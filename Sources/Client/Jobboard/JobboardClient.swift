@@ -116,11 +116,11 @@ public final class JobboardClient: Sendable {
     /// Makes a call and waits until it ends or the task is cancelled.
     func ask(_ work: Work, timeout: Duration?) async -> Reply {
         let timeout = (timeout ?? configuration.timeouts.call).clampedNanoseconds
-        guard let idempotencyKey, let command = work.keyedCommand else {
-            return await outbox.ask(work, for: caller, timeout: timeout)
+        var key: IdempotencyKey?
+        if let idempotencyKey, let command = work.keyedCommand {
+            if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
+            key = IdempotencyKey(idempotencyKey, for: command)
         }
-        if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
-        let key = IdempotencyKey(idempotencyKey, for: command)
         let reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
         if case .response(.replayed) = reply { onReplay?() }
         return reply

@@ -72,19 +72,19 @@ package final class Call<Waiter> {
     }
 }
 
-/// A caller's request. Waits are in nanoseconds.
+/// A caller's request. Waits are in nanoseconds. Large cases are `indirect`, so that the frames of a call stay small.
 package enum Work: Sendable {
     /// A command that the node answers at once.
     case write(Command)
     /// Claims jobs; if none is claimable, the node parks the request.
-    case claimNext(ClaimNext, wait: Int64)
-    case read(Query, fresh: Bool)
+    indirect case claimNext(ClaimNext, wait: Int64)
+    indirect case read(Query, fresh: Bool)
     /// Only the leader answers it.
     case heartbeat(SessionToken)
     /// Safe to repeat, since only the leader of this term acts on it.
     case transferLeadership(term: UInt64, to: UInt64?)
-    case waitForClaimable(board: String, wait: Int64)
-    case waitForEnd(board: String, job: JobID, wait: Int64)
+    indirect case waitForClaimable(board: String, wait: Int64)
+    indirect case waitForEnd(board: String, job: JobID, wait: Int64)
     /// The state machine's own request: opens a session for a lane.
     case openSession(SessionLane.Name)
 
@@ -136,7 +136,7 @@ package enum Work: Sendable {
 /// How a call ended.
 package enum Reply: Sendable {
     case response(Response)
-    case failed(JobboardError)
+    indirect case failed(JobboardError)
 }
 
 /// The open calls, by the number that also identifies them on the wire. The lower half of a number is a slot, and the upper half

@@ -12,6 +12,7 @@
 #else
     package typealias CallContinuation = UnsafeContinuation<Reply, Never>
 
+    @inline(__always)
     func withCallContinuation(
         isolation: isolated (any Actor)? = #isolation, _ body: (CallContinuation) -> Void
     ) async -> Reply {

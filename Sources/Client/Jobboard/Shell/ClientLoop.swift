@@ -44,6 +44,7 @@ final class ClientLoop: NodeConversation {
         var items = outbox.takeAll(for: emptied)
         let now = self.now
         var actions = Actions<Waiter>()
+        actions.sends.reserveCapacity(items.count)
         var cancelled: Set<UInt64> = []
         for item in items {
             switch item {

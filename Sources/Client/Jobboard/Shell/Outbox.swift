@@ -42,6 +42,7 @@ package final class Outbox: Sendable {
 
     /// Makes a call and waits until it ends or the task is cancelled.
     /// - Parameter timeout: in nanoseconds.
+    @inline(__always)
     func ask(_ work: Work, key: IdempotencyKey? = nil, for caller: Caller? = nil, timeout: Int64) async -> Reply {
         guard !Task.isCancelled else { return .failed(.cancelled(outcome: .notApplied)) }
         let ticket = lastTicket.add(1, ordering: .relaxed).newValue

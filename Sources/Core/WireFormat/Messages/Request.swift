@@ -97,11 +97,11 @@ package enum Response: Sendable, Equatable {
     indirect case board(BoardStatus)
     indirect case explanation(JobExplanation)
     indirect case claimExplanation(ClaimExplanation)
-    case sessions(SessionsPage)
-    case entities(EntitiesPage)
+    indirect case sessions(SessionsPage)
+    indirect case entities(EntitiesPage)
     /// The session lives, may be silent for this long from now on, and owns the claims with these fences. `jobs` has one job
     /// for each fence, except from a node of 0.1.0, which sends none.
-    case alive(session: UInt64, milliseconds: UInt32, fences: [UInt64], jobs: [ClaimedJob])
+    indirect case alive(session: UInt64, milliseconds: UInt32, fences: [UInt64], jobs: [ClaimedJob])
     indirect case history(HistoryPage)
     /// The newest operation first, and the position that the node had reached.
     case bulkOperations([BulkOperation], position: UInt64)
@@ -114,7 +114,7 @@ package enum Response: Sendable, Equatable {
     case ready(Bool)
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)
-    case events(EventBatch)
+    indirect case events(EventBatch)
     indirect case failed(JobboardError)
     /// This node can't do it, but others may.
     indirect case elsewhere(Elsewhere)

@@ -22,6 +22,7 @@ struct BenchLevel: Sendable {
     func run(on measured: MeasuredCluster, watch: BenchWatch?, target: JobID?) async throws -> BenchResult {
         let taken = RoundCounter()
         let begin = ContinuousClock.now + warmUp
+        let beginsAt = BenchRound.Done.now + warmUp.wholeNanoseconds
         let recorders = measured.clients.map { _ in BenchRecorder(operations: mode.operations.count) }
         let (before, steal) = try await withThrowingTaskGroup(of: Void.self) { group in
             for offset in 0..<inFlight {
@@ -30,7 +31,7 @@ struct BenchLevel: Sendable {
                     mode: mode, client: measured.clients[client], who: "bench-\(offset)", details: details, batch: batch,
                     watch: watch, target: target)
                 group.addTask(executorPreference: measured.executors[client]) {
-                    try await loop(round, begin, taken, recorders[client])
+                    try await loop(round, beginsAt, taken, recorders[client])
                 }
             }
             try await Task.sleep(until: begin)
@@ -57,15 +58,17 @@ struct BenchLevel: Sendable {
 
     /// Rounds that begin before `begin` are the warm-up. With a limit of time, rounds that end after it don't count either.
     private func loop(
-        _ round: BenchRound, _ begin: ContinuousClock.Instant, _ taken: RoundCounter, _ recorder: BenchRecorder
+        _ round: BenchRound, _ begin: UInt64, _ taken: RoundCounter, _ recorder: BenchRecorder
     ) async throws {
         var random = SplitMix64(seed: .random(in: 0 ... .max))
+        var done = BenchRound.Done()
+        let end: UInt64 = if case .time(let time) = limit { begin + time.wholeNanoseconds } else { .max }
         while true {
-            let start = ContinuousClock.now
-            if start >= begin, case .rounds(let count) = limit, taken.take() >= count { return }
-            let done = try await round.run(&random)
-            if case .time(let time) = limit, ContinuousClock.now > begin + time { return }
-            if start >= begin { recorder.note(done) }
+            let counts = done.last >= begin
+            if counts, case .rounds(let count) = limit, taken.take() >= count { return }
+            try await round.run(&random, &done)
+            if done.last > end { return }
+            if counts { recorder.note(done) }
         }
     }
 }

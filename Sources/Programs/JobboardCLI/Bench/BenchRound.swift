@@ -1,6 +1,7 @@
 import Consensus
 import BoardRules
 import Jobboard
+import NIOCore
 
 /// One task of a measurement, and what it does in a round.
 struct BenchRound: Sendable {
@@ -19,79 +20,93 @@ struct BenchRound: Sendable {
     struct Done: Sendable {
         var count = 0
         var times: [(operation: Int, nanoseconds: UInt64)] = []
+        /// When the last operation ended, or the round began.
+        var last = now
+
+        /// In nanoseconds. `ContinuousClock` would be a considerable part of the client's cost.
+        static var now: UInt64 { NIODeadline.now().uptimeNanoseconds }
+
+        mutating func begin() {
+            times.removeAll(keepingCapacity: true)
+            (count, last) = (1, Self.now)
+        }
+
+        mutating func ended(_ operation: Int) {
+            let now = Self.now
+            times.append((operation, now - last))
+            last = now
+        }
     }
 
     /// - Parameter random: generates the jobs' ids. To ask the system for random numbers would be a considerable part of the
     ///   client's cost.
-    func run(_ random: inout SplitMix64) async throws -> Done {
-        var done = Done()
-        done.times.reserveCapacity(mode.operations.count)
+    func run(_ random: inout SplitMix64, _ done: inout Done) async throws {
+        done.begin()
         switch mode {
         case .cycle, .life, .watch:
-            let new = newJob(&random)
-            watch?.posting(new.id)
-            let job = try await timed(0, &done) { try await client.post(new).job }
-            let claim = try await timed(1, &done) { try await client.claim(job.id, worker: who) }
-            try await timed(2, &done) { try await consume(claim) }
+            let id = try await post(&random, &done)
+            let fence = try await client.claim(id, worker: who).fence
+            done.ended(1)
+            try await client.consume(id, worker: who, fence: fence)
+            done.ended(2)
         case .claimNext:
-            let new = newJob(&random)
-            _ = try await timed(0, &done) { try await client.post(new) }
-            let claimed = try await timed(1, &done) { try await client.claimNext(worker: who, wait: .seconds(10)) }
-            for job in claimed { try await timed(2, &done) { try await consume(job) } }
-            done.count = claimed.count
-            return done
-        case .batch:
-            return try await runBatch(&random)
-        case .post:
-            let new = newJob(&random)
-            _ = try await timed(0, &done) { try await client.post(new) }
+            _ = try await post(&random, &done)
+            try await claimNext(&done)
+        case .batch: try await runBatch(&random, &done)
+        case .post: _ = try await post(&random, &done)
         case .read, .staleRead:
             guard let target else { preconditionFailure("nothing to read") }
-            _ = try await timed(0, &done) { try await client.job(target, consistency: mode == .read ? .linearizable : .stale) }
+            _ = try await client.job(target, consistency: mode == .read ? .linearizable : .stale)
+            done.ended(0)
         }
-        done.count = 1
-        return done
     }
 
-    private func runBatch(_ random: inout SplitMix64) async throws -> Done {
-        var done = Done()
+    private func post(_ random: inout SplitMix64, _ done: inout Done) async throws -> JobID {
+        let new = newJob(&random)
+        watch?.posting(new.id)
+        try await client.post(new)
+        done.ended(0)
+        return new.id
+    }
+
+    private func claimNext(_ done: inout Done) async throws {
+        let claimed = try await client.claimNext(worker: who, wait: .seconds(10))
+        done.ended(1)
+        done.count = claimed.count
+        for job in claimed {
+            try await client.consume(job.id, worker: who, fence: job.fence)
+            done.ended(2)
+        }
+    }
+
+    private func runBatch(_ random: inout SplitMix64, _ done: inout Done) async throws {
         let new = (0..<batch).map { _ in newJob(&random) }
-        _ = try await timed(0, &done) { try await client.post(new) }
+        done.begin()
+        try await client.post(new)
+        done.ended(0)
         // Other tasks may claim the jobs that this one has posted. All tasks claim as many as they post, so there are enough for
         // each.
+        done.count = 0
         while done.count < batch {
-            let left = batch - done.count
-            let claimed = try await timed(1, &done) { try await client.claimNext(worker: who, count: left, wait: .seconds(10)) }
+            let claimed = try await client.claimNext(worker: who, count: batch - done.count, wait: .seconds(10))
+            done.ended(1)
             done.count += claimed.count
             try await withThrowingTaskGroup(of: UInt64.self) { group in
                 for job in claimed {
-                    group.addTask {
-                        let start = ContinuousClock.now
-                        try await consume(job)
-                        return (ContinuousClock.now - start).wholeNanoseconds
+                    group.addTask { [client, who, id = job.id, fence = job.fence] in
+                        let start = Done.now
+                        try await client.consume(id, worker: who, fence: fence)
+                        return Done.now - start
                     }
                 }
                 for try await time in group { done.times.append((2, time)) }
             }
+            done.last = Done.now
         }
-        return done
     }
 
     private func newJob(_ random: inout SplitMix64) -> NewJob {
         NewJob(id: .random(using: &random), name: "bench", details: details[random.next()])
-    }
-
-    private func consume(_ job: Job) async throws {
-        _ = try await client.consume(job.id, worker: who, fence: job.fence)
-    }
-
-    private func timed<Result>(
-        _ operation: Int, _ done: inout Done, _ body: () async throws -> Result
-    ) async throws -> Result {
-        let start = ContinuousClock.now
-        let result = try await body()
-        done.times.append((operation, (ContinuousClock.now - start).wholeNanoseconds))
-        return result
     }
 }
 
