@@ -57,12 +57,10 @@ package final class Gateway: Service {
         let client = try BoardClient(settings, on: group, logger: logger)
         tail.wakeReaders(on: loop)
         defer { tail.wakeReaders(on: nil) }
-        let services = Services(
-            client: client, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
-            tail: tail,
-            activity: Activity(limit: settings.limits.waits, executor: executor), facts: NodeFacts(), cluster: ClusterView(),
-            recent: RecentHour(), meters: meters, unsent: unsent,
-            settings: settings, document: OpenAPI.document(of: RouteTable.all, version: settings.version))
+        let shared = Services.Shared(
+            settings, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
+            tail: tail, activity: Activity(limit: settings.limits.waits, executor: executor), meters: meters, unsent: unsent)
+        let services = Services(client: client, shared: shared)
         let result: Result<Void, any Error>
         do {
             result = .success(

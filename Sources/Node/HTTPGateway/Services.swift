@@ -1,23 +1,41 @@
 import WireFormat
 
-/// What the routes work with.
+/// What the routes work with. It is passed on many times for each request, so most of it is behind one reference.
+@dynamicMemberLookup
 struct Services: Sendable {
+    final class Shared: Sendable {
+        /// Nil if the gateway passes no tokens on.
+        let callers: Callers?
+        let tail: EventTail
+        let activity: Activity
+        /// Those that wait are waits or streams, which are limited in number.
+        let catchUps = Turns(limit: GatewayLimits.catchUps, mostWaiting: .max)
+        let histories = Turns(limit: GatewayLimits.histories, mostWaiting: GatewayLimits.waitingHistories)
+        let facts = NodeFacts()
+        let cluster = ClusterView()
+        let recent = RecentHour()
+        let meters: GatewayMeters
+        let unsent: UnsentAnswers
+        let settings: GatewaySettings
+        /// The OpenAPI document.
+        let document: [UInt8]
+
+        init(
+            _ settings: GatewaySettings, callers: Callers?, tail: EventTail, activity: Activity, meters: GatewayMeters,
+            unsent: UnsentAnswers
+        ) {
+            (self.settings, self.callers, self.tail) = (settings, callers, tail)
+            (self.activity, self.meters, self.unsent) = (activity, meters, unsent)
+            document = OpenAPI.document(of: RouteTable.all, version: settings.version)
+        }
+    }
+
     var client: BoardClient
     /// What the caller of the present request may do.
     var grant = Grant.unrestricted
-    /// Nil if the gateway passes no tokens on.
-    let callers: Callers?
-    let tail: EventTail
-    let activity: Activity
-    /// Those that wait are waits or streams, which are limited in number.
-    let catchUps = Turns(limit: GatewayLimits.catchUps, mostWaiting: .max)
-    let histories = Turns(limit: GatewayLimits.histories, mostWaiting: GatewayLimits.waitingHistories)
-    let facts: NodeFacts
-    let cluster: ClusterView
-    let recent: RecentHour
-    let meters: GatewayMeters
-    let unsent: UnsentAnswers
-    let settings: GatewaySettings
-    /// The OpenAPI document.
-    let document: [UInt8]
+    let shared: Shared
+
+    subscript<Value>(dynamicMember path: KeyPath<Shared, Value>) -> Value {
+        @inline(__always) get { shared[keyPath: path] }
+    }
 }

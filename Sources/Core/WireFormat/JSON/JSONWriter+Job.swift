@@ -6,7 +6,7 @@ extension JSONWriter {
         beginObject()
         for field in JobField.outputs {
             guard let value = field.value(of: job, duplicate: duplicate) else { continue }
-            key(field.key)
+            key(label: field.label)
             write(value)
         }
         endObject()

@@ -10,7 +10,8 @@ package struct JSONWriter: Sendable {
     /// `raw` leaves line breaks as they are: for a standalone document rather than JSON lines.
     private let keepsLineBreaks: Bool
 
-    package init(keepsLineBreaks: Bool = false) {
+    package init(keepsLineBreaks: Bool = false, capacity: Int = 0) {
+        if capacity > 0 { bytes.reserveCapacity(capacity) }
         self.keepsLineBreaks = keepsLineBreaks
     }
 
@@ -32,6 +33,13 @@ package struct JSONWriter: Sendable {
     package mutating func key(_ name: String) {
         string(name)
         bytes.append(UInt8(ascii: ":"))
+        needsComma = false
+    }
+
+    /// The same for a name that is quoted already and has its colon.
+    mutating func key(label: [UInt8]) {
+        separate()
+        bytes.append(contentsOf: label)
         needsComma = false
     }
 
@@ -89,7 +97,8 @@ package struct JSONWriter: Sendable {
 
     private mutating func plain(_ text: String) {
         separate()
-        bytes.append(contentsOf: text.utf8)
+        var text = text
+        text.withUTF8 { bytes.append(contentsOf: $0) }
     }
 
     private mutating func begin(_ bracket: UInt8) {

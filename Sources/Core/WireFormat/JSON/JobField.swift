@@ -57,6 +57,8 @@ package final class JobField: Sendable {
 
     /// The JSON key.
     package let key: String
+    /// The key as JSON text, with its colon.
+    let label: [UInt8]
     package let kind: Kind
     /// Nil if the field exists only in a post.
     package let output: Output?
@@ -69,6 +71,7 @@ package final class JobField: Sendable {
 
     init(_ key: String, _ kind: Kind, _ note: String? = nil, get: Output? = nil, set: Input? = nil, isRequired: Bool = false) {
         self.key = key
+        label = Array("\"\(key)\":".utf8)
         self.kind = kind
         self.note = note
         output = get

@@ -22,13 +22,11 @@ struct PathPattern: Sendable, Equatable {
     /// The parameters' values; nil when the path is another one.
     func match(_ parts: [String]) -> [String: String]? {
         guard parts.count == segments.count else { return nil }
-        var values: [String: String] = [:]
-        for (segment, part) in zip(segments, parts) {
-            switch segment {
-            case .literal(let text): guard text == part else { return nil }
-            case .parameter(let name): values[name] = part
-            }
+        for index in segments.indices.reversed() {
+            if case .literal(let text) = segments[index], text != parts[index] { return nil }
         }
+        var values: [String: String] = [:]
+        for case (.parameter(let name), let part) in zip(segments, parts) { values[name] = part }
         return values
     }
 }

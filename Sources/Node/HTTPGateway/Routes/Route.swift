@@ -3,7 +3,7 @@ import HTTPTypes
 /// One operation of the HTTP interface. The router, the checks of requests and the OpenAPI document are all made from these.
 ///
 /// A new operation is a new `Route` in one of the lists that `RouteTable.all` joins.
-struct Route: Sendable {
+final class Route: Sendable {
     /// Throws a `Problem` or a `JobboardError`.
     typealias Handler = @Sendable (RouteRequest, Services) async throws -> RouteResponse
 
@@ -26,35 +26,46 @@ struct Route: Sendable {
     let operation: String
     let access: RouteAccess
     let summary: String
-    var query: [Parameter] = []
-    var headers: [Parameter] = []
+    let query: [Parameter]
+    let headers: [Parameter]
     /// Nil: the request has no body.
-    var body: Schema?
+    let body: Schema?
     let answers: [Answer]
     /// The codes of errors that this route gives, beside those that any can.
-    var refusals: [String] = []
+    let refusals: [String]
     /// It can last on purpose: then it counts as a wait, and ends when the client goes away or the node shuts down.
-    var waits = false
+    let waits: Bool
     /// Why a POST takes no idempotency key.
-    var noKeyBecause: String?
+    let noKeyBecause: String?
     let handler: Handler
+    /// Whether a client can repeat it under an idempotency key.
+    let takesIdempotencyKey: Bool
+    let pattern: PathPattern
+    /// The parameters in the path, with their schemas.
+    let pathParameters: [(name: String, schema: Schema)]
+    /// The media types that it can answer with.
+    let mediaTypes: [String]
+
+    init(
+        method: HTTPRequest.Method, path: String, operation: String, access: RouteAccess, summary: String,
+        query: [Parameter] = [], headers: [Parameter] = [], body: Schema? = nil, answers: [Answer], refusals: [String] = [],
+        waits: Bool = false, noKeyBecause: String? = nil, handler: @escaping Handler
+    ) {
+        (self.method, self.path, self.operation, self.access, self.summary) = (method, path, operation, access, summary)
+        (self.query, self.body, self.answers, self.refusals) = (query, body, answers, refusals)
+        takesIdempotencyKey = method == .post && noKeyBecause == nil
+        self.headers = takesIdempotencyKey ? headers + [RouteTable.idempotencyKey] : headers
+        (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
+        pattern = PathPattern(path)
+        pathParameters = pattern.parameterNames.map { ($0, Schemas.pathParameter($0)) }
+        mediaTypes = answers.flatMap { $0.content.map(\.key) }
+    }
 
     /// Whether this request counts as a wait. A plain read does only if it asks to wait. Claims and reads of events always do,
     /// since they must end with their client.
     func isWait(_ request: RouteRequest) -> Bool {
         guard waits, method == .get, !mediaTypes.contains("text/event-stream") else { return waits }
         return (request.number("wait_ms") ?? 0) > 0
-    }
-
-    /// Whether a client can repeat it under an idempotency key.
-    var takesIdempotencyKey: Bool { method == .post && noKeyBecause == nil }
-
-    /// The media types that it can answer with.
-    var mediaTypes: [String] { answers.flatMap { $0.content.map(\.key) } }
-
-    /// The parameters in the path, with their schemas.
-    var pathParameters: [(name: String, schema: Schema)] {
-        PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
     }
 
     /// All codes by their status, for the document.

@@ -35,7 +35,7 @@ struct RouteResponse: Sendable {
 
     static func json(_ status: Int = 200, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
         // What was posted comes back as it was, line breaks included.
-        var writer = JSONWriter(keepsLineBreaks: true)
+        var writer = JSONWriter(keepsLineBreaks: true, capacity: 992)
         write(&writer)
         return RouteResponse(status: status, body: .bytes(writer.bytes))
     }

@@ -2,13 +2,7 @@ import HTTPTypes
 
 /// All routes. The router, the OpenAPI document and the tests go by this table.
 enum RouteTable {
-    static let all: [Route] = (ofJobs + boards + bulk + claims + sessions + events + health + node + access + console).map {
-        route in
-        guard route.takesIdempotencyKey else { return route }
-        var route = route
-        route.headers.append(idempotencyKey)
-        return route
-    }
+    static let all: [Route] = ofJobs + boards + bulk + claims + sessions + events + health + node + access + console
 
     static let freshness = Parameter(
         "fresh", .bool, "If true (the default), reflects every acknowledged write. If false, allows a stale read from this node.")
@@ -22,7 +16,7 @@ enum RouteTable {
 
     private static let ofJobs = jobs + trash + histories + explanations
 
-    private static let idempotencyKey = Parameter(
+    static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,
         "A unique key for this request. For a day, a retry with the same key has no effect and gets the same response.")
 }

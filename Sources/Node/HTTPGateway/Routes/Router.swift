@@ -9,17 +9,18 @@ struct Router: Sendable {
         case none
     }
 
-    private let routes: [(pattern: PathPattern, route: Route)]
+    /// By the number of segments in their paths.
+    private let routes: [Int: [Route]]
 
     init(_ table: [Route]) {
-        routes = table.map { (PathPattern($0.path), $0) }
+        routes = Dictionary(grouping: table) { $0.pattern.segments.count }
     }
 
     /// `parts`: the segments of the path, decoded.
     func find(_ method: HTTPRequest.Method, _ parts: [String]) -> Match {
         var methods: [String] = []
-        for (pattern, route) in routes {
-            guard let parameters = pattern.match(parts) else { continue }
+        for route in routes[parts.count] ?? [] {
+            guard let parameters = route.pattern.match(parts) else { continue }
             // A HEAD is a GET whose body is left out.
             guard route.method != method, method != .head || route.method != .get else {
                 return .found(route, parameters: parameters)

@@ -1,4 +1,5 @@
 import HTTPTypes
+import NIOConcurrencyHelpers
 import NIOCore
 
 /// Who may ask at all, by the header fields that browsers set.
@@ -8,6 +9,8 @@ import NIOCore
 struct CallerRules: Sendable {
     let hosts: Set<String>
     let origins: Set<String>
+    /// The last `Host` that was allowed. Nearly all requests have the same.
+    private let lastAllowed = NIOLockedValueBox("")
 
     init(_ settings: GatewaySettings) {
         hosts = Set(
@@ -34,18 +37,24 @@ struct CallerRules: Sendable {
             throw .invalid("missing Host header", key: "Host")
         }
         guard request.headerFields[.host] == nil else { throw .invalid("duplicate Host header", key: "Host") }
-        let host = Self.host(of: authority)
-        guard isOwn(host) else {
-            throw Problem(
-                "forbidden", "host \(Schema.quoted(host)) is not allowed; add it to \"http_hosts\" in the cluster file",
-                key: "Host", status: 421)
-        }
+        try check(host: authority)
         guard request.method != .get, request.method != .head, let origin = request.headerFields[.origin] else { return }
         guard isSame(origin, as: authority) || allows(origin) else {
             throw Problem(
                 "forbidden", "origin \(Schema.quoted(origin)) may not write; add it to \"http_origins\" in the cluster file",
                 key: "Origin")
         }
+    }
+
+    private func check(host authority: String) throws(Problem) {
+        if lastAllowed.withLockedValue({ $0 == authority }) { return }
+        let host = Self.host(of: authority)
+        guard isOwn(host) else {
+            throw Problem(
+                "forbidden", "host \(Schema.quoted(host)) is not allowed; add it to \"http_hosts\" in the cluster file",
+                key: "Host", status: 421)
+        }
+        lastAllowed.withLockedValue { $0 = authority }
     }
 
     /// Whether pages of this origin may use the interface and read its answers.

@@ -1,5 +1,6 @@
 import BoardRules
 import FoundationEssentials
+import NIOConcurrencyHelpers
 import WireFormat
 
 /// The time of day, for answers.
@@ -8,6 +9,17 @@ enum Clock {
 
     private static let days = ["Thu", "Fri", "Sat", "Sun", "Mon", "Tue", "Wed"]
     private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
+
+    private static let lastHeader = NIOLockedValueBox((second: Int64.min, text: ""))
+
+    /// The `Date` header, which is formatted once a second.
+    static var header: String {
+        let now = now
+        return lastHeader.withLockedValue { last in
+            if last.second != now.milliseconds / 1000 { last = (now.milliseconds / 1000, headerText(now)) }
+            return last.text
+        }
+    }
 
     /// As header fields have it (RFC 9110, section 5.6.7), such as `Sun, 06 Nov 1994 08:49:37 GMT`.
     static func headerText(_ time: JobTimestamp) -> String {

@@ -55,7 +55,7 @@ struct RequestParser: Sendable {
         // An answer without a body can still be a problem with one.
         let own = route.mediaTypes.isEmpty ? ["application/json"] : route.mediaTypes
         let first = own.first ?? "application/json"
-        guard let accept = headers[.accept], !accept.isEmpty else { return first }
+        guard let accept = headers[.accept], !accept.isEmpty, accept != "*/*", accept != first else { return first }
         let ranges = accept.split(separator: ",").map { part in
             let weight = part.firstRange(of: "q=").flatMap { Double(part[$0.upperBound...].prefix { $0 != ";" }.trimmed) }
             return (type: part.prefix { $0 != ";" }.trimmed.lowercased(), weight: weight ?? 1)
@@ -74,8 +74,8 @@ struct RequestParser: Sendable {
         guard let schema = route.body ?? (Self.hasBody(request) ? .object([]) : nil) else {
             return RequestJSON(text: [], value: nil)
         }
-        let type = (request.headers[.contentType] ?? "").prefix { $0 != ";" }.trimmed.lowercased()
-        guard type == "application/json" else {
+        let type = request.headers[.contentType] ?? ""
+        guard type == "application/json" || type.prefix(while: { $0 != ";" }).trimmed.lowercased() == "application/json" else {
             throw Problem(
                 "invalid_argument", "Content-Type must be application/json",
                 key: "Content-Type", status: 415)
@@ -99,7 +99,7 @@ struct RequestParser: Sendable {
 
     /// A declared charset counts only if the body is not UTF-8, since clients often declare one that they don't use.
     private static func encoding(of text: [UInt8], _ headers: HTTPFields) -> TextDecoder.Encoding {
-        guard let type = headers[.contentType], let name = type.split(separator: "=").dropFirst().first,
+        guard let type = headers[.contentType], type != "application/json", let name = type.split(separator: "=").dropFirst().first,
             let declared = TextDecoder.Encoding(name: String(name)), declared != .utf8,
             String(validating: text, as: UTF8.self) == nil
         else { return .utf8 }

@@ -4,15 +4,18 @@ import HummingbirdCore
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
+import Primitives
 import WireFormat
 
 /// Answers requests: finds the route, checks the request against it, runs it, and writes the answer or the problem.
-struct Responder: Sendable {
+final class Responder: Sendable {
     let router: Router
     let services: Services
     let callers: CallerRules
     let parser: RequestParser
     let logger: Logger
+    /// Makes request ids, which need not be secret. The system's generator would take a system call for each.
+    private let random = NIOLockedValueBox(SplitMix64(seed: .random(in: 0 ... .max)))
 
     init(_ routes: [Route], services: Services, logger: Logger) {
         router = Router(routes)
@@ -25,7 +28,7 @@ struct Responder: Sendable {
     @concurrent
     func respond(to request: HummingbirdCore.Request, _ writer: consuming ResponseWriter, _ connection: Connection) async throws {
         let began = ContinuousClock.now
-        let requestID = Self.requestID(request)
+        let requestID = requestID(of: request)
         var operation: String?
         var isKnown = services.callers == nil
         var response: RouteResponse
@@ -195,25 +198,28 @@ struct Responder: Sendable {
         of response: RouteResponse, _ request: HummingbirdCore.Request, _ requestID: String, _ time: Duration, showsNode: Bool
     ) -> HTTPResponse {
         var fields = HTTPFields()
-        fields[.date] = Clock.headerText(Clock.now)
-        fields[.contentType] = response.mediaType
-        fields[.cacheControl] = "no-store"
-        fields[.contentTypeOptions] = "nosniff"
-        fields[.requestID] = requestID
-        fields[.serverTiming] = "total;dur=\(Double(time / .microseconds(1)).rounded() / 1000)"
+        fields.reserveCapacity(16)
+        // Setting a field by its name would search the others first.
+        func add(_ name: HTTPField.Name, _ value: String) { fields.append(HTTPField(name: name, value: value)) }
+        add(.date, Clock.header)
+        add(.contentType, response.mediaType)
+        add(.cacheControl, "no-store")
+        add(.contentTypeOptions, "nosniff")
+        add(.requestID, requestID)
+        add(.serverTiming, "total;dur=" + String(Double(time / .microseconds(1)).rounded() / 1000))
         if case .bytes(let bytes) = response.body, response.status != 204, response.status != 304 {
-            fields[.contentLength] = "\(bytes.count)"
+            add(.contentLength, String(bytes.count))
         }
-        if showsNode, let status = services.facts.status {
-            fields[.node] = "\(status.node)"
-            fields[.term] = "\(status.term)"
-            fields[.leader] = status.leader.map { "\($0)" }
+        if showsNode, let status = services.facts.standing {
+            add(.node, String(status.node))
+            add(.term, String(status.term))
+            if let leader = status.leader { add(.leader, String(leader)) }
         }
         // The answer to a write has the position of its own event, which the node may not have heard of yet.
-        if showsNode, request.method == .get, let position = services.tail.last { fields[.position] = "\(position)" }
-        if let read = response.read { fields[.read] = read.rawValue }
+        if showsNode, request.method == .get, let position = services.tail.last { add(.position, String(position)) }
+        if let read = response.read { add(.read, read.rawValue) }
         if response.read == .stale, let lastReady = services.facts.lastReady {
-            fields[.readAge] = "\(Int(lastReady.duration(to: .now) / .milliseconds(1)))"
+            add(.readAge, String(Int(lastReady.duration(to: .now) / .milliseconds(1))))
         }
         if let origin = request.headers[.origin], callers.allows(origin) {
             fields[.accessControlAllowOrigin] = origin
@@ -257,13 +263,13 @@ struct Responder: Sendable {
     }
 
     /// The client's own when it is short and plain, else a new one.
-    private static func requestID(_ request: HummingbirdCore.Request) -> String {
+    private func requestID(of request: HummingbirdCore.Request) -> String {
         if let own = request.headers[.requestID], (1...128).contains(own.utf8.count),
             own.utf8.allSatisfy({ (0x21...0x7e).contains($0) })
         {
             return own
         }
-        return String(UInt64.random(in: 0 ... .max), radix: 16)
+        return String(random.withLockedValue { $0.next() }, radix: 16)
     }
 
     /// The tag is a digest of the text, since a job does not say when it last changed as a position.
