@@ -1,6 +1,7 @@
 """Real proxies, clients, file systems and name servers. Needs root; `Scripts/check-python world` runs it."""
 
 import contextlib
+import itertools
 import os
 import random
 import shutil
@@ -8,6 +9,7 @@ import signal
 import subprocess
 import sys
 import textwrap
+import time
 from pathlib import Path
 
 import jobboard
@@ -148,6 +150,33 @@ def test_jobs_can_be_finished_on_a_full_copy_on_write_disk(shell, mounted, kind)
             server.wait()
             server = serve(shell, disk / "data")
     assert client.status().complete == 3000
+
+
+@pytest.mark.parametrize("frozen", ["leader", "follower"])
+def test_a_disk_that_stalls_for_three_seconds_fails_no_call(shell, mounted, frozen):
+    disk, nodes = mounted("ext4"), cluster_file(shell.folder, ["127.0.0.1"] * 3)
+    options = ["--config", "cluster.json"]
+    servers = [shell.start("serve", *options, "--node", n, "--data", disk / "1" if n == 1 else n) for n in (1, 2, 3)]
+    del shell.variables["JOBBOARD_NODES"]
+    client = jobboard.Client(f"127.0.0.1:{nodes[2]['http_port']}", "b", timeout=PATIENCE)
+    client.post("first")
+    shell("transfer-leader", 1 if frozen == "leader" else 2, *options)
+
+    def post_for(seconds):
+        times = [time.monotonic()]
+        while times[-1] < times[0] + seconds:
+            client.post("x")
+            times.append(time.monotonic())
+        return [later - earlier for earlier, later in itertools.pairwise(times)]
+
+    waits = post_for(2)
+    run("/usr/sbin/fsfreeze", "--freeze", disk)
+    with subprocess.Popen(["sh", "-c", 'sleep 3; exec /usr/sbin/fsfreeze --unfreeze "$0"', disk]):
+        waits += post_for(4)
+    print(f"the longest wait for a post was {max(waits):.2f} s")
+    assert max(waits) < 2.9 and all(server.poll() is None for server in servers)
+    stalled = jobboard.Client(f"127.0.0.1:{nodes[0]['http_port']}", "b", timeout=PATIENCE)
+    wait_for(lambda: len(list(stalled.jobs(fresh=False))) == len(waits) + 1)
 
 
 def test_ramfs_is_not_full(shell, mounted):

@@ -31,7 +31,7 @@ final class EventTail: EventObserver {
         /// Events since a reader last came. After `kept` of them none are kept, so that the tail costs nothing without readers.
         var unread = 0
         var counts = EventCounts()
-        var readers = WaitingReaders()
+        var readers = WaitingReaders<CheckedContinuation<Void, Never>>()
         /// Nil unless the gateway runs.
         var loop: (any EventLoop)?
     }

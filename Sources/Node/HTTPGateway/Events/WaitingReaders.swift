@@ -1,8 +1,6 @@
 /// The readers that wait for events. They are woken in rounds, a few at a time; those that wait again join the next round.
-struct WaitingReaders {
-    typealias Reader = CheckedContinuation<Void, Never>
-
-    private static let wokenAtOnce = 16
+struct WaitingReaders<Reader: Sendable>: Sendable {
+    private static var wokenAtOnce: Int { 16 }
 
     private var waiting: [UInt64: Reader] = [:]
     /// The rest of the current round.

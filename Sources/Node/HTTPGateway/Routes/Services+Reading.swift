@@ -6,8 +6,8 @@ extension Services {
         // A fresh read reflects every position that anyone was told of.
         if let position = request.position("min_position"), request.flag("fresh") != true {
             // Beside no node there is none that is sure to be asked.
-            guard settings.own != nil else { return .linearizable }
-            guard await tail.reach(position, within: settings.limits.answerTime) else {
+            guard shared.settings.own != nil else { return .linearizable }
+            guard await shared.tail.reach(position, within: shared.settings.limits.answerTime) else {
                 throw Problem("unavailable", "timed out waiting for this node to apply position \(position)")
             }
             return .minPosition
