@@ -22,6 +22,8 @@ package final class PosixDisk: Disk {
     private let folder: Int32
     private var lock: Int32 = -1
     private var names: [Int32: String] = [:]
+    /// The device and inode of open files that `isInPlace` has looked at, which it does after every sync.
+    private var identities: [Int32: (dev_t, ino_t)] = [:]
 
     /// The number of descriptors that all instances in this process hold.
     package static var openDescriptors: Int { descriptors.load(ordering: .relaxed) }
@@ -57,17 +59,19 @@ package final class PosixDisk: Disk {
 
     package var isInPlace: Bool {
         var found = stat()
-        guard Self.isSame(folder, &found, Self.retrying { stat(path, &found) }) else { return false }
+        guard isSame(folder, &found, Self.retrying { stat(path, &found) }) else { return false }
         guard let superblock = names.first(where: { $0.value == FileNames.superblock })?.key else { return true }
         let result = Self.retrying { fstatat(folder, FileNames.superblock, &found, AT_SYMLINK_NOFOLLOW) }
-        return Self.isSame(superblock, &found, result)
+        return isSame(superblock, &found, result)
     }
 
     /// Whether a name leads to the open file. True if that can't be determined now: the caller checks again later.
-    private static func isSame(_ file: Int32, _ named: inout stat, _ result: Int32) -> Bool {
+    private func isSame(_ file: Int32, _ named: inout stat, _ result: Int32) -> Bool {
         guard result == 0 else { return errno != ENOENT && errno != ENOTDIR }
+        if let known = identities[file], known == (named.st_dev, named.st_ino) { return true }
         var held = stat()
         guard fstat(file, &held) == 0 else { return true }
+        identities[file] = (held.st_dev, held.st_ino)
         return held.st_dev == named.st_dev && held.st_ino == named.st_ino
     }
 
@@ -114,6 +118,7 @@ package final class PosixDisk: Disk {
     package func close(_ file: FileID) {
         // The result can be ignored: what must be durable was synced, and Linux releases the descriptor in any case.
         if names.removeValue(forKey: file.rawValue) != nil { Self.release(file.rawValue) }
+        identities[file.rawValue] = nil
     }
 
     package func size(_ file: FileID) throws(DiskError) -> UInt64 {

@@ -53,10 +53,11 @@ private struct RecordCode {
 
     /// Whether this is the code of the next record; compares in constant time.
     mutating func isNext(_ code: UnsafeRawBufferPointer, over bytes: UnsafeRawBufferPointer) -> Bool {
-        guard let nonce = try? nonce(), let box = try? AES.GCM.SealedBox(nonce: nonce, ciphertext: Data(), tag: code) else {
-            return false
-        }
-        return (try? AES.GCM.open(box, using: key, authenticating: bytes)) != nil
+        // `AES.GCM.open` would take twice as long, to build its box.
+        let expected = next(over: bytes).withUnsafeBytes { $0.loadUnaligned(as: SIMD2<UInt64>.self) }
+        guard code.count == Self.byteCount else { return false }
+        let difference = expected ^ code.loadUnaligned(as: SIMD2<UInt64>.self)
+        return difference.x | difference.y == 0
     }
 }
 
