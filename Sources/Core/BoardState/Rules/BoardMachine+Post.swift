@@ -112,7 +112,7 @@ extension BoardMachine {
         let board = boards.indexes[name]
         var steps: [PostStep] = []
         steps.reserveCapacity(jobs.count)
-        var seenIDs: [JobID: Int] = [:]
+        var seenIDs = [JobID: Int](minimumCapacity: jobs.count > 1 ? jobs.count : 0)
         var seenKeys: [String: Int] = [:]
         for (index, job) in jobs.enumerated() {
             if let earlier = seenIDs[job.id] {

@@ -11,8 +11,10 @@ enum AllocatorTuning {
     static let commands: Set = ["bench", "serve"]
 
     private static let variable = "GLIBC_TUNABLES"
-    private static let tunables =
-        "glibc.malloc.tcache_count=1024:glibc.malloc.trim_threshold=67108864:glibc.malloc.top_pad=1048576"
+    /// Setting the trim threshold also fixes the mmap threshold (mallopt(3)). At its default of 128 KiB, each large request or
+    /// answer would be mapped and faulted in.
+    private static let tunables = ["tcache_count=1024", "trim_threshold=67108864", "top_pad=1048576", "mmap_threshold=2097152"]
+        .map { "glibc.malloc.\($0)" }.joined(separator: ":")
 
     /// Starts this program again with the tunables, which glibc reads before `main`. The process and its arguments stay the same.
     /// Returns if tunables are already set, by this function or by the user, or if the program can't be started again.
