@@ -253,7 +253,7 @@ import WireFormat
         #expect(left.closes == [connection] && left.connect != nil)
     }
 
-    @Test func `a node that is slow to greet gets more time, until it has greeted`() {
+    @Test func `a node that is slow to greet gets more time, unless another one leads`() {
         var directory = NodeDirectory(nodes: ["a:1", "b:1"], start: 0)
         func timeout(_ node: String) -> Int64 {
             directory.handshakeDeadline(at: node, timeout: 10, now: Moment(nanoseconds: 0)).nanoseconds
@@ -262,7 +262,9 @@ import WireFormat
             #expect(timeout("a:1") == expected && timeout("b:1") == 10)
             directory.handshakeTimedOut(at: "a:1")
         }
-        directory.handshakeSucceeded(at: "a:1")
+        directory.handshakeSucceeded(at: "b:1", naming: "a:1")
+        #expect(timeout("a:1") == 80)
+        directory.handshakeSucceeded(at: "b:1", naming: "b:1")
         #expect(timeout("a:1") == 10)
 
         let harness = ClientHarness(nodes: ["a:1"])

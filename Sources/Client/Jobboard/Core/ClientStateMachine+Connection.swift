@@ -17,7 +17,7 @@ extension ClientStateMachine {
         }
         if configuration.learnsNodes { directory.learned(members: hello.members) }
         state = .ready(node, Health(term: hello.term))
-        directory.handshakeSucceeded(at: node)
+        directory.handshakeSucceeded(at: node, naming: hello.leader)
         directory.reached(node, naming: hello.leader, now: now)
         // Only a leader names a term.
         let isRelayed = hello.term > 0 && hello.leader == directory.unreachableLeader

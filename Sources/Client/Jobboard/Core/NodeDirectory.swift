@@ -110,7 +110,10 @@ package struct NodeDirectory: Sendable {
         if known.contains(node) { slowHandshakes[node] = min(3, slowHandshakes[node, default: 0] + 1) }
     }
 
-    package mutating func handshakeSucceeded(at node: String) { slowHandshakes[node] = nil }
+    /// Only the leader is still worth a long wait: any other node that is slow may just hang.
+    package mutating func handshakeSucceeded(at node: String, naming leader: String?) {
+        slowHandshakes = slowHandshakes.filter { $0.key == leader && $0.key != node }
+    }
 
     /// The node hangs. For a while it is tried only if another node names it as the leader. To be called before `failed`.
     package mutating func fellSilent(_ node: String, now: Moment) { silent = (node, now.adding(Self.avoidance)) }

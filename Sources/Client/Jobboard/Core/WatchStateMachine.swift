@@ -97,7 +97,7 @@ package struct WatchStateMachine: Sendable {
         guard which == connection, case .greeting(let node, _) = state else { return [] }
         guard cluster.isEmpty || hello.cluster == cluster else { return leave(now: now) }
         if learnsNodes { directory.learned(members: hello.members) }
-        directory.handshakeSucceeded(at: node)
+        directory.handshakeSucceeded(at: node, naming: hello.leader)
         state = .asking(node, until: now.adding(handshakeTimeout))
         return [.send(.watch(board: board, after: cursor, filter: filter))]
     }
