@@ -36,4 +36,15 @@ import Testing
         #expect(woken.prefix(40).sorted() == Array(0..<40) && woken[40...] == [woken[0]])
         #expect(readers.announce() == false)
     }
+
+    @Test func `a request that waits for a position does not wait for a round`() {
+        var readers = WaitingReaders<Int>()
+        for reader in 0..<100 { readers.add(reader, as: readers.newTicket()) }
+        _ = readers.announce()
+        _ = readers.takeSome()
+        readers.add(-1, as: readers.newTicket(), isUrgent: true)
+        _ = readers.announce()
+        let woken = readers.takeSome()
+        #expect(woken.first == -1)
+    }
 }

@@ -24,7 +24,7 @@ import Testing
             feed.pass(history)
         }
         let heard = observer.heard.withLock { $0 }
-        #expect(heard.beginnings == [7, 1609])
-        #expect(heard.positions == Array(8...608) + [1610, 1611])
+        #expect(heard.beginnings == [7, 609])
+        #expect(heard.positions == Array(8...608) + Array(610...1611))
     }
 }

@@ -129,16 +129,18 @@ final class EventTail: EventObserver {
         }
     }
 
-    /// Returns when there may be an event after this position, the time is up or the task is cancelled.
-    func wait(after position: UInt64, upTo limit: Duration) async {
+    /// Returns when there may be an event after this position, the time is up or the task is cancelled. Without a position
+    /// it waits until the node has said where it stands.
+    func wait(after position: UInt64?, upTo limit: Duration, isUrgent: Bool = false) async {
         let (ticket, loop) = state.withLockedValue { ($0.readers.newTicket(), $0.loop) }
         guard let loop else { return }
         let timeout = loop.scheduleTask(in: TimeAmount(limit)) { self.end(ticket) }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let waits = state.withLockedValue { state in
-                    guard !Task.isCancelled, (state.last ?? 0) <= position else { return false }
-                    state.readers.add(continuation, as: ticket)
+                    let hasCome = state.last.map { last in position.map { last > $0 } ?? true } ?? false
+                    guard !Task.isCancelled, !hasCome else { return false }
+                    state.readers.add(continuation, as: ticket, isUrgent: isUrgent)
                     return true
                 }
                 if !waits { continuation.resume() }
@@ -159,7 +161,7 @@ final class EventTail: EventObserver {
         while last == nil, !Task.isCancelled {
             let rest = end - .now
             guard rest > .zero else { return nil }
-            await wait(after: 0, upTo: rest)
+            await wait(after: nil, upTo: rest)
         }
         return last
     }
@@ -171,7 +173,7 @@ final class EventTail: EventObserver {
         while (last ?? 0) < position {
             let rest = end - .now
             guard rest > .zero, !Task.isCancelled else { return false }
-            await wait(after: position - 1, upTo: rest)
+            await wait(after: position - 1, upTo: rest, isUrgent: true)
         }
         return true
     }

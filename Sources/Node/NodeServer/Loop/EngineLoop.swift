@@ -264,7 +264,6 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         var effects = turns.run(at: Self.now())
         carryOut(effects)
         turns.reuse(&effects)
-        if !phase.contains(.isStopped) { turns.passEvents() }
         finishLeadershipTransfer()
         if turns.hasDeferredWork { scheduleDeferred() }
     }
@@ -291,6 +290,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         }
         // The disk comes last, since it may sync on this thread.
         peers.flush()
+        turns.passEvents()
         clients.flush()
         storage.submit()
     }

@@ -15,7 +15,7 @@ struct EventFeed {
     mutating func pass(_ history: EventHistory) {
         // A node that catches up can skip events, or apply more in one turn than it keeps.
         if next < history.oldest {
-            next = history.nextPosition
+            next = history.oldest
             observer.begin(after: next - 1)
         }
         while next < history.nextPosition {
