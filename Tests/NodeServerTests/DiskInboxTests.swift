@@ -33,6 +33,7 @@ import Testing
         inbox.stopLending()
         #expect(!inbox.borrow())
         inbox.stop()
-        #expect([done.load(ordering: .relaxed), overlaps.load(ordering: .relaxed), overtaken] == [300, 0, 0])
+        let (finished, overlapped) = (done.load(ordering: .relaxed), overlaps.load(ordering: .relaxed))
+        #expect(finished == 300 && overlapped == 0 && overtaken == 0)
     }
 }

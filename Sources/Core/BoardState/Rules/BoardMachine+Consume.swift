@@ -5,7 +5,8 @@ extension BoardMachine {
     /// to be posted.
     @inline(__always)
     func consumedBefore(_ credential: ClaimCredential, _ followUps: [NewJob]) -> Job? {
-        guard let fence = credential.fence, let board = boards.indexes[credential.board], let slot = slots.find(credential.job, on: board),
+        guard let fence = credential.fence, let board = boards.indexes[credential.board],
+            let slot = slots.find(credential.job, on: board),
             slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == credential.who,
             let posted = postedBefore(followUps, with: slot)
         else { return nil }

@@ -38,9 +38,6 @@ final class Route: Sendable {
     /// Why a POST takes no idempotency key.
     let noKeyBecause: String?
     let handler: Handler
-    /// Whether a client can repeat it under an idempotency key.
-    let takesIdempotencyKey: Bool
-    let pattern: PathPattern
     /// The parameters in the path, with their schemas.
     let pathParameters: [(name: String, schema: Schema)]
     /// The media types that it can answer with.
@@ -53,11 +50,9 @@ final class Route: Sendable {
     ) {
         (self.method, self.path, self.operation, self.access, self.summary) = (method, path, operation, access, summary)
         (self.query, self.body, self.answers, self.refusals) = (query, body, answers, refusals)
-        takesIdempotencyKey = method == .post && noKeyBecause == nil
-        self.headers = takesIdempotencyKey ? headers + [RouteTable.idempotencyKey] : headers
+        self.headers = method == .post && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
         (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
-        pattern = PathPattern(path)
-        pathParameters = pattern.parameterNames.map { ($0, Schemas.pathParameter($0)) }
+        pathParameters = PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
         mediaTypes = answers.flatMap { $0.content.map(\.key) }
     }
 
@@ -67,6 +62,9 @@ final class Route: Sendable {
         guard waits, method == .get, !mediaTypes.contains("text/event-stream") else { return waits }
         return (request.number("wait_ms") ?? 0) > 0
     }
+
+    /// Whether a client can repeat it under an idempotency key.
+    var takesIdempotencyKey: Bool { method == .post && noKeyBecause == nil }
 
     /// All codes by their status, for the document.
     var refusalsByStatus: [(status: Int, codes: [String])] {

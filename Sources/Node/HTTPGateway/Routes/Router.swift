@@ -10,17 +10,17 @@ struct Router: Sendable {
     }
 
     /// By the number of segments in their paths.
-    private let routes: [Int: [Route]]
+    private let routes: [Int: [(pattern: PathPattern, route: Route)]]
 
     init(_ table: [Route]) {
-        routes = Dictionary(grouping: table) { $0.pattern.segments.count }
+        routes = Dictionary(grouping: table.map { (pattern: PathPattern($0.path), route: $0) }) { $0.pattern.segments.count }
     }
 
     /// `parts`: the segments of the path, decoded.
     func find(_ method: HTTPRequest.Method, _ parts: [String]) -> Match {
         var methods: [String] = []
-        for route in routes[parts.count] ?? [] {
-            guard let parameters = route.pattern.match(parts) else { continue }
+        for (pattern, route) in routes[parts.count] ?? [] {
+            guard let parameters = pattern.match(parts) else { continue }
             // A HEAD is a GET whose body is left out.
             guard route.method != method, method != .head || route.method != .get else {
                 return .found(route, parameters: parameters)

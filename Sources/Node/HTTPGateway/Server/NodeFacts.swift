@@ -6,7 +6,7 @@ import WireFormat
 final class NodeFacts: Sendable {
     private struct Known {
         var status: NodeStatus?
-        var standing: (node: UInt64, term: UInt64, leader: UInt64?)?
+        var headline: (node: UInt64, term: UInt64, leader: UInt64?)?
         var lastReady: ContinuousClock.Instant?
     }
 
@@ -15,7 +15,7 @@ final class NodeFacts: Sendable {
     var status: NodeStatus? { known.withLockedValue { $0.status } }
 
     /// The part of the status that every response has, without a copy of the rest.
-    var standing: (node: UInt64, term: UInt64, leader: UInt64?)? { known.withLockedValue { $0.standing } }
+    var headline: (node: UInt64, term: UInt64, leader: UInt64?)? { known.withLockedValue { $0.headline } }
 
     /// When the node was last seen in contact with a leader and with its log applied; nil if never.
     var lastReady: ContinuousClock.Instant? { known.withLockedValue { $0.lastReady } }
@@ -27,7 +27,7 @@ final class NodeFacts: Sendable {
             if known.status?.node != status.node { known.lastReady = nil }
             if isReady { known.lastReady = now }
             known.status = status
-            known.standing = (status.node, status.term, status.leader)
+            known.headline = (status.node, status.term, status.leader)
         }
     }
 

@@ -99,7 +99,8 @@ struct RequestParser: Sendable {
 
     /// A declared charset counts only if the body is not UTF-8, since clients often declare one that they don't use.
     private static func encoding(of text: [UInt8], _ headers: HTTPFields) -> TextDecoder.Encoding {
-        guard let type = headers[.contentType], type != "application/json", let name = type.split(separator: "=").dropFirst().first,
+        guard let type = headers[.contentType], type != "application/json",
+            let name = type.split(separator: "=").dropFirst().first,
             let declared = TextDecoder.Encoding(name: String(name)), declared != .utf8,
             String(validating: text, as: UTF8.self) == nil
         else { return .utf8 }

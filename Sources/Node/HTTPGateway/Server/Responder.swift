@@ -210,7 +210,7 @@ final class Responder: Sendable {
         if case .bytes(let bytes) = response.body, response.status != 204, response.status != 304 {
             add(.contentLength, String(bytes.count))
         }
-        if showsNode, let status = services.facts.standing {
+        if showsNode, let status = services.facts.headline {
             add(.node, String(status.node))
             add(.term, String(status.term))
             if let leader = status.leader { add(.leader, String(leader)) }
