@@ -44,7 +44,8 @@ final class TestGateway: Sendable {
         let gateway = Gateway(settings, logger: logger)
         let server = try NodeServer(
             configuration: configuration, node: 1, dataFolder: folder.path, emptyLog: .beginning, logger: logger,
-            others: OtherConnections(limit: 100) { gateway.connections }, observer: gateway.observer)
+            others: OtherConnections(limit: 100) { gateway.connections },
+            observer: settings.own == address ? gateway.observer : nil)
         let services = ServiceGroup(configuration: .init(services: [server, gateway], logger: logger))
         async let running: Void = services.run()
         let result: Swift.Result<Result, any Error>
