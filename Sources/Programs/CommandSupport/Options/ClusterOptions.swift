@@ -123,7 +123,7 @@ package struct ClusterOptions: ParsableArguments {
     private func explained(_ error: any Error, _ client: JobboardClient) async -> any Error {
         guard var failure = error as? JobboardError, failure.code == .unavailable, let all = try? addresses().addresses
         else { return error }
-        // The error is that of the last attempt, which may have gone to the very node that is awaited.
+        // The error comes from the last attempt, which may have gone to the very node that is awaited.
         let (message, isDown) = (failure.message, failure.message.contains("connection refused"))
         guard isDown || message.contains("no known leader"), let node = all.first(where: { message.contains($0) != isDown }),
             let wait = try? await client.status(of: node, timeout: .seconds(1)).repair.awaitedStart
