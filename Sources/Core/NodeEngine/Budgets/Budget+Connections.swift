@@ -27,12 +27,12 @@ extension Budget {
     package static let handshakesPerAddress = Budget(
         "handshakes_per_address", per: .address, 128, .count,
         meaning: "Incomplete client handshakes from one address (for IPv6, one /64).",
-        whenExceeded: "When `handshakes` is used up, the oldest of such an address is closed first.")
+        whenExceeded: "When `handshakes` is used up, an address at this limit loses its oldest one first.")
 
     package static let peerHandshakes = Budget(
         "peer_handshakes", per: .node, 128, .count,
         meaning: "Unauthenticated connections to the peer port.",
-        whenExceeded: "The oldest is closed, first of an address that has half of them.")
+        whenExceeded: "The oldest is closed, but an address that holds half of them loses its own first.")
 
     package static let receivedBytes = Budget(
         "received_bytes", per: .node, 256 << 20, .bytes,

@@ -2,9 +2,9 @@ import DequeModule
 
 /// The connections of one port that have not completed their handshake, from the oldest to the newest.
 ///
-/// When it is full, the oldest is closed, first of an address that has more than its share. So a client that sends its hello at
-/// once gets through a flood of silent connections. Until then one address may take all of it: thousands of workers may share an
-/// address, and they reconnect together after a fail-over.
+/// A full queue closes the oldest connection of an address that has used up its share, or else the oldest of all. So a client
+/// that sends its hello at once gets through a flood of silent connections. While there is room, one address may exceed its
+/// share: thousands of workers may be behind it, and they reconnect together after a fail-over.
 struct HandshakeQueue {
     private var order: Deque<(number: UInt64, address: ConnectionAddress)> = []
     private var perAddress: [ConnectionAddress: Int] = [:]
