@@ -75,10 +75,8 @@ package struct Grant: Sendable, Equatable {
     }
 
     private static func changing(_ original: Job, _ change: (inout RareFields.Values) -> Void) -> Job {
-        guard var rare = original.rare?.values else { return original }
         var job = original
-        change(&rare)
-        job.rare = rare == RareFields.Values() ? nil : RareFields(rare)
+        job.changeRare(change)
         return job
     }
 
