@@ -10,9 +10,7 @@ import Testing
 
         var record: JobRecord {
             let time = JobTimestamp(milliseconds: 0)
-            let job = Job(
-                id: id, board: "b", name: "n", details: [], priority: .normal, createdOn: time, position: 1, lastModified: time)
-            return JobRecord(job: job, content: 0, board: board)
+            return JobRecord(NewJob(id: id, name: "n"), rare: nil, content: 0, board: board, position: 1, at: time)
         }
     }
 
@@ -40,6 +38,18 @@ import Testing
         for slot: Int32 in 0..<3 { index.insert(7, id, slot: slot) }
         index.remove(7, id, slot: 1)
         #expect((0..<4).map { slot in index.slot(7, id) { $0 == slot } } == [0, nil, 2, nil])
+    }
+
+    @Test func `what a node holds by the million stays small`() {
+        #expect(MemoryLayout<JobRecord>.stride == 112)
+        #expect(MemoryLayout<JobEvent>.stride == 112)
+        #expect(MemoryLayout<OrderedJob>.stride == 12)
+    }
+
+    @Test func `an order keeps positions that need more than 32 bits`() {
+        let positions: [UInt64] = [1, 1 << 32 - 1, 1 << 32, 1 << 32 + 1, .max]
+        let jobs = positions.reversed().map { OrderedJob(position: $0, slot: 0) }
+        #expect(jobs.sorted().map(\.position) == positions)
     }
 
     @Test func `a copy keeps what it had`() {

@@ -14,6 +14,7 @@ struct SizeTests {
         "EngineSettings": "the settings of a node, as configured",
         "FaultPlan": "how often a simulated run has which fault",
         "Job": "a job, as users see it",
+        "JobRecord": "a job, as a board stores it",
         "LogScan": "what was found in a log when it was opened",
         "NodeStatus": "a node's status, as it is sent",
         "SearchBounds": "the bounds of an exhaustive search, as configured",

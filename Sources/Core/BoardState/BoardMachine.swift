@@ -184,8 +184,8 @@ package struct BoardMachine: Sendable {
         slots[slot].lastEvent = lastPosition
         events.append(
             JobEvent(
-                position: lastPosition, kind: kind, time: now, board: slots[slot].job.board, job: slots[slot].job.id,
-                name: slots[slot].job.name, owner: owner, fence: fence, failure: failure,
+                position: lastPosition, kind: kind, time: now, board: boardName(of: slot), job: slots[slot].id,
+                name: slots[slot].name, owner: owner, fence: fence, failure: failure,
                 previous: previous == 0 ? nil : previous))
     }
 }

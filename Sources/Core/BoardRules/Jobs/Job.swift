@@ -66,7 +66,7 @@ public struct Job: Sendable, Equatable {
     }
 }
 
-/// The fields that most jobs leave empty. Immutable: `Job.changeRare` makes a new instance.
+/// The fields that most jobs leave empty. Immutable: `changing` makes a new instance.
 package final class RareFields: Sendable, Equatable {
     package struct Values: Sendable, Equatable {
         package var book: JobBook?
@@ -106,6 +106,13 @@ package final class RareFields: Sendable, Equatable {
 
     package init(_ values: Values) {
         self.values = values
+    }
+
+    /// The fields after a change; nil if all of them are empty then.
+    package static func changing(_ fields: RareFields?, _ change: (inout Values) -> Void) -> RareFields? {
+        var values = fields?.values ?? Values()
+        change(&values)
+        return values == Values() ? nil : RareFields(values)
     }
 
     package static func == (left: RareFields, right: RareFields) -> Bool {
@@ -152,11 +159,7 @@ extension Job {
     public var traceparent: String? { rare?.values.traceparent }
 
     /// Changes fields behind the reference, and removes the reference if all of them are empty.
-    package mutating func changeRare(_ change: (inout RareFields.Values) -> Void) {
-        var values = rare?.values ?? RareFields.Values()
-        change(&values)
-        rare = values == RareFields.Values() ? nil : RareFields(values)
-    }
+    package mutating func changeRare(_ change: (inout RareFields.Values) -> Void) { rare = RareFields.changing(rare, change) }
 }
 
 extension Job {

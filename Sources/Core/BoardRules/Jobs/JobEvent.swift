@@ -1,29 +1,60 @@
 /// An event in the history of a job or of a whole board.
 public struct JobEvent: Sendable, Equatable {
+    /// The fields that most events leave empty.
+    private final class Rare: Sendable, Equatable {
+        let failure: String?
+        let flow: BoardFlow?
+        let bulk: UInt64?
+
+        private init(_ failure: String?, _ flow: BoardFlow?, _ bulk: UInt64?) {
+            (self.failure, self.flow, self.bulk) = (failure, flow, bulk)
+        }
+
+        /// Nil if all of them are empty. A failable initializer would allocate first.
+        static func of(failure: String?, flow: BoardFlow?, bulk: UInt64?) -> Rare? {
+            failure == nil && flow == nil && bulk == nil ? nil : Rare(failure, flow, bulk)
+        }
+
+        static func == (left: Rare, right: Rare) -> Bool {
+            left.failure == right.failure && left.flow == right.flow && left.bulk == right.bulk
+        }
+    }
+
+    // Each node keeps a hundred thousand events. So the fields are ordered by size, and optional numbers are stored without the
+    // padding that an `Optional` would add.
+
     /// The event's number. It rises with each event, and may have gaps. Positions are comparable within a board.
     public let position: UInt64
-    /// The kind of event.
-    public let kind: Kind
     /// The log time of the event.
     public let time: JobTimestamp
     /// The board on which it happened.
     public let board: String
-    /// The job's id; nil if the event is one of the whole board.
-    public let job: JobID?
     /// The job's name. If jobs were paused or resumed by name: that name, otherwise nil.
     public let name: String?
-    /// What was paused or resumed; nil for other events.
-    public let flow: BoardFlow?
     /// The worker whose claim was made, changed or ended by the event; nil if there was no claim.
     public let owner: String?
-    /// The fence of that claim.
-    public let fence: UInt64?
-    /// The text of the failure, or the reason why the job was trashed or the board paused.
-    public let failure: String?
+    private let storedJob: JobID
+    private let storedFence, storedPrevious: UInt64
+    private var rare: Rare?
+    /// The kind of event.
+    public let kind: Kind
+    private let hasJob, hasFence, hasPrevious: Bool
+
+    /// The job's id; nil if the event is one of the whole board.
+    public var job: JobID? { hasJob ? storedJob : nil }
+    /// The fence of the claim that `owner` made.
+    public var fence: UInt64? { hasFence ? storedFence : nil }
     /// The position of the job's event before this one; nil if there was none.
-    public let previous: UInt64?
+    public var previous: UInt64? { hasPrevious ? storedPrevious : nil }
+    /// What was paused or resumed; nil for other events.
+    public var flow: BoardFlow? { rare?.flow }
+    /// The text of the failure, or the reason why the job was trashed or the board paused.
+    public var failure: String? { rare?.failure }
     /// The bulk operation that caused the event, or that began or ended with it; nil for other events.
-    public package(set) var bulk: UInt64?
+    public package(set) var bulk: UInt64? {
+        get { rare?.bulk }
+        set { rare = Rare.of(failure: failure, flow: flow, bulk: newValue) }
+    }
 
     package init(
         position: UInt64, kind: Kind, time: JobTimestamp, board: String, job: JobID?, name: String?, owner: String? = nil,
@@ -34,14 +65,12 @@ public struct JobEvent: Sendable, Equatable {
         self.kind = kind
         self.time = time
         self.board = board
-        self.job = job
         self.name = name
         self.owner = owner
-        self.fence = fence
-        self.failure = failure
-        self.flow = flow
-        self.previous = previous
-        self.bulk = bulk
+        (storedJob, hasJob) = (job ?? JobID(high: 0, low: 0), job != nil)
+        (storedFence, hasFence) = (fence ?? 0, fence != nil)
+        (storedPrevious, hasPrevious) = (previous ?? 0, previous != nil)
+        rare = Rare.of(failure: failure, flow: flow, bulk: bulk)
     }
 }
 

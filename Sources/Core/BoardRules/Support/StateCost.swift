@@ -30,14 +30,4 @@ package enum StateCost {
     package static let idempotencyKey = 128
     /// The fixed part of every state.
     package static let empty = 4096
-
-    package static func job(_ job: Job) -> Int {
-        Self.job + job.name.utf8.count + job.details.count + (job.owner?.utf8.count ?? 0) + rareFields(job)
-    }
-
-    /// The size of a job's rare fields alone.
-    package static func rareFields(_ job: Job) -> Int {
-        guard let rare = job.rare else { return 0 }
-        return Self.rareFields + rare.values.textBytes
-    }
 }

@@ -44,7 +44,7 @@ extension BoardMachine {
             var walk = JobWalk(lanes[lane(Int32(index), priority)].ready, after: 0, wanted: true)
             for _ in 0..<Self.mostExaminedForAge {
                 guard let next = walk.take() else { break }
-                let job = slots[next.slot].job
+                let job = slots[next.slot]
                 // The rest were posted even later, so none of them has waited longer.
                 if let longest = summary.readySince, job.createdOn >= longest { break }
                 // A job is ready since it was posted or given back, or since its delay ended.

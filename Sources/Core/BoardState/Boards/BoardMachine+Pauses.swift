@@ -104,7 +104,7 @@ extension BoardMachine {
     func pausedError(_ slot: Int32, _ pause: BoardPause) -> JobboardError {
         let board = boards[Int(slots[slot].board)].name
         return JobboardError(
-            .unclaimable, "job \(slots[slot].job.id) waits, since board \(board) gives out no \(pause.words)", reason: .paused)
+            .unclaimable, "job \(slots[slot].id) waits, since board \(board) gives out no \(pause.words)", reason: .paused)
     }
 }
 

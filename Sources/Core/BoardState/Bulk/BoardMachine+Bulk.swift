@@ -82,7 +82,7 @@ extension BoardMachine {
     private mutating func carryOut(_ want: BulkRequest, _ slot: Int32, into events: inout [JobEvent]) -> Bool {
         switch want.action {
         case .restore, .retry:
-            guard slots[slot].job.state == .trashed else {
+            guard slots[slot].state == .trashed else {
                 leavePlace(slot)
                 takePlace(slot, from: nil)
                 emit(.changed, slot, into: &events)
@@ -140,7 +140,7 @@ extension BoardMachine {
         return BulkPreview(
             examined: search.examined, expected: recordCount(of: want, on: board), matched: search.slots.count + search.skipped,
             skipped: search.skipped,
-            sample: search.slots.prefix(BulkPreview.mostSamples).map { slots[$0].job.withoutBody },
+            sample: search.slots.prefix(BulkPreview.mostSamples).map { job(in: $0).withoutBody },
             cursor: search.isComplete ? nil : BulkPreview.Cursor(after: search.cursor, last: last),
             position: cursor?.last ?? lastPosition)
     }

@@ -17,7 +17,7 @@ extension BoardMachine {
             guard !walks.isEmpty, walks[next].position <= last, let found = walks[next].take() else { break }
             search.cursor = found.position
             search.examined += 1
-            let job = slots[found.slot].job
+            let job = job(in: found.slot)
             left -= matcher.records(toSearch: job.lastFailure)
             guard states.contains(job.state), matcher.takes(job), concerns(want.action, found.slot) else { continue }
             if canChange(found.slot, by: want.action) { search.slots.append(found.slot) } else { search.skipped += 1 }
@@ -46,13 +46,13 @@ extension BoardMachine {
 
     /// A retry is not about jobs that are ready, or that wait although they never failed.
     private func concerns(_ action: BulkAction, _ slot: Int32) -> Bool {
-        guard action == .retry, slots[slot].job.state == .unclaimed else { return true }
-        return !slots[slot].isReady && (slots[slot].job.failureCount > 0 || slots[slot].job.lostClaimCount > 0)
+        guard action == .retry, slots[slot].state == .unclaimed else { return true }
+        return !slots[slot].isReady && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 
     /// False for a claimed job, and for one that can't come back from the trash since another has its key by now.
     private func canChange(_ slot: Int32, by action: BulkAction) -> Bool {
-        switch (slots[slot].job.state, action) {
+        switch (slots[slot].state, action) {
         case (.claimed, _): false
         case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil
         default: true

@@ -24,7 +24,11 @@ struct Pages<Element: Sendable>: Sendable, RandomAccessCollection {
     }
 
     mutating func append(_ element: consuming Element) {
-        if count & Self.mask == 0 { pages.append([]) }
+        if count & Self.mask == 0 {
+            pages.append([])
+            // The first page grows step by step, since many arrays stay small.
+            if count > 0 { pages[pages.count - 1].reserveCapacity(Self.mask + 1) }
+        }
         pages[pages.count - 1].append(element)
         count += 1
     }

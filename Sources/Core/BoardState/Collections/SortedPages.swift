@@ -33,11 +33,16 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
     @inlinable var last: Element? { length > 0 ? pages[pages.count - 1].last : nil }
 
     @inlinable package mutating func insert(_ element: Element) {
-        let last = last
+        let isLast = isEmpty || !(element < pages[pages.count - 1][pages[pages.count - 1].count - 1])
         length += 1
         // Jobs are posted, and most deadlines are set, in ascending order. So add a page instead of splitting a full one.
-        guard let last, element < last else {
-            if pages.isEmpty || pages[pages.count - 1].count >= Self.pageLength { pages.append([]) }
+        if isLast {
+            if pages.isEmpty {
+                pages.append([])
+            } else if pages[pages.count - 1].count >= Self.pageLength {
+                pages.append([])
+                pages[pages.count - 1].reserveCapacity(Self.pageLength)
+            }
             return pages[pages.count - 1].append(element)
         }
         if taken > 0 {

@@ -41,9 +41,9 @@ struct StateHash: Sendable {
     mutating func add(_ page: BoardMachine) {
         jobs &+= Self.sumOfJobs(page)
         jobCount += page.slots.count
-        page.completed.entries.forEach { completed.combine(page.slots[$0.slot].job.id) }
+        page.completed.entries.forEach { completed.combine(page.slots[$0.slot].id) }
         for board in page.boards.filter({ $0.completed != nil }).sorted(by: { $0.name < $1.name }) {
-            board.completed?.entries.forEach { completed.combine(page.slots[$0.slot].job.id) }
+            board.completed?.entries.forEach { completed.combine(page.slots[$0.slot].id) }
         }
         for slot in page.sessions.byLastUse { sessions.combine(page.sessions[slot]) }
         for offset in 0..<page.idempotencyKeys.count { keys.combine(page.idempotencyKeys[offset]) }
@@ -92,10 +92,10 @@ struct StateHash: Sendable {
 
     private static func sumOfJobs(_ page: BoardMachine) -> UInt64 {
         var sum: UInt64 = 0
-        for slot in 0..<page.slots.capacity where page.slots[slot].job.position != 0 {
+        for slot in 0..<page.slots.capacity where page.slots[slot].position != 0 {
             let record = page.slots[slot]
             var mixer = Mixer()
-            mixer.combine(record.job)
+            mixer.combine(page.job(in: slot))
             mixer.combine(record.content)
             mixer.combine(record.lastEvent)
             mixer.combine(record.isReady ? 1 : 0 as UInt64)

@@ -35,7 +35,7 @@ extension BoardMachine {
             remembered += memory.count
         }
         var complete = 0
-        for slot in 0..<slots.capacity where slots[slot].job.state == .complete { complete += 1 }
+        for slot in 0..<slots.capacity where slots[slot].state == .complete { complete += 1 }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
     }
 
@@ -45,11 +45,11 @@ extension BoardMachine {
         memory.entries.forEach { entries.append($0) }
         for entry in entries {
             let record = slots[entry.slot]
-            try require(record.job.state == .complete, "\(record.job.id) is remembered and not complete")
-            try require(hasBoard(record.board), "\(record.job.id) is in the memory of another board")
-            let time = record.job.lastModified.milliseconds
+            try require(record.state == .complete, "\(record.id) is remembered and not complete")
+            try require(hasBoard(record.board), "\(record.id) is in the memory of another board")
+            let time = record.lastModified.milliseconds
             try require(entry == slots.completedEntry(entry.slot) && time >= last, "the remembered jobs are out of order")
-            bytes += CompletedMemory.cost(record.job)
+            bytes += CompletedMemory.cost(record)
             last = time
         }
         try require(memory.bytes == bytes, "the bytes of the remembered jobs differ from a recount")
@@ -57,38 +57,46 @@ extension BoardMachine {
     }
 
     private func checkJobs() throws(BrokenInvariant) {
-        var fences: Set<UInt64> = []
-        var positions: Set<UInt64> = []
-        var (occupied, bytes) = (0, 0)
-        for slot in 0..<slots.capacity where slots[slot].job.position != 0 {
-            occupied += 1
-            let record = slots[slot]
-            let job = record.job
-            bytes += StateCost.job(job)
-            try require(!job.isPartial, "\(job.id) is marked as partial")
-            try require(slots.find(job.id, on: record.board) == slot, "\(job.id) is not found in its slot")
-            try require(job.board == boards[Int(record.board)].name, "\(job.id) is on another board than it says")
-            try require(job.position <= lastPosition && positions.insert(job.position).inserted, "\(job.id): bad position")
+        var (positions, fences) = ([UInt64](), [UInt64]())
+        positions.reserveCapacity(slots.count)
+        var bytes = 0
+        for slot in 0..<slots.capacity where slots[slot].position != 0 {
+            let job = slots[slot]
+            bytes += job.cost
+            positions.append(job.position)
+            try require(job.position <= lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it.
-            let hasOwner = isClaimed || job.state == .complete
-            try require((job.owner != nil) == hasOwner, "\(job.id): owner and state differ")
-            try require((job.fence != nil) == hasOwner, "\(job.id): fence and state differ")
+            try require((job.owner != nil) == (isClaimed || job.state == .complete), "\(job.id): owner and state differ")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
-            try require(job.followUps.isEmpty || job.state == .complete, "\(job.id) has follow-ups and was not consumed")
+            try require(
+                job.rare?.values.followUps == nil || job.state == .complete, "\(job.id) has follow-ups and is not complete")
             if let fence = job.fence {
                 try require(fence >= 1 && fence <= lastFence, "\(job.id): fence \(fence) was never given")
-                try require(fences.insert(fence).inserted, "fence \(fence) was given twice")
+                fences.append(fence)
             }
-            if record.isReady { try require(job.state == .unclaimed, "\(job.id) is ready and not unclaimed") }
-            if let key = job.key, record.isOnBoard, !record.keyIsFree {
-                try require(keys[record.board, key] == slot, "\(job.id) does not hold its key")
+            if job.isReady { try require(job.state == .unclaimed, "\(job.id) is ready and not unclaimed") }
+            if let key = job.key, job.isOnBoard, !job.keyIsFree {
+                try require(keys[job.board, key] == slot, "\(job.id) does not hold its key")
             }
         }
+        // In a loop of its own, so that the cache misses of several jobs overlap.
+        for slot in 0..<slots.capacity where slots[slot].position != 0 {
+            try require(slots.find(slots[slot].id, on: slots[slot].board) == slot, "\(slots[slot].id) is not found in its slot")
+        }
         try require(bytes == slots.bytes, "the bytes of the jobs differ from a recount")
-        try require(occupied == slots.count && occupied == slots.index.count, "slots and identities differ in number")
+        try require(positions.count == slots.count && slots.count == slots.index.count, "slots and identities differ in number")
+        if let position = Self.repeated(in: positions) { throw BrokenInvariant("two jobs have position \(position)") }
+        if let fence = Self.repeated(in: fences) { throw BrokenInvariant("fence \(fence) was given twice") }
+    }
+
+    /// A number that occurs twice. Those of a restored state are mostly in order, so sorting is much faster than a set.
+    private static func repeated(in numbers: consuming [UInt64]) -> UInt64? {
+        var sorted = consume numbers
+        sorted.sort()
+        return zip(sorted, sorted.dropFirst()).first { $0 == $1 }?.0
     }
 
     private func checkBoards(isWhole: Bool) throws(BrokenInvariant) {
@@ -96,11 +104,11 @@ extension BoardMachine {
         var ready = Array(repeating: 0, count: lanes.count)
         var remembered = Array(repeating: 0, count: boards.count)
         var keyed = 0
-        for slot in 0..<slots.capacity where slots[slot].job.position != 0 {
-            counted[Int(slots[slot].board)][slots[slot].job.state] += 1
-            if slots[slot].job.state == .complete { remembered[Int(slots[slot].board)] += 1 }
+        for slot in 0..<slots.capacity where slots[slot].position != 0 {
+            counted[Int(slots[slot].board)][slots[slot].state] += 1
+            if slots[slot].state == .complete { remembered[Int(slots[slot].board)] += 1 }
             if slots[slot].isReady { ready[lane(of: slot)] += 1 }
-            if slots[slot].isOnBoard, slots[slot].job.key != nil, !slots[slot].keyIsFree { keyed += 1 }
+            if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
         }
         var sum = StateCounts()
         sum.complete = boards.completeElsewhere
@@ -127,10 +135,10 @@ extension BoardMachine {
         for priority in JobPriority.allCases {
             let index = lane(board, priority)
             let lane = lanes[index]
-            try check(lane.ready, of: index) { $0.isReady }
-            try check(lane.onBoard, of: index) { $0.isOnBoard }
-            try check(lane.trash, of: index) { $0.job.state == .trashed }
-            try check(lane.complete, of: index) { $0.job.state == .complete }
+            try check(lane.ready, of: index) { slots[$0].isReady }
+            try check(lane.onBoard, of: index) { slots[$0].isOnBoard }
+            try check(lane.trash, of: index) { slots[$0].state == .trashed }
+            try check(lane.complete, of: index) { slots[$0].state == .complete }
             try require(lane.ready.count == ready[index], "a ready job is not in the order of claims")
             total += ready[index]
             listed.unclaimed += lane.onBoard.count
@@ -145,12 +153,11 @@ extension BoardMachine {
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, _ belongs: (JobRecord) -> Bool) throws(BrokenInvariant) {
+    private func check(_ order: JobOrder, of lane: Int, _ belongs: (Int32) -> Bool) throws(BrokenInvariant) {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
-            let record = slots[job.slot]
-            isRight = isRight && job.position > last && record.job.position == job.position
-            isRight = isRight && self.lane(of: job.slot) == lane && belongs(record)
+            isRight = isRight && job.position > last && slots[job.slot].position == job.position
+            isRight = isRight && self.lane(of: job.slot) == lane && belongs(job.slot)
             (last, count) = (job.position, count + 1)
         }
         try require(isRight && count == order.count, "an order of jobs has a wrong entry, or a wrong count")
@@ -167,7 +174,7 @@ extension BoardMachine {
         // The lanes were checked before, and hold no jobs of other boards.
         for priority in JobPriority.allCases {
             lanes[lane(board, priority)].ready.forEach { entry in
-                guard !paused.contains(slots[entry.slot].job.name) else { return }
+                guard !paused.contains(slots[entry.slot].name) else { return }
                 if entry.position > index.began || index.hasPassed(priority, entry.position) { expected.insert(entry.slot) }
             }
         }
@@ -179,7 +186,7 @@ extension BoardMachine {
             var last: NamedEntry?
             var count = 0
             jobs.forEach { entry in
-                let job = slots[entry.slot].job
+                let job = slots[entry.slot]
                 isRight =
                     isRight && (kind == .unpaused || job.name == name) && job.position == entry.position
                     && job.priority == entry.priority
@@ -198,15 +205,15 @@ extension BoardMachine {
     /// Checks that there is a timer for each deadline, and no other.
     private func checkTimers() throws(BrokenInvariant) {
         var expected: [Timer] = []
-        for slot in 0..<slots.capacity where slots[slot].job.position != 0 {
+        for slot in 0..<slots.capacity where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
             let record = slots[slot]
-            if let end = record.job.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
-            if record.job.state == .unclaimed, !record.isReady {
-                guard let end = record.job.notBefore else { throw BrokenInvariant("\(record.job.id) waits without a deadline") }
+            if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
+            if record.state == .unclaimed, !record.isReady {
+                guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(timer(.delay, end, of: slot))
             }
             guard record.expiryArmed else { continue }
-            guard let end = record.job.expiresOn else { throw BrokenInvariant("\(record.job.id) expires without a deadline") }
+            guard let end = record.expiresOn else { throw BrokenInvariant("\(record.id) expires without a deadline") }
             expected.append(timer(.expiry, end, of: slot))
         }
         expected += expectedBoardTimers
@@ -229,8 +236,8 @@ extension BoardMachine {
     private func checkOwningSessions() throws(BrokenInvariant) {
         var expected: [UInt64: [OwningSession.Claim]] = [:]
         for slot in 0..<slots.capacity {
-            guard let number = slots[slot].job.session else { continue }
-            expected[number, default: []].append(.init(fence: slots[slot].job.fence ?? 0, slot: slot))
+            guard let number = slots[slot].session else { continue }
+            expected[number, default: []].append(.init(fence: slots[slot].fence ?? 0, slot: slot))
         }
         var (count, entities, texts, bytes) = (0, 0, 0, 0)
         var numbers: [UInt64] = []

@@ -3,7 +3,7 @@ extension BoardMachine {
     /// `JobExplanation.add(waitingClaims:)`.
     package func explain(_ id: JobID, on board: String) -> JobExplanation? {
         guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
-        let job = slots[slot].job
+        let job = slots[slot]
         var explanation = JobExplanation(reasons: [], lastClaim: boards[Int(index)].lastClaim)
         switch job.state {
         case .unclaimed:
@@ -51,7 +51,7 @@ extension BoardMachine {
 
     /// Why an unclaimed job is not ready. The pause after a failure has a fixed length, by which it is told from a delay.
     private func delay(of slot: Int32) -> WaitReason {
-        let job = slots[slot].job
+        let job = slots[slot]
         for count in [job.failureCount, job.lostClaimCount] where count > 0 {
             let pause = Int64(backoffMilliseconds(slot, failures: count))
             guard job.lastModified.adding(milliseconds: pause) == job.notBefore else { continue }
@@ -61,7 +61,7 @@ extension BoardMachine {
     }
 
     /// How many ready jobs a claim of any job takes before this one, and whether the number is exact.
-    private func jobsAhead(of job: Job, _ board: Int32) -> (count: Int, isExact: Bool) {
+    private func jobsAhead(of job: JobRecord, _ board: Int32) -> (count: Int, isExact: Bool) {
         var higher = 0
         for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
         let order = lanes[lane(board, job.priority)].ready
@@ -78,7 +78,7 @@ extension BoardMachine {
             var location = order.start
             while let ready = order.element(from: &location) {
                 guard left > 0 else { return (nil, false) }
-                let job = slots[ready.slot].job
+                let job = job(in: ready.slot)
                 if want.name == nil ? !paused.contains(job.name) : job.name == want.name { return (job, true) }
                 left -= 1
                 location.moveOn()

@@ -43,7 +43,7 @@ extension BoardMachine {
         }
         var heads = orders.map { $0.element(before: $0.location(after: last)) }
         while let index = heads.indices.max(by: { heads[$0]?.position ?? 0 < heads[$1]?.position ?? 0 }), let job = heads[index] {
-            guard page.consider(slots[job.slot].job) else { return }
+            guard page.consider(self.job(in: job.slot)) else { return }
             heads[index] = orders[index].element(before: orders[index].location(after: job.position - 1))
         }
     }
@@ -64,7 +64,7 @@ extension BoardMachine {
                 next = complete.take()
             }
             guard let next, next.position <= last else { return true }
-            guard page.consider(slots[next.slot].job) else { return false }
+            guard page.consider(job(in: next.slot)) else { return false }
         }
     }
 }

@@ -2,7 +2,7 @@ extension BoardMachine {
     /// A job on a board, in the trash, or complete and remembered (then without its details).
     package func job(_ id: JobID, on board: String) -> Job? {
         guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
-        return slots[slot].job
+        return job(in: slot)
     }
 
     /// The position of a job's last event; nil if there is no such job.
@@ -16,8 +16,8 @@ extension BoardMachine {
         var found: Job?
         for index in boards.indexes.unorderedIndexes {
             guard let slot = slots.find(id, on: index) else { continue }
-            if let other = found?.board, other < slots[slot].job.board { continue }
-            found = slots[slot].job
+            if let other = found?.board, other < boardName(of: slot) { continue }
+            found = job(in: slot)
         }
         return found
     }

@@ -2,20 +2,20 @@ extension BoardMachine {
     /// The slot of a job that can be changed: an unclaimed one, delayed or not. Throws `not_found` or `unclaimable`.
     func changeable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
         let slot = try find(id, on: board)
-        return slots[slot].job.state == .unclaimed ? slot : try claimable(id, on: board)
+        return slots[slot].state == .unclaimed ? slot : try claimable(id, on: board)
     }
 
     /// Changes the job. It keeps its posting position, and so its place among the jobs of its new priority.
     mutating func change(_ slot: Int32, _ changes: JobChanges, into events: inout [JobEvent]) -> Job {
         leavePlace(slot)
-        if let priority = changes.priority { slots[slot].job.priority = priority }
+        if let priority = changes.priority { slots[slot].priority = priority }
         changeRare(of: slot) { values in
             if let tags = changes.tags { values.tags = tags }
             if let most = changes.failureLimit { values.maxFailures = most == 0 ? nil : most }
         }
-        takePlace(slot, from: changes.notBefore ?? slots[slot].job.notBefore)
+        takePlace(slot, from: changes.notBefore ?? slots[slot].notBefore)
         emit(.changed, slot, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 
     /// Takes an unclaimed job out of all orders, so that its priority and delay can be changed.
@@ -27,9 +27,9 @@ extension BoardMachine {
     /// Puts the job back into them. `moment`: when it can be claimed; nil for now.
     mutating func takePlace(_ slot: Int32, from moment: JobTimestamp?) {
         let moment = moment.flatMap { $0 > now ? $0 : nil }
-        if slots[slot].job.notBefore != moment { changeRare(of: slot) { $0.notBefore = moment } }
+        if slots[slot].notBefore != moment { changeRare(of: slot) { $0.notBefore = moment } }
         lanes[lane(of: slot)].onBoard.insert(ordered(slot))
-        slots[slot].job.lastModified = now
+        slots[slot].lastModified = now
         becomeReadyOrWait(slot)
     }
 }

@@ -4,12 +4,12 @@ extension BoardMachine {
     func claimable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
         let slot = try find(id, on: board)
         if slots[slot].isReady {
-            if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots[slot].job.name) {
+            if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots[slot].name) {
                 throw pausedError(slot, pause)
             }
             return slot
         }
-        let job = slots[slot].job
+        let job = slots[slot]
         switch job.state {
         case .claimed:
             let owner = job.owner ?? ""
@@ -42,27 +42,27 @@ extension BoardMachine {
         _ slot: Int32, who: String, leaseMilliseconds: UInt32?, session: Int32?, events: inout [JobEvent]
     ) -> Job {
         leaveReady(slot)
-        if let rare = slots[slot].job.rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
+        if let rare = slots[slot].rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
         count(slots[slot].board, from: .unclaimed, to: .claimed)
         lastFence += 1
         if let session {
-            slots[slot].job.claim(by: who, fence: lastFence, until: .session(owningSessions[session].number), at: now)
+            slots[slot].claim(by: who, fence: lastFence, until: .session(owningSessions[session].number), at: now)
             owningSessions.claimed(slot, fence: lastFence, by: session)
         } else {
             let until = leaseEnd(slot, leaseMilliseconds)
-            slots[slot].job.claim(by: who, fence: lastFence, until: .lease(until: until), at: now)
+            slots[slot].claim(by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
         slots.bytes += who.utf8.count
         boards[Int(slots[slot].board)].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)
-        return slots[slot].job
+        return job(in: slot)
     }
 
     /// The end of a lease that starts now. Its length is the requested one, else the job's own, else the default.
     @inline(__always)
     func leaseEnd(_ slot: Int32, _ asked: UInt32?) -> JobTimestamp {
-        now.adding(milliseconds: Int64(asked ?? slots[slot].job.leaseMilliseconds ?? limits.defaultLeaseMilliseconds))
+        now.adding(milliseconds: Int64(asked ?? slots[slot].leaseMilliseconds ?? limits.defaultLeaseMilliseconds))
     }
 
     /// Claims the first claimable jobs, by priority and then posting order. Stops before `want.count` if the answer gets too
@@ -83,7 +83,7 @@ extension BoardMachine {
             while claimed.count < limit, bytes < limits.claimBytes,
                 let slot = firstReady(want.name, board, priority)
             {
-                bytes += slots[slot].job.answerBytes
+                bytes += job(in: slot).answerBytes
                 claimed.append(
                     take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events))
             }
@@ -123,17 +123,5 @@ extension BoardMachine {
 extension ClaimNext {
     func includes(_ priority: JobPriority) -> Bool {
         priorities.isEmpty || priorities.contains(priority)
-    }
-}
-
-extension Job {
-    /// Records a new claim.
-    mutating func claim(by who: String, fence: UInt64, until end: ClaimEnd, at now: JobTimestamp) {
-        state = .claimed
-        lastModified = now
-        owner = who
-        self.fence = fence
-        claimEnd = end
-        if claimCount < .max { claimCount += 1 }
     }
 }

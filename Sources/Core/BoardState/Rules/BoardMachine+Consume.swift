@@ -7,18 +7,18 @@ extension BoardMachine {
     func consumedBefore(_ credential: ClaimCredential, _ followUps: [NewJob]) -> Job? {
         guard let fence = credential.fence, let board = boards.indexes[credential.board],
             let slot = slots.find(credential.job, on: board),
-            slots[slot].job.state == .complete, slots[slot].job.fence == fence, slots[slot].job.owner == credential.who,
+            slots[slot].state == .complete, slots[slot].fence == fence, slots[slot].owner == credential.who,
             let posted = postedBefore(followUps, with: slot)
         else { return nil }
-        return slots[slot].job.consumed(with: posted)
+        return job(in: slot).consumed(with: posted)
     }
 
     /// The jobs that a repeated consume gets for its follow-ups; nil if one of them was not posted. What became of them since
     /// makes no difference if the follow-ups are those of the first consume.
     private func postedBefore(_ followUps: [NewJob], with slot: Int32) -> [JobID]? {
         guard !followUps.isEmpty else { return [] }
-        let (name, board) = (slots[slot].job.board, slots[slot].board)
-        if let posted = slots[slot].job.rare?.values.followUps, posted.jobs.count == followUps.count,
+        let (name, board) = (boardName(of: slot), slots[slot].board)
+        if let posted = slots[slot].rare?.values.followUps, posted.jobs.count == followUps.count,
             posted.content == followUps.content(on: name)
         {
             return posted.jobs
@@ -37,7 +37,7 @@ extension BoardMachine {
         if slots.find(job.id, on: board) != nil { return job.id }
         guard let key = job.key, job.onConflict == .same else { return nil }
         return switch holder(of: key, on: board) {
-        case .job(let slot)?: slots[slot].job.id
+        case .job(let slot)?: slots[slot].id
         case .gone(let id)?: id
         case nil: nil
         }
@@ -48,23 +48,23 @@ extension BoardMachine {
     mutating func consume(
         _ slot: Int32, result: [UInt8]?, followUps: [NewJob], events: inout [JobEvent]
     ) throws(JobboardError) -> Job {
-        let (board, name) = (slots[slot].board, slots[slot].job.board)
+        let (board, name) = (slots[slot].board, boardName(of: slot))
         let steps = followUps.isEmpty ? [] : try plan(followUps, on: name, leaving: slot)
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
         endClaim(slot, to: .complete)
         disarmExpiry(slot)
         freeKey(slot)
-        emit(.consumed, slot, owner: slots[slot].job.owner, fence: slots[slot].job.fence, into: &events)
+        emit(.consumed, slot, owner: slots[slot].owner, fence: slots[slot].fence, into: &events)
         let lane = lane(of: slot)
         lanes[lane].onBoard.remove(ordered(slot))
-        slots.bytes -= slots[slot].job.details.count
-        slots[slot].job.details = []
+        slots.bytes -= slots[slot].details.count
+        slots[slot].details = []
         if let result { changeRare(of: slot) { $0.result = result } }
         if !posted.isEmpty {
             let content = followUps.content(on: name)
             changeRare(of: slot) { $0.followUps = FollowUps(jobs: posted, content: content) }
         }
-        let job = slots[slot].job
+        let job = job(in: slot)
         lanes[lane].complete.insert(ordered(slot))
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {
@@ -85,7 +85,7 @@ extension BoardMachine {
         for (step, job) in zip(steps, jobs) {
             switch step {
             case .new: ids.append(job.id)
-            case .known(let slot), .replace(let slot), .delay(let slot): ids.append(slots[slot].job.id)
+            case .known(let slot), .replace(let slot), .delay(let slot): ids.append(slots[slot].id)
             case .same(let earlier): ids.append(ids[earlier])
             case .gone: ids.append(goneHolder(of: job.key, on: board).id)
             }

@@ -4,16 +4,16 @@ extension BoardMachine {
     @inline(__always)
     func held(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
         let slot = try claimed(credential.job, on: credential.board)
-        let owner = slots[slot].job.owner ?? ""
+        let owner = slots[slot].owner ?? ""
         guard owner == credential.who else {
             throw JobboardError(
                 .notOwner, "job \(credential.job) is claimed by \(owner), not by \(credential.who)", owner: owner,
-                fence: slots[slot].job.fence, leaseUntil: slots[slot].job.leaseUntil)
+                fence: slots[slot].fence, leaseUntil: slots[slot].leaseUntil)
         }
-        if let fence = credential.fence, let current = slots[slot].job.fence, fence != current {
+        if let fence = credential.fence, let current = slots[slot].fence, fence != current {
             throw JobboardError(
                 .staleFence, "fence \(fence) is not that of the current claim of job \(credential.job), which is \(current)",
-                owner: owner, fence: current, leaseUntil: slots[slot].job.leaseUntil)
+                owner: owner, fence: current, leaseUntil: slots[slot].leaseUntil)
         }
         return slot
     }
@@ -22,7 +22,7 @@ extension BoardMachine {
     @inline(__always)
     func claimed(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
         let slot = try find(id, on: board)
-        switch slots[slot].job.state {
+        switch slots[slot].state {
         case .claimed: return slot
         case .unclaimed: throw JobboardError(.notClaimed, "job \(id) is not claimed")
         case .complete: throw JobboardError(.notClaimed, "job \(id) is complete")
@@ -34,31 +34,31 @@ extension BoardMachine {
     mutating func extend(
         _ slot: Int32, leaseMilliseconds: UInt32?, progress: [UInt8]?, events: inout [JobEvent]
     ) -> Job {
-        if slots[slot].job.session == nil {
+        if slots[slot].session == nil {
             let until = leaseEnd(slot, leaseMilliseconds)
             disarmLease(slot)
-            slots[slot].job.leaseUntil = until
+            slots[slot].extendLease(until: until)
             timers.insert(timer(.lease, until, of: slot))
         }
-        slots[slot].job.lastModified = now
+        slots[slot].lastModified = now
         if let progress { changeRare(of: slot) { $0.progress = progress } }
-        emit(.extended, slot, owner: slots[slot].job.owner, fence: slots[slot].job.fence, into: &events)
-        return slots[slot].job.withoutBody
+        emit(.extended, slot, owner: slots[slot].owner, fence: slots[slot].fence, into: &events)
+        return job(in: slot).withoutBody
     }
 
     /// Gives the job back. It keeps its position in the posting order and becomes claimable at once, or after the delay. A
     /// failure without a delay causes a backoff, and one too many trashes the job. So does an expiry time that has passed
     /// meanwhile.
     mutating func abandon(_ slot: Int32, delayMilliseconds: UInt64?, failure: String?, events: inout [JobEvent]) -> Job {
-        let (owner, fence) = (slots[slot].job.owner, slots[slot].job.fence)
+        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
         var delay = delayMilliseconds
         if let failure {
-            if slots[slot].job.failureCount < .max { slots[slot].job.failureCount += 1 }
+            if slots[slot].failureCount < .max { slots[slot].failureCount += 1 }
             changeRare(of: slot) { $0.lastFailure = failure }
-            if let most = slots[slot].job.maxFailures, slots[slot].job.failures >= most {
+            if let most = slots[slot].maxFailures, slots[slot].failureCount >= most {
                 return trashClaimed(slot, because: failure, into: &events)
             }
-            delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].job.failureCount)
+            delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].failureCount)
         }
         endClaim(slot, to: .unclaimed)
         if let delay {
@@ -68,7 +68,7 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
         emit(failure == nil ? .abandoned : .failed, slot, owner: owner, fence: fence, failure: failure, into: &events)
         expireIfOverdue(slot, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 
     /// The pause after a failure: one second, doubled after each further one, up to five minutes, unless the board has other
@@ -84,11 +84,11 @@ extension BoardMachine {
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Int32, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
         if toTrash { return trashClaimed(slot, because: reason, into: &events) }
-        let (owner, fence) = (slots[slot].job.owner, slots[slot].job.fence)
+        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
         endClaim(slot, to: .unclaimed)
         becomeReadyOrWait(slot)
         emit(.abandoned, slot, owner: owner, fence: fence, failure: reason, into: &events)
         expireIfOverdue(slot, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 }

@@ -3,10 +3,16 @@
 /// Small helper functions are inlined, here and in the rules. Otherwise a mutating function would copy the machine, nearly 500
 /// bytes, before it calls one.
 extension BoardMachine {
+    @inline(__always)
+    func job(in slot: Int32) -> Job { slots[slot].job(on: boardName(of: slot)) }
+
+    @inline(__always)
+    func boardName(of slot: Int32) -> String { boards[Int(slots[slot].board)].name }
+
     /// The index of the job's lane.
     @inline(__always)
     func lane(of slot: Int32) -> Int {
-        lane(slots[slot].board, slots[slot].job.priority)
+        lane(slots[slot].board, slots[slot].priority)
     }
 
     @inline(__always)
@@ -45,12 +51,12 @@ extension BoardMachine {
 
     /// The job in the orders of its lane.
     @inline(__always)
-    func ordered(_ slot: Int32) -> OrderedJob { OrderedJob(position: slots[slot].job.position, slot: slot) }
+    func ordered(_ slot: Int32) -> OrderedJob { OrderedJob(position: slots[slot].position, slot: slot) }
 
     /// Makes the job claimable.
     mutating func becomeReady(_ slot: Int32) {
-        guard slots[slot].job.state == .unclaimed, !slots[slot].isReady else {
-            fatalError("\(slots[slot].job.id) can't become ready")
+        guard slots[slot].state == .unclaimed, !slots[slot].isReady else {
+            fatalError("\(slots[slot].id) can't become ready")
         }
         slots[slot].isReady = true
         newlyReadySlots.append(slot)
@@ -59,30 +65,30 @@ extension BoardMachine {
         boards[board].ready += 1
         guard boards[board].hasIndexes else { return }
         let named = namedEntry(slot)
-        boards[board].names?.insert(named, of: slots[slot].job.name)
-        boards[board].unpaused?.insert(named, of: slots[slot].job.name)
+        boards[board].names?.insert(named, of: slots[slot].name)
+        boards[board].unpaused?.insert(named, of: slots[slot].name)
     }
 
     /// Makes the job unclaimable.
     mutating func leaveReady(_ slot: Int32) {
-        guard slots[slot].isReady else { fatalError("\(slots[slot].job.id) is not ready") }
+        guard slots[slot].isReady else { fatalError("\(slots[slot].id) is not ready") }
         slots[slot].isReady = false
         lanes[lane(of: slot)].ready.remove(ordered(slot))
         let board = Int(slots[slot].board)
         boards[board].ready -= 1
         guard boards[board].hasIndexes else { return }
         let named = namedEntry(slot)
-        boards[board].names?.remove(named, of: slots[slot].job.name)
-        boards[board].unpaused?.remove(named, of: slots[slot].job.name)
+        boards[board].names?.remove(named, of: slots[slot].name)
+        boards[board].unpaused?.remove(named, of: slots[slot].name)
     }
 
     private func namedEntry(_ slot: Int32) -> NamedEntry {
-        NamedEntry(position: slots[slot].job.position, slot: slot, priority: slots[slot].job.priority)
+        NamedEntry(position: slots[slot].position, slot: slot, priority: slots[slot].priority)
     }
 
     /// Makes an unclaimed job ready now, or after its delay.
     mutating func becomeReadyOrWait(_ slot: Int32) {
-        if let moment = slots[slot].job.notBefore, moment > now {
+        if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
         } else {
             becomeReady(slot)
@@ -94,13 +100,13 @@ extension BoardMachine {
         count(slots[slot].board, from: .claimed, to: state)
         disarmLease(slot)
         if state == .complete {
-            slots[slot].job.complete(at: now)
-            guard slots[slot].job.progress != nil || slots[slot].job.lastProgress != nil else { return }
+            slots[slot].complete(at: now)
+            guard slots[slot].progress != nil || slots[slot].lastProgress != nil else { return }
             changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, nil) }
         } else {
-            slots.bytes -= slots[slot].job.owner?.utf8.count ?? 0
-            slots[slot].job.release(to: state, at: now)
-            guard slots[slot].job.progress != nil else { return }
+            slots.bytes -= slots[slot].owner?.utf8.count ?? 0
+            slots[slot].release(to: state, at: now)
+            guard slots[slot].progress != nil else { return }
             changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, $0.progress) }
         }
     }
@@ -109,9 +115,9 @@ extension BoardMachine {
     /// claimable again after a backoff, as after a failure. Trashes the job if it has lost too many claims or if its expiry
     /// time has passed meanwhile.
     mutating func endLease(_ slot: Int32, into events: inout [JobEvent]) {
-        let (owner, fence) = (slots[slot].job.owner, slots[slot].job.fence)
-        let lost = slots[slot].job.lostClaimCount &+ (slots[slot].job.lostClaimCount < .max ? 1 : 0)
-        let most = slots[slot].job.maxLostClaims ?? NewJob.defaultMaxLostClaims
+        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
+        let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
+        let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims
         let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: lost)))
         changeRare(of: slot) { ($0.lostClaims, $0.notBefore) = (lost, pauseEnds) }
         endClaim(slot, to: .unclaimed)
@@ -129,7 +135,7 @@ extension BoardMachine {
 
     /// Trashes the job if its expiry time has passed. A claimed job expires only when its claim ends.
     mutating func expireIfOverdue(_ slot: Int32, into events: inout [JobEvent]) {
-        guard let moment = slots[slot].job.expiresOn, moment <= now else { return }
+        guard let moment = slots[slot].expiresOn, moment <= now else { return }
         expire(slot, into: &events)
     }
 
@@ -140,32 +146,14 @@ extension BoardMachine {
 
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Int32) {
-        slots.bytes -= StateCost.job(slots[slot].job)
+        slots.bytes -= slots[slot].cost
         slots.remove(slot)
     }
 
     /// Changes fields that most jobs leave empty, and updates the accounted size.
     mutating func changeRare(of slot: Int32, _ change: (inout RareFields.Values) -> Void) {
-        slots.bytes -= StateCost.rareFields(slots[slot].job)
-        slots[slot].job.changeRare(change)
-        slots.bytes += StateCost.rareFields(slots[slot].job)
-    }
-}
-
-extension Job {
-    /// Ends the claim, if there is one.
-    mutating func release(to state: JobState, at now: JobTimestamp) {
-        self.state = state
-        lastModified = now
-        owner = nil
-        fence = nil
-        leaseUntil = nil
-    }
-
-    /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
-    fileprivate mutating func complete(at now: JobTimestamp) {
-        state = .complete
-        lastModified = now
-        leaseUntil = nil
+        slots.bytes -= slots[slot].rareCost
+        slots[slot].rare = RareFields.changing(slots[slot].rare, change)
+        slots.bytes += slots[slot].rareCost
     }
 }

@@ -12,7 +12,7 @@ extension BoardMachine {
     func holder(of key: String, on board: Int32, leaving: Int32? = nil) -> KeyHolder? {
         if let slot = keys[board, key], slot != leaving { return .job(slot) }
         guard !timedKeys.isEmpty, let timed = timedKeys.find(key, on: board) else { return nil }
-        if let slot = slots.find(timed.job, on: board), slots[slot].job.position == timed.position { return .job(slot) }
+        if let slot = slots.find(timed.job, on: board), slots[slot].position == timed.position { return .job(slot) }
         return .gone(timed.job)
     }
 
@@ -30,7 +30,7 @@ extension BoardMachine {
     ) throws(JobboardError) -> PostStep {
         let (id, state): (JobID, JobState?) =
             switch holder {
-            case .job(let slot): (slots[slot].job.id, slots[slot].job.state)
+            case .job(let slot): (slots[slot].id, slots[slot].state)
             case .gone(let id): (id, nil)
             }
         switch (job.onConflict, holder) {
@@ -47,9 +47,9 @@ extension BoardMachine {
     /// A new job takes its key, which is free.
     mutating func takeKey(_ key: String, for slot: Int32) {
         let board = slots[slot].board
-        guard case .time(let end)? = slots[slot].job.rare?.values.keyEnd else { return keys[board, key] = slot }
+        guard case .time(let end)? = slots[slot].rare?.values.keyEnd else { return keys[board, key] = slot }
         slots[slot].keyIsFree = true
-        let (id, position) = (slots[slot].job.id, slots[slot].job.position)
+        let (id, position) = (slots[slot].id, slots[slot].position)
         hold(TimedKey(board: board, position: position, job: id, end: end.milliseconds, key: key))
     }
 
@@ -61,15 +61,15 @@ extension BoardMachine {
 
     /// The job leaves the board, or was claimed, and so no longer holds its key.
     mutating func freeKey(_ slot: Int32) {
-        guard let key = slots[slot].job.key, !slots[slot].keyIsFree else { return }
+        guard let key = slots[slot].key, !slots[slot].keyIsFree else { return }
         keys[slots[slot].board, key] = nil
         slots[slot].keyIsFree = true
     }
 
     /// A job comes back from the trash. Its key must be free, unless it is held until a certain time.
     mutating func takeKeyAgain(_ slot: Int32) {
-        guard let key = slots[slot].job.key else { return }
-        slots[slot].keyIsFree = !slots[slot].job.holdsKeyOnBoard
+        guard let key = slots[slot].key else { return }
+        slots[slot].keyIsFree = !slots[slot].holdsKeyOnBoard
         if !slots[slot].keyIsFree { keys[slots[slot].board, key] = slot }
     }
 
@@ -87,9 +87,9 @@ extension BoardMachine {
     /// Gives an unclaimed job the details, priority and delay of a new one.
     mutating func replace(_ slot: Int32, with new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
-        slots.bytes += new.details.count - slots[slot].job.details.count
-        slots[slot].job.details = new.details
-        slots[slot].job.priority = new.priority
+        slots.bytes += new.details.count - slots[slot].details.count
+        slots[slot].details = new.details
+        slots[slot].priority = new.priority
         takePlace(slot, from: new.moment(at: now))
         emit(.replaced, slot, into: &events)
     }
@@ -99,12 +99,5 @@ extension BoardMachine {
         leavePlace(slot)
         takePlace(slot, from: new.moment(at: now))
         emit(.changed, slot, into: &events)
-    }
-}
-
-extension Job {
-    /// Whether the job holds its key while it is on the board, and not until a certain time.
-    var holdsKeyOnBoard: Bool {
-        if case .time? = rare?.values.keyEnd { false } else { true }
     }
 }

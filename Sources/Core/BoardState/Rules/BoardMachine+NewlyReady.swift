@@ -18,9 +18,9 @@ extension BoardMachine {
     /// The job in a slot, if it can be claimed now and is not paused. The slot may have been reused for another job.
     package func readyJob(_ slot: Int32) -> ReadyJob? {
         guard slots[slot].isReady else { return nil }
-        let job = slots[slot].job
+        let job = slots[slot]
         if let policy = boards[Int(slots[slot].board)].policy, policy.stopsClaims(of: job.name) { return nil }
-        return ReadyJob(slot: slot, board: job.board, name: job.name, priority: job.priority)
+        return ReadyJob(slot: slot, board: boardName(of: slot), name: job.name, priority: job.priority)
     }
 
     /// The names of the boards on which claims may find jobs that were ready before, since a pause has ended or changed. Each

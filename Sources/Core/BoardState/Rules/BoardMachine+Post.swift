@@ -33,8 +33,7 @@ extension BoardMachine {
             if step.hasEffect { try checkNotPaused(job.name, on: board) }
             guard step.isNew else { return .posted([carryOut(step, job, on: name, [], &events)], duplicates: Self.oneDuplicate) }
             let slot = insert(job, on: board ?? boardForPost(name), events: &events)
-            let posted = slots[slot].job
-            return .posted([posted], duplicates: Self.oneNew)
+            return .posted([self.job(in: slot)], duplicates: Self.oneNew)
         }
         let steps = try plan(jobs, on: name, leaving: nil)
         try checkNotPaused(steps, jobs, on: name)
@@ -43,7 +42,7 @@ extension BoardMachine {
         answers.reserveCapacity(jobs.count)
         for (step, job) in zip(steps, jobs) {
             if step.isNew {
-                answers.append(slots[insert(job, on: boardForPost(name), events: &events)].job)
+                answers.append(self.job(in: insert(job, on: boardForPost(name), events: &events)))
             } else {
                 answers.append(carryOut(step, job, on: name, answers, &events))
             }
@@ -88,10 +87,10 @@ extension BoardMachine {
         switch step {
         case .replace(let slot):
             replace(slot, with: job, into: &events)
-            return slots[slot].job
+            return self.job(in: slot)
         case .delay(let slot):
             delay(slot, like: job, into: &events)
-            return slots[slot].job
+            return self.job(in: slot)
         default: return answer(step, job, on: board, earlier)
         }
     }
@@ -99,7 +98,7 @@ extension BoardMachine {
     private func answer(_ step: PostStep, _ job: NewJob, on board: String, _ earlier: [Job]) -> Job {
         switch step {
         case .new, .replace, .delay: fatalError("a job has no answer before the post is carried out")
-        case .known(let slot): return slots[slot].job
+        case .known(let slot): return self.job(in: slot)
         case .same(let index): return earlier[index]
         case .gone: return goneHolder(of: job.key, on: board)
         }
@@ -148,10 +147,10 @@ extension BoardMachine {
             switch step {
             case .new, .gone: sizes.append(job.answerBytes(on: name))
             case .same(let earlier): sizes.append(sizes[earlier])
-            case .known(let slot), .delay(let slot): sizes.append(slots[slot].job.answerBytes + grown[slot, default: 0])
+            case .known(let slot), .delay(let slot): sizes.append(self.job(in: slot).answerBytes + grown[slot, default: 0])
             case .replace(let slot):
                 grown[slot] = max(grown[slot, default: 0], job.details.count)
-                sizes.append(slots[slot].job.answerBytes + grown[slot, default: 0])
+                sizes.append(self.job(in: slot).answerBytes + grown[slot, default: 0])
             }
         }
         let bytes = sizes.reduce(0, +)
@@ -211,15 +210,11 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     mutating func insert(_ new: NewJob, on board: Int32, events: inout [JobEvent]) -> Int32 {
-        let name = boards[Int(board)].name
+        let content = new.content(on: boards[Int(board)].name)
         let position = lastPosition + 1
         let rare = new.options == nil ? nil : RareFields(new.rareFields(at: now))
-        let job = Job(
-            id: new.id, board: name, name: new.name, details: new.details, priority: new.priority, createdOn: now,
-            position: position, lastModified: now, rare: rare)
-        slots.bytes += StateCost.job(job)
-        // This is the last use of `job`, so it is moved into the record and not copied.
-        let slot = slots.insert(JobRecord(job: job, content: new.content(on: name), board: board))
+        let slot = slots.insert(JobRecord(new, rare: rare, content: content, board: board, position: position, at: now))
+        slots.bytes += slots[slot].cost
         if let key = new.key { takeKey(key, for: slot) }
         lanes[lane(board, new.priority)].onBoard.insert(OrderedJob(position: position, slot: slot))
         count(board, from: nil, to: .unclaimed)

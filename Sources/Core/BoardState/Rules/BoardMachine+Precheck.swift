@@ -87,7 +87,7 @@ extension BoardMachine {
         case .consume(let credential, _, let followUps):
             if let job = consumedBefore(credential, followUps) { return .changed(job) }
             let slot = try held(credential)
-            _ = try plan(followUps, on: slots[slot].job.board, leaving: slot)
+            _ = try plan(followUps, on: boardName(of: slot), leaving: slot)
         case .startBulk(let want): _ = try boardForBulk(want)
         case .cancelBulk(let id):
             let operation = try knownBulk(id)

@@ -64,7 +64,7 @@ extension BoardMachine {
         else { return nil }
         if memory.isOver(limits.memory(of: policy.settings)) { return 0 }
         return policy.settings.completeMilliseconds.map {
-            Self.moment(slots[oldest.slot].job.lastModified.milliseconds, plus: $0)
+            Self.moment(slots[oldest.slot].lastModified.milliseconds, plus: $0)
         }
     }
 
@@ -98,7 +98,7 @@ extension BoardMachine {
                 setSweep(of: board, to: boards[Int(board)].counts.trashed > 0 ? TrashSweep(due: next) : nil)
                 return examined
             }
-            let since = slots[slot].job.lastModified.milliseconds
+            let since = slots[slot].lastModified.milliseconds
             if Self.moment(since, plus: keeps) <= now.milliseconds {
                 _ = purge(slot, into: &events)
             } else {

@@ -42,7 +42,7 @@ extension BoardMachine {
             becomeReady(timer.slot)
         case .expiry:
             disarmExpiry(timer.slot)
-            if slots[timer.slot].job.state == .unclaimed { expire(timer.slot, into: &events) }
+            if slots[timer.slot].state == .unclaimed { expire(timer.slot, into: &events) }
         case .session: closeSession(timer.slot)
         case .pause: endPause(timer, into: &events)
         case .memory: return max(1, tendMemory(of: timer.slot))
@@ -55,16 +55,16 @@ extension BoardMachine {
     /// A timer of a job. It must be removed before the job's field with the deadline changes.
     @inline(__always)
     func timer(_ kind: Timer.Kind, _ deadline: JobTimestamp, of slot: Int32) -> Timer {
-        Timer(deadline: deadline.milliseconds, position: slots[slot].job.position, slot: slot, kind: kind)
+        Timer(deadline: deadline.milliseconds, position: slots[slot].position, slot: slot, kind: kind)
     }
 
     /// Removes the timer of a claim, or the claim from the session that owns it. To be called before the claim ends, or its lease
     /// changes.
     @inline(__always)
     mutating func disarmLease(_ slot: Int32) {
-        switch slots[slot].job.claimEnd {
+        switch slots[slot].claimEnd {
         case .lease(let end): timers.remove(timer(.lease, end, of: slot))
-        case .session(let number): owningSessions.released(fence: slots[slot].job.fence ?? 0, of: number)
+        case .session(let number): owningSessions.released(fence: slots[slot].fence ?? 0, of: number)
         case nil: break
         }
     }
@@ -72,13 +72,13 @@ extension BoardMachine {
     /// Removes the timer of an unclaimed job that is not ready.
     @inline(__always)
     mutating func disarmDelay(_ slot: Int32) {
-        if let end = slots[slot].job.notBefore { timers.remove(timer(.delay, end, of: slot)) }
+        if let end = slots[slot].notBefore { timers.remove(timer(.delay, end, of: slot)) }
     }
 
     /// Removes the expiry timer of a job, if it has one.
     @inline(__always)
     mutating func disarmExpiry(_ slot: Int32) {
-        guard slots[slot].expiryArmed, let end = slots[slot].job.expiresOn else { return }
+        guard slots[slot].expiryArmed, let end = slots[slot].expiresOn else { return }
         slots[slot].expiryArmed = false
         timers.remove(timer(.expiry, end, of: slot))
     }

@@ -5,35 +5,35 @@ extension BoardMachine {
     func trashable(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
         let slot = try find(credential.job, on: credential.board)
         // A fence stands for a claim, which must be the current one.
-        guard slots[slot].job.state == .unclaimed, credential.fence == nil else { return try held(credential) }
+        guard slots[slot].state == .unclaimed, credential.fence == nil else { return try held(credential) }
         return slot
     }
 
     mutating func trash(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
-        if slots[slot].job.state == .claimed { return trashClaimed(slot, because: reason, into: &events) }
+        if slots[slot].state == .claimed { return trashClaimed(slot, because: reason, into: &events) }
         trashUnclaimed(slot, because: reason, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 
     mutating func trashClaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
-        let (owner, fence) = (slots[slot].job.owner, slots[slot].job.fence)
+        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, owner: owner, fence: fence, failure: reason, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 
     mutating func trashUnclaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) {
         if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
         count(slots[slot].board, from: .unclaimed, to: .trashed)
-        slots[slot].job.release(to: .trashed, at: now)
+        slots[slot].release(to: .trashed, at: now)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, failure: reason, into: &events)
     }
 
     /// Moves a job that is already marked as trashed to the trash's order, and releases its key.
     private mutating func moveToTrash(_ slot: Int32, because reason: String?) {
-        if let reason, slots[slot].job.lastFailure != reason { changeRare(of: slot) { $0.lastFailure = reason } }
+        if let reason, slots[slot].lastFailure != reason { changeRare(of: slot) { $0.lastFailure = reason } }
         disarmExpiry(slot)
         freeKey(slot)
         let lane = lane(of: slot)
@@ -46,15 +46,15 @@ extension BoardMachine {
     /// its key by now.
     func restorable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
         let slot = try find(id, on: board)
-        guard slots[slot].job.state == .trashed else { throw notTrashed(slot) }
+        guard slots[slot].state == .trashed else { throw notTrashed(slot) }
         guard let holder = holderOfLostKey(slot) else { return slot }
-        let other = if case .job(let slot) = holder { slots[slot].job.id.description } else { "that is gone" }
+        let other = if case .job(let slot) = holder { slots[slot].id.description } else { "that is gone" }
         throw JobboardError(.duplicate, "job \(other) has the same key by now")
     }
 
     /// Who has the key that a trashed job needs to come back; nil if it needs none, or if the key is free.
     func holderOfLostKey(_ slot: Int32) -> KeyHolder? {
-        guard let key = slots[slot].job.key, slots[slot].job.holdsKeyOnBoard else { return nil }
+        guard let key = slots[slot].key, slots[slot].holdsKeyOnBoard else { return nil }
         return holder(of: key, on: slots[slot].board)
     }
 
@@ -62,9 +62,9 @@ extension BoardMachine {
     /// expires.
     mutating func restore(_ slot: Int32, into events: inout [JobEvent]) -> Job {
         count(slots[slot].board, from: .trashed, to: .unclaimed)
-        slots[slot].job.release(to: .unclaimed, at: now)
-        slots[slot].job.failureCount = 0
-        if slots[slot].job.rare != nil {
+        slots[slot].release(to: .unclaimed, at: now)
+        slots[slot].failureCount = 0
+        if slots[slot].rare != nil {
             changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
         }
         takeKeyAgain(slot)
@@ -73,7 +73,7 @@ extension BoardMachine {
         lanes[lane].onBoard.insert(ordered(slot))
         becomeReady(slot)
         emit(.restored, slot, into: &events)
-        return slots[slot].job.withoutBody
+        return job(in: slot).withoutBody
     }
 
     /// The slot of a job that can be deleted: a trashed or a complete one. Throws `not_found` or `not_trashed`.
@@ -85,7 +85,7 @@ extension BoardMachine {
 
     /// Deletes the job, and returns it as it was, but without the owner that consumed it: a repeated answer can't name that.
     mutating func purge(_ slot: Int32, into events: inout [JobEvent]) -> Job {
-        var job = slots[slot].job.withoutBody
+        var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
         emit(.purged, slot, into: &events)
@@ -103,7 +103,7 @@ extension BoardMachine {
     }
 
     private func notTrashed(_ slot: Int32) -> JobboardError {
-        let job = slots[slot].job
+        let job = slots[slot]
         if job.state == .complete { return JobboardError(.notTrashed, "job \(job.id) is complete") }
         let owner = job.owner.map { " and claimed by \($0)" } ?? ""
         return JobboardError(

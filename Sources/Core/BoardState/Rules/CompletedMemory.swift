@@ -46,7 +46,7 @@ struct CompletedMemory: Sendable {
     }
 
     /// The approximate memory for a remembered job, in bytes.
-    static func cost(_ job: Job) -> Int {
+    static func cost(_ job: JobRecord) -> Int {
         256 + job.name.utf8.count + (job.owner?.utf8.count ?? 0) + (job.rare?.values.textBytes ?? 0)
     }
 }
@@ -55,6 +55,6 @@ extension JobSlots {
     /// The entry of a complete job, whose last event is its CONSUMED event.
     func completedEntry(_ slot: Int32) -> CompletedMemory.Entry {
         CompletedMemory.Entry(
-            consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: CompletedMemory.cost(self[slot].job)))
+            consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: CompletedMemory.cost(self[slot])))
     }
 }

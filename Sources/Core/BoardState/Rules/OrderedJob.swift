@@ -1,7 +1,15 @@
 /// A job in an order by position: that in which jobs are claimed, or that in which they are listed.
 struct OrderedJob: Sendable, Comparable {
-    let position: UInt64
+    /// In halves, so that an entry takes 12 bytes instead of 16.
+    private let high, low: UInt32
     let slot: Int32
+
+    init(position: UInt64, slot: Int32) {
+        (high, low) = (UInt32(truncatingIfNeeded: position >> 32), UInt32(truncatingIfNeeded: position))
+        self.slot = slot
+    }
+
+    var position: UInt64 { UInt64(high) << 32 | UInt64(low) }
 
     static func < (left: OrderedJob, right: OrderedJob) -> Bool { left.position < right.position }
     static func == (left: OrderedJob, right: OrderedJob) -> Bool { left.position == right.position }

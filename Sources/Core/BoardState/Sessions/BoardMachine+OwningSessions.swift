@@ -128,7 +128,7 @@ extension BoardMachine {
 
     /// The jobs of those claims, in the same order.
     package func jobs(ofSessionIn slot: Int) -> [ClaimedJob] {
-        owningSessions[Int32(slot)].claims.map { ClaimedJob(board: slots[$0.slot].job.board, id: slots[$0.slot].job.id) }
+        owningSessions[Int32(slot)].claims.map { ClaimedJob(board: boardName(of: $0.slot), id: slots[$0.slot].id) }
     }
 
     /// The keys of the sessions that ended in the current block.

@@ -144,7 +144,8 @@ package struct BoardRestorer: Sendable {
         if saved.hasLostKey {
             try require(job.rare?.values.keyEnd != nil, "\(job.id) has lost its key too early")
         } else if let key = job.key {
-            try require(job.holdsKeyOnBoard && machine.holder(of: key, on: board) == nil, "\(job.id) has the key of another job")
+            let isFree = machine.slots[slot].holdsKeyOnBoard && machine.holder(of: key, on: board) == nil
+            try require(isFree, "\(job.id) has the key of another job")
             machine.keys[board, key] = slot
         }
         try arm(slot, saved)
@@ -213,12 +214,14 @@ package struct BoardRestorer: Sendable {
         try require(machine.limits.allow(job), "\(job.id) has a text longer than the limits allow")
         let board = Int32(saved.board)
         try require(machine.slots.find(job.id, on: board) == nil, "there are two jobs \(job.id)")
-        let name = machine.boards[Int(board)].name
         try require(!job.isPartial, "\(job.id) is marked as partial")
-        machine.slots.bytes += StateCost.job(job)
+        // A record can't express these faults, so `inspect` would not find them.
+        try require((job.owner != nil) == (job.fence != nil), "\(job.id): owner and fence differ")
+        try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
+        let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
+        machine.slots.bytes += record.cost
         try requireWithinCount()
-        return machine.slots.insert(
-            JobRecord(job: job.with(board: name), content: saved.content, board: board, lastEvent: saved.lastEvent))
+        return machine.slots.insert(record)
     }
 
     /// Adds a session that owns claims. They must all be added before the jobs.

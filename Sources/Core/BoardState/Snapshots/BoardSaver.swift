@@ -127,7 +127,7 @@ package struct BoardSaver: Sendable {
     private func saved(_ slot: Int32) -> SavedJob {
         let record = machine.slots[slot]
         return SavedJob(
-            board: numbers[Int(record.board)], job: record.job, content: record.content, isReady: record.isReady,
+            board: numbers[Int(record.board)], job: machine.job(in: slot), content: record.content, isReady: record.isReady,
             expiryArmed: record.expiryArmed, hasLostKey: record.hasLostKey, lastEvent: record.lastEvent)
     }
 

@@ -195,15 +195,3 @@ package struct SavedKey: Sendable, Equatable {
         self.outcome = outcome
     }
 }
-
-extension Job {
-    /// A copy of the job with another board name.
-    func with(board: String) -> Job {
-        var copy = Job(
-            id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
-            state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
-            rare: rare)
-        copy.claimEnd = claimEnd
-        return copy
-    }
-}

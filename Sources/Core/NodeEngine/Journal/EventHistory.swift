@@ -48,20 +48,23 @@ package struct EventHistory: Sendable {
     }
 
     package mutating func append(_ new: [JobEvent]) {
-        for offset in new.indices { append(new[offset]) }
-        forgetOldest()
-    }
-
-    private mutating func append(_ event: consuming JobEvent) {
-        let position = event.position
-        invariant(position == nextPosition, "event \(position) came in place of \(nextPosition)")
-        bytes += event.byteCount
-        if (nextPosition - firstPosition).isMultiple(of: Self.pageEvents) {
-            pages.append([])
-            pages[pages.count - 1].reserveCapacity(Int(Self.pageEvents))
+        var rest = new[...]
+        while !rest.isEmpty {
+            let used = Int((nextPosition - firstPosition) % Self.pageEvents)
+            if used == 0 {
+                pages.append([])
+                pages[pages.count - 1].reserveCapacity(Int(Self.pageEvents))
+            }
+            let part = rest.prefix(Int(Self.pageEvents) - used)
+            for offset in part.indices {
+                invariant(new[offset].position == nextPosition, "event \(new[offset].position) came in place of \(nextPosition)")
+                bytes += new[offset].byteCount
+                nextPosition += 1
+            }
+            pages[pages.count - 1] += part
+            rest = rest.dropFirst(part.count)
         }
-        pages[pages.count - 1].append(event)
-        nextPosition += 1
+        forgetOldest()
     }
 
     private mutating func forgetOldest() {

@@ -1,0 +1,157 @@
+/// A job on the board, in the trash, or complete and remembered, with the machine's own data about it.
+///
+/// It takes 112 bytes, since a board can hold millions. A `Job` is made from it when an answer needs one.
+struct JobRecord: Sendable {
+    /// The current claim, or the one that consumed the job. Stored apart, since the jobs of a long backlog have none.
+    final class Claim: Sendable {
+        let owner: String
+        let fence: UInt64
+        /// Has no meaning once the job is complete.
+        let end: ClaimEnd?
+
+        init(owner: String, fence: UInt64, end: ClaimEnd?) {
+            self.owner = owner
+            self.fence = fence
+            self.end = end
+        }
+    }
+
+    private struct Marks: OptionSet {
+        let rawValue: UInt8
+        static var isReady: Marks { Marks(rawValue: 1) }
+        static var expiryArmed: Marks { Marks(rawValue: 2) }
+        static var keyIsFree: Marks { Marks(rawValue: 4) }
+
+        subscript(mark: Marks) -> Bool {
+            get { contains(mark) }
+            set { self = newValue ? union(mark) : subtracting(mark) }
+        }
+    }
+
+    // Ordered by size, so that there is no padding.
+    let id: JobID
+    let name: String
+    var details: [UInt8]
+    var rare: RareFields?
+    private var claim: Claim?
+    let position: UInt64
+    let createdOn: JobTimestamp
+    var lastModified: JobTimestamp
+    /// The hash of the posted content; see `NewJob.content(on:)`.
+    let content: UInt64
+    /// The position of the job's last event, from which its history is followed; 0 before the first one.
+    var lastEvent: UInt64 = 0
+    private(set) var claimCount: UInt32 = 0
+    var failureCount: UInt32 = 0
+    let board: Int32
+    private(set) var state = JobState.unclaimed
+    var priority: JobPriority
+    private var marks: Marks = []
+
+    /// A job that is posted now.
+    init(_ new: NewJob, rare: RareFields?, content: UInt64, board: Int32, position: UInt64, at now: JobTimestamp) {
+        (id, name, details, priority) = (new.id, new.name, new.details, new.priority)
+        (self.rare, self.content, self.board, self.position) = (rare, content, board, position)
+        (createdOn, lastModified) = (now, now)
+    }
+
+    /// A job from a snapshot. Precondition: it has both an owner and a fence, or neither.
+    init(_ job: Job, content: UInt64, board: Int32, lastEvent: UInt64) {
+        (id, name, details, priority, rare) = (job.id, job.name, job.details, job.priority, job.rare)
+        (position, createdOn, lastModified) = (job.position, job.createdOn, job.lastModified)
+        (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
+        (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
+        if let owner = job.owner, let fence = job.fence { claim = Claim(owner: owner, fence: fence, end: job.claimEnd) }
+    }
+
+    /// The content of an empty slot. No job has position 0.
+    static let vacant = JobRecord(
+        NewJob(id: JobID(high: 0, low: 0), name: ""), rare: nil, content: 0, board: -1, position: 0,
+        at: JobTimestamp(milliseconds: 0))
+
+    @inline(__always)
+    func job(on board: String) -> Job {
+        var job = Job(
+            id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
+            state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
+            rare: rare)
+        job.claimEnd = claimEnd
+        return job
+    }
+
+    // MARK: The machine's own data
+
+    /// Whether the job can be claimed now. An unclaimed job that is not ready waits for its `notBefore`.
+    var isReady: Bool {
+        get { marks[.isReady] }
+        set { marks[.isReady] = newValue }
+    }
+
+    /// Whether the job has an expiry timer. It has none any more if it was claimed when it would have expired.
+    var expiryArmed: Bool {
+        get { marks[.expiryArmed] }
+        set { marks[.expiryArmed] = newValue }
+    }
+
+    /// Whether the job no longer holds its key, or holds it until a certain time.
+    var keyIsFree: Bool {
+        get { marks[.keyIsFree] }
+        set { marks[.keyIsFree] = newValue }
+    }
+
+    /// Whether the job is on the board without its key.
+    var hasLostKey: Bool { keyIsFree && isOnBoard }
+
+    var isOnBoard: Bool { position != 0 && (state == .unclaimed || state == .claimed) }
+
+    // MARK: The claim
+
+    var owner: String? { claim?.owner }
+    var fence: UInt64? { claim?.fence }
+    var claimEnd: ClaimEnd? { state == .claimed ? claim?.end : nil }
+    var leaseUntil: JobTimestamp? { if case .lease(let moment) = claimEnd { moment } else { nil } }
+    var session: UInt64? { if case .session(let number) = claimEnd { number } else { nil } }
+
+    mutating func claim(by who: String, fence: UInt64, until end: ClaimEnd, at now: JobTimestamp) {
+        (state, lastModified) = (.claimed, now)
+        claim = Claim(owner: who, fence: fence, end: end)
+        if claimCount < .max { claimCount += 1 }
+    }
+
+    mutating func extendLease(until end: JobTimestamp) {
+        claim = claim.map { Claim(owner: $0.owner, fence: $0.fence, end: .lease(until: end)) }
+    }
+
+    /// Ends the claim, if there is one.
+    mutating func release(to state: JobState, at now: JobTimestamp) {
+        (self.state, lastModified, claim) = (state, now, nil)
+    }
+
+    /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
+    mutating func complete(at now: JobTimestamp) {
+        (state, lastModified) = (.complete, now)
+    }
+}
+
+// The rare fields that the rules read.
+extension JobRecord {
+    var key: String? { rare?.values.key }
+    var notBefore: JobTimestamp? { rare?.values.notBefore }
+    var expiresOn: JobTimestamp? { rare?.values.expiresOn }
+    var leaseMilliseconds: UInt32? { rare?.values.leaseMilliseconds }
+    var maxFailures: UInt32? { rare?.values.maxFailures }
+    var lastFailure: String? { rare?.values.lastFailure }
+    var lostClaimCount: UInt32 { rare?.values.lostClaims ?? 0 }
+    var maxLostClaims: Int? { rare?.values.maxLostClaims.map(Int.init) }
+    var progress: [UInt8]? { rare?.values.progress }
+    var lastProgress: [UInt8]? { rare?.values.lastProgress }
+
+    /// Whether the job holds its key while it is on the board, and not until a certain time.
+    var holdsKeyOnBoard: Bool {
+        if case .time? = rare?.values.keyEnd { false } else { true }
+    }
+
+    /// The accounted size of the job.
+    var cost: Int { StateCost.job + name.utf8.count + details.count + (owner?.utf8.count ?? 0) + rareCost }
+    var rareCost: Int { rare.map { StateCost.rareFields + $0.values.textBytes } ?? 0 }
+}
