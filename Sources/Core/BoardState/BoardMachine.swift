@@ -85,53 +85,64 @@ package struct BoardMachine: Sendable {
     /// `isChecked`: `precheck` or `validate` of a machine with the same limits has accepted the command, so its texts need not be
     /// validated again.
     package mutating func apply(_ call: SessionCommand, isChecked: Bool = false, events: inout [JobEvent]) -> Outcome {
+        let applied = carryOut(call, isChecked: isChecked, events: &events)
+        return outcome(of: applied)
+    }
+
+    /// The same for a command whose outcome is not needed.
+    package mutating func replay(_ call: SessionCommand, events: inout [JobEvent]) {
+        _ = carryOut(call, isChecked: false, events: &events)
+    }
+
+    @inline(__always)
+    private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
         switch call.command {
-        case .openSession(let key, let ttl): return openSession(key, ttlMilliseconds: ttl, call)
-        case .expireSession(let number): return expireOwningSession(number, events: &events)
+        case .openSession(let key, let ttl): return .other(openSession(key, ttlMilliseconds: ttl, call))
+        case .expireSession(let number): return .other(expireOwningSession(number, events: &events))
         case .stepBulk(let id, let changes):
             stepBulk(id, changes: changes, into: &events)
-            return .done
+            return .other(.done)
         default: break
         }
-        guard let slot = sessions.slot(of: call.session) else { return .refused(Self.sessionExpired(call.session)) }
+        guard let slot = sessions.slot(of: call.session) else { return .other(.refused(Self.sessionExpired(call.session))) }
         return applyInSession(call, slot, isChecked: isChecked, events: &events)
     }
 
     private mutating func applyInSession(
         _ call: SessionCommand, _ slot: Int32, isChecked: Bool, events: inout [JobEvent]
-    ) -> Outcome {
+    ) -> Applied {
         guard sessions.admit(slot, call.sequence, acknowledgedBelow: call.acknowledgedBelow, now: now) else {
             rearmSession(slot)
             guard let outcome = answeredBefore(RepeatedRequest(call), slot) else {
                 fatalError("request \(call.sequence) of session \(call.session) is neither new nor old")
             }
-            return outcome
+            return .other(outcome)
         }
         if case .closeSession = call.command {
             closeSession(slot)
-            return .sessionClosed
+            return .other(.sessionClosed)
         }
-        let outcome: Outcome
+        let applied: Applied
         do throws(JobboardError) {
-            outcome =
+            applied =
                 try call.key == nil
                 ? perform(call.command, isChecked: isChecked, events: &events)
                 : performOnce(call, isChecked: isChecked, events: &events)
         } catch {
-            outcome = .refused(error)
+            applied = .other(.refused(error))
         }
         // Don't keep the outcome of a claim that found nothing: a retry, or the parked request itself, may find a job later.
-        if let retained = outcome.retained {
+        if let retained = retained(of: applied) {
             sessions.keep(retained, sequence: call.sequence, in: slot, RetentionBounds(limits))
         }
         rearmSession(slot)
-        return outcome
+        return applied
     }
 
     /// Every rule throws before it changes anything, or not at all.
     mutating func perform(
         _ command: Command, isChecked: Bool, events: inout [JobEvent]
-    ) throws(JobboardError) -> Outcome {
+    ) throws(JobboardError) -> Applied {
         if !isChecked { try check(command) }
         switch command {
         case .openSession, .closeSession, .expireSession, .stepBulk:
@@ -141,9 +152,10 @@ package struct BoardMachine: Sendable {
         case .claim(let board, let id, let who, let lease, let key):
             let session = try sessionToOwn(key)
             let slot = try claimable(id, on: board)
-            return .claimed([take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)])
+            take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)
+            return .claimed(slot, [])
         case .claimNext(let want):
-            return .claimed(try claimNext(want, events: &events))
+            return try claimNext(want, events: &events)
         case .extend(let credential, let lease, let progress):
             return .changed(extend(try held(credential), leaseMilliseconds: lease, progress: progress, events: &events))
         case .abandon(let credential, let delay, let failure):
@@ -159,19 +171,19 @@ package struct BoardMachine: Sendable {
             return .changed(change(try changeable(id, on: board), changes, into: &events))
         case .release(let board, let id, let reason, let toTrash):
             return .changed(release(try claimed(id, on: board), because: reason, toTrash: toTrash, into: &events))
-        case .startBulk(let want): return .bulk(startBulk(want, on: try boardForBulk(want), into: &events))
-        case .cancelBulk(let id): return .bulk(cancelBulk(try knownBulk(id), into: &events))
+        case .startBulk(let want): return .other(.bulk(startBulk(want, on: try boardForBulk(want), into: &events)))
+        case .cancelBulk(let id): return .other(.bulk(cancelBulk(try knownBulk(id), into: &events)))
         case .openOwningSession(let key, let who, let ttl):
-            return try openOwningSession(key, who: who, ttlMilliseconds: ttl)
-        case .closeOwningSession(let key): return closeOwningSession(key, events: &events)
-        case .register(let entity, let key): return try register(entity, key)
+            return .other(try openOwningSession(key, who: who, ttlMilliseconds: ttl))
+        case .closeOwningSession(let key): return .other(closeOwningSession(key, events: &events))
+        case .register(let entity, let key): return .other(try register(entity, key))
         case .pause(let want): pause(try pausable(want), want, into: &events)
         case .resume(let board, let name, let flow):
             if let found = try resumable(board, name: name, flow) { resume(found.board, found.pause, flow, into: &events) }
         case .configure(let board, let settings, let resets):
             configure(board, try settingsToBe(of: board, settings, resets: resets), into: &events)
         }
-        return .done
+        return .other(.done)
     }
 
     /// Adds an event with the next position for the job in its current state.

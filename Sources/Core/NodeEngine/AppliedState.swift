@@ -97,7 +97,7 @@ package struct AppliedState: Sendable {
     package mutating func replay(_ entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [JobEvent] {
         let calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
         begin(entry)
-        for offset in calls.indices { _ = carryOut(calls[offset], isChecked: false) }
+        for offset in calls.indices { machine.replay(calls[offset], events: &events) }
         return end(entry)
     }
 }

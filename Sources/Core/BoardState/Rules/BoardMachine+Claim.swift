@@ -40,7 +40,7 @@ extension BoardMachine {
     /// Claims a ready job, with a new fence. `session`: the slot of the session that owns the claim, which then has no lease.
     mutating func take(
         _ slot: Int32, who: String, leaseMilliseconds: UInt32?, session: Int32?, events: inout [JobEvent]
-    ) -> Job {
+    ) {
         leaveReady(slot)
         if let rare = slots[slot].rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
         count(slots[slot].board, from: .unclaimed, to: .claimed)
@@ -56,7 +56,6 @@ extension BoardMachine {
         slots.bytes += who.utf8.count
         boards[Int(slots[slot].board)].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)
-        return job(in: slot)
     }
 
     /// The end of a lease that starts now. Its length is the requested one, else the job's own, else the default.
@@ -67,28 +66,28 @@ extension BoardMachine {
 
     /// Claims the first claimable jobs, by priority and then posting order. Stops before `want.count` if the answer gets too
     /// large.
-    mutating func claimNext(_ want: ClaimNext, events: inout [JobEvent]) throws(JobboardError) -> [Job] {
+    mutating func claimNext(_ want: ClaimNext, events: inout [JobEvent]) throws(JobboardError) -> Applied {
         let session = try sessionToOwn(want.session)
-        guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return [] }
-        if let policy = boards[Int(board)].policy, policy.stopsClaims(of: want.name) { return [] }
+        guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return .nothingClaimed }
+        if let policy = boards[Int(board)].policy, policy.stopsClaims(of: want.name) { return .nothingClaimed }
         if want.name != nil, !boards[Int(board)].hasNames {
             let isBuilt = !hasManyJobs(board)
             startNames(of: board)
-            guard isBuilt else { return [] }
+            guard isBuilt else { return .nothingClaimed }
         }
         let limit = claimLimit(want, session)
-        var claimed: [Job] = []
+        var claimed: [Int32] = []
         var bytes = 0
         for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes,
                 let slot = firstReady(want.name, board, priority)
             {
                 bytes += job(in: slot).answerBytes
-                claimed.append(
-                    take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events))
+                take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events)
+                claimed.append(slot)
             }
         }
-        return claimed
+        return claimed.isEmpty ? .nothingClaimed : .claimed(claimed[0], Array(claimed.dropFirst()))
     }
 
     private mutating func firstReady(_ name: String?, _ board: Int32, _ priority: JobPriority) -> Int32? {

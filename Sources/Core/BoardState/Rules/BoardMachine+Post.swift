@@ -21,23 +21,26 @@ extension BoardMachine {
         }
     }
 
-    private static let oneNew = [false]
     private static let oneDuplicate = [true]
 
     /// Posts all jobs or none. Jobs that exist already are returned in their current state.
-    mutating func post(_ jobs: [NewJob], on name: String, events: inout [JobEvent]) throws(JobboardError) -> Outcome {
+    mutating func post(_ jobs: [NewJob], on name: String, events: inout [JobEvent]) throws(JobboardError) -> Applied {
         if jobs.count == 1 {
             let (job, board) = (jobs[0], boards.indexes[name])
             let step = try plan(job, on: name, board: board, leaving: nil)
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
             if step.hasEffect { try checkNotPaused(job.name, on: board) }
-            guard step.isNew else { return .posted([carryOut(step, job, on: name, [], &events)], duplicates: Self.oneDuplicate) }
-            let slot = insert(job, on: board ?? boardForPost(name), events: &events)
-            return .posted([self.job(in: slot)], duplicates: Self.oneNew)
+            if step.isNew { return .posted(insert(job, on: board ?? boardForPost(name), events: &events), []) }
+            return .other(.posted([carryOut(step, job, on: name, [], &events)], duplicates: Self.oneDuplicate))
         }
         let steps = try plan(jobs, on: name, leaving: nil)
         try checkNotPaused(steps, jobs, on: name)
         try checkAnswer(steps, jobs, on: name)
+        if steps.allSatisfy(\.isNew) {
+            let board = boardForPost(name)
+            let first = insert(jobs[0], on: board, events: &events)
+            return .posted(first, jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
+        }
         var answers: [Job] = []
         answers.reserveCapacity(jobs.count)
         for (step, job) in zip(steps, jobs) {
@@ -47,7 +50,7 @@ extension BoardMachine {
                 answers.append(carryOut(step, job, on: name, answers, &events))
             }
         }
-        return .posted(answers, duplicates: steps.map { !$0.isNew })
+        return .other(.posted(answers, duplicates: steps.map { !$0.isNew }))
     }
 
     /// The answer to a post that changes nothing; nil if it would change something.

@@ -16,12 +16,12 @@ extension BoardMachine {
     /// Refusals, and claims that found nothing, don't use the key up.
     mutating func performOnce(
         _ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]
-    ) throws(JobboardError) -> Outcome {
+    ) throws(JobboardError) -> Applied {
         let request = RepeatedRequest(call)
-        if let earlier = try outcomeToRepeat(request) { return answer(earlier, again: request) }
-        let outcome = try perform(call.command, isChecked: isChecked, events: &events)
-        if let key = call.key, let retained = outcome.retained { idempotencyKeys.keep(retained, for: key, at: now, limits) }
-        return outcome
+        if let earlier = try outcomeToRepeat(request) { return .other(answer(earlier, again: request)) }
+        let applied = try perform(call.command, isChecked: isChecked, events: &events)
+        if let key = call.key, let retained = retained(of: applied) { idempotencyKeys.keep(retained, for: key, at: now, limits) }
+        return applied
     }
 
     /// The outcome of another request with the same idempotency key; nil if the key is new. Throws `idempotency_key_reused` if

@@ -88,10 +88,7 @@ extension Outcome {
         case .claimed(let jobs):
             guard !jobs.isEmpty else { return nil }
             return .claimed(jobs[0].claimed, jobs.count == 1 ? [] : jobs.dropFirst().map(\.claimed))
-        case .changed(let job):
-            let changed = RetainedOutcome.Changed(
-                id: job.id, position: job.position, state: job.state, fence: job.fence, end: job.claimEnd)
-            return .changed(changed, job.followUps)
+        case .changed(let job): return job.changed
         case .done: return .done
         case .bulk(let operation): return .bulk(operation.id)
         case .refused(let error): return .refused(error)
@@ -103,6 +100,11 @@ extension Job {
     @inline(__always)
     func posted(isDuplicate: Bool) -> RetainedOutcome.Posted {
         RetainedOutcome.Posted(id: id, position: position, isDuplicate: isDuplicate)
+    }
+
+    @inline(__always)
+    var changed: RetainedOutcome {
+        .changed(RetainedOutcome.Changed(id: id, position: position, state: state, fence: fence, end: claimEnd), followUps)
     }
 
     @inline(__always)

@@ -1,0 +1,54 @@
+/// What a command did. New and claimed jobs are named by their slots, so that only the node that answers has to build them.
+///
+/// Valid until the next command is applied.
+enum Applied {
+    /// The first job and the others, all of them new.
+    case posted(Int32, [Int32])
+    case claimed(Int32, [Int32])
+    /// Not a slot, since the job may be forgotten already.
+    case changed(Job)
+    case other(Outcome)
+
+    static var nothingClaimed: Applied { .other(.claimed([])) }
+}
+
+extension BoardMachine {
+    private static let oneNew = [false]
+
+    @inline(__always)
+    func outcome(of applied: Applied) -> Outcome {
+        switch applied {
+        case .posted(let first, let others):
+            .posted(jobs(first, others), duplicates: others.isEmpty ? Self.oneNew : Self.oneNew + others.map { _ in false })
+        case .claimed(let first, let others): .claimed(jobs(first, others))
+        case .changed(let job): .changed(job)
+        case .other(let outcome): outcome
+        }
+    }
+
+    @inline(__always)
+    private func jobs(_ first: Int32, _ others: [Int32]) -> [Job] {
+        guard !others.isEmpty else { return [job(in: first)] }
+        return ([first] + others).map { job(in: $0) }
+    }
+
+    /// The same as `outcome(of:).retained`.
+    @inline(__always)
+    func retained(of applied: Applied) -> RetainedOutcome? {
+        switch applied {
+        case .posted(let first, let others): .posted(slots[first].posted, others.isEmpty ? [] : others.map { slots[$0].posted })
+        case .claimed(let first, let others):
+            .claimed(slots[first].claimed, others.isEmpty ? [] : others.map { slots[$0].claimed })
+        case .changed(let job): job.changed
+        case .other(let outcome): outcome.retained
+        }
+    }
+}
+
+extension JobRecord {
+    fileprivate var posted: RetainedOutcome.Posted { RetainedOutcome.Posted(id: id, position: position, isDuplicate: false) }
+
+    fileprivate var claimed: RetainedOutcome.Claimed {
+        RetainedOutcome.Claimed(id: id, position: position, fence: fence ?? 0, end: claimEnd ?? .session(0))
+    }
+}
