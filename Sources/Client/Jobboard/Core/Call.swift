@@ -163,17 +163,22 @@ package struct CallTable<Waiter> {
         return 1 << 32 | UInt64(slots.count - 1)
     }
 
-    package func contains(_ number: UInt64) -> Bool {
+    /// The call with this number; nil if it has ended.
+    func find(_ number: UInt64) -> Call<Waiter>? {
         let index = Int(number & 0xffff_ffff)
-        return index < slots.count && slots[index].generation == UInt32(number >> 32) && slots[index].call != nil
+        return index < slots.count && slots[index].generation == UInt32(number >> 32) ? slots[index].call : nil
     }
 
+    package func contains(_ number: UInt64) -> Bool { find(number) != nil }
+
     /// The call with this number. Precondition: it is open.
-    package subscript(_ number: UInt64) -> Call<Waiter> { slots[offset(number)].call! }
+    package subscript(_ number: UInt64) -> Call<Waiter> {
+        guard let call = find(number) else { preconditionFailure("no call \(number) is open") }
+        return call
+    }
 
     package mutating func remove(_ number: UInt64) -> Call<Waiter> {
-        let index = offset(number)
-        guard let call = slots[index].call else { preconditionFailure("call \(number) ended twice") }
+        let (call, index) = (self[number], Int(number & 0xffff_ffff))
         slots[index].call = nil
         slots[index].generation = slots[index].generation == .max ? 1 : slots[index].generation + 1
         free.append(UInt32(index))
@@ -187,10 +192,5 @@ package struct CallTable<Waiter> {
             guard let call = slots[index].call, passes(call) else { return nil }
             return UInt64(slots[index].generation) << 32 | UInt64(index)
         }
-    }
-
-    private func offset(_ number: UInt64) -> Int {
-        precondition(contains(number), "no call \(number) is open")
-        return Int(number & 0xffff_ffff)
     }
 }

@@ -8,13 +8,13 @@ extension ClientStateMachine {
         _ response: Response, number: UInt64, on from: UInt64, now: Moment, actions: inout Actions<Waiter>
     ) {
         guard from == connection, case .ready = state else { return }
-        guard calls.contains(number), calls[number].isOnWire else { return awaitAnswer(now: now) }
+        guard let call = calls.find(number), call.isOnWire else { return awaitAnswer(now: now) }
         switch response {
         case .elsewhere(let elsewhere):
             takeBack(number)
             redirected(elsewhere, number, now: now)
         case .otherTerm(let term):
-            let addressed = calls[number].addressed.latest
+            let addressed = call.addressed.latest
             takeBack(number)
             requeue(number)
             otherTerm(term, addressed: addressed, now: now)
@@ -23,7 +23,7 @@ extension ClientStateMachine {
         case .outcome(.refused(let error)) where error.isOfRequestSession:
             sessionLost(number, now: now, actions: &actions)
         default:
-            answered(number, response, now: now, actions: &actions)
+            answered(call, number, response, now: now, actions: &actions)
         }
         awaitAnswer(now: now)
     }
@@ -121,17 +121,15 @@ extension ClientStateMachine {
     }
 
     private mutating func answered(
-        _ number: UInt64, _ response: Response, now: Moment, actions: inout Actions<Waiter>
+        _ call: Call<Waiter>, _ number: UInt64, _ response: Response, now: Moment, actions: inout Actions<Waiter>
     ) {
-        if calls[number].work.provesQuorum { worked() }
+        if call.work.provesQuorum { worked() }
         // The common case first: the `switch` below copies both of its operands.
-        if case .write = calls[number].work, calls[number].waiter != nil {
-            return finish(number, .response(response), actions: &actions)
-        }
-        if calls[number].waiter == nil, let who = calls[number].work.claimant, case .outcome(.claimed(let jobs)) = response {
+        if case .write = call.work, call.waiter != nil { return finish(number, .response(response), actions: &actions) }
+        if call.waiter == nil, let who = call.work.claimant, case .outcome(.claimed(let jobs)) = response {
             return giveBack(jobs, claimedBy: who, for: remove(number).caller, now: now)
         }
-        switch (calls[number].work, response) {
+        switch (call.work, response) {
         case (.openSession(let lane), .outcome(.sessionOpened)):
             lanes[lane.rawValue].opened()
             finish(number, .response(response), actions: &actions)

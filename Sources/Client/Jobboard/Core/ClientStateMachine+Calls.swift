@@ -60,14 +60,14 @@ extension ClientStateMachine {
         var early: [UInt64] = []
         var heartbeatDue = Moment.never
         while promptOnWire < configuration.maximumOnWire, let number = queue.popFirst() {
-            guard calls.contains(number), !calls[number].isOnWire else { continue }
+            guard let call = calls.find(number), !call.isOnWire else { continue }
             // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive.
-            guard calls[number].addressed.allows(health.term) else {
+            guard call.addressed.allows(health.term) else {
                 early.append(number)
                 continue
             }
-            send(number, to: health.term, now: now, actions: &actions)
-            if case .heartbeat = calls[number].work { heartbeatDue = min(heartbeatDue, answerDue(toHeartbeat: number, now: now)) }
+            send(call, number, to: health.term, now: now, actions: &actions)
+            if case .heartbeat = call.work { heartbeatDue = min(heartbeatDue, answerDue(toHeartbeat: call, now: now)) }
         }
         if !early.isEmpty {
             queue.prepend(contentsOf: early)
@@ -80,8 +80,8 @@ extension ClientStateMachine {
 
     /// A session with a short time to live would end before `responseTimeout` is over. So a node that sends nothing for the whole
     /// timeout of a heartbeat is left, and the next heartbeat reaches the next leader in time.
-    private func answerDue(toHeartbeat number: UInt64, now: Moment) -> Moment {
-        let timeout = calls[number].deadline.left(at: calls[number].waitUntil)
+    private func answerDue(toHeartbeat call: Call<Waiter>, now: Moment) -> Moment {
+        let timeout = call.deadline.left(at: call.waitUntil)
         return now.adding(min(max(timeout, .milliseconds(250)), configuration.responseTimeout))
     }
 
@@ -104,15 +104,15 @@ extension ClientStateMachine {
     }
 
     /// Ends a call and passes the reply to its caller, if it still has one.
-    mutating func finish(_ number: UInt64, _ reply: Reply, actions: inout Actions<Waiter>) {
+    mutating func finish(_ number: UInt64, _ reply: consuming Reply, actions: inout Actions<Waiter>) {
         if let waiter = remove(number).waiter { actions.completions.append(.init(waiter: waiter, reply: reply)) }
     }
 
     /// Removes a call, and marks its sequence number as settled.
     @discardableResult
     mutating func remove(_ number: UInt64) -> Call<Waiter> {
-        takeOffWire(number)
         let call = calls.remove(number)
+        takeOffWire(call)
         if let identity = call.identity { lanes[call.lane.rawValue].settled(identity) }
         return call
     }
@@ -136,13 +136,13 @@ extension ClientStateMachine {
 
     /// Queues a call again after an answer that did not settle it.
     mutating func requeue(_ number: UInt64) {
-        takeOffWire(number)
+        takeOffWire(calls[number])
         queue.append(number)
     }
 
-    mutating func takeOffWire(_ number: UInt64) {
-        guard case .onWire(_, let wait) = calls[number].phase else { return }
-        calls[number].phase = .queued
+    mutating func takeOffWire(_ call: Call<Waiter>) {
+        guard case .onWire(_, let wait) = call.phase else { return }
+        call.phase = .queued
         if wait > 0 { waitingOnWire -= 1 } else { promptOnWire -= 1 }
     }
 
@@ -153,26 +153,28 @@ extension ClientStateMachine {
         lanes[name.rawValue].parked.removeFirst(ready)
     }
 
-    private mutating func send(_ number: UInt64, to term: UInt64, now: Moment, actions: inout Actions<Waiter>) {
-        let wait = min(calls[number].waitUntil.left(at: now), configuration.waitSlice)
-        guard let request = request(number, to: term, wait: wait, now: now) else { return }
-        calls[number].phase = .onWire(since: now, wait: wait)
+    private mutating func send(
+        _ call: Call<Waiter>, _ number: UInt64, to term: UInt64, now: Moment, actions: inout Actions<Waiter>
+    ) {
+        let wait = min(call.waitUntil.left(at: now), configuration.waitSlice)
+        guard let request = request(call, number, to: term, wait: wait, now: now) else { return }
+        call.phase = .onWire(since: now, wait: wait)
         if wait > 0 { waitingOnWire += 1 } else { promptOnWire += 1 }
-        actions.sends.append(.init(number: number, request: request, caller: calls[number].caller))
+        actions.sends.append(.init(number: number, request: request, caller: call.caller))
     }
 
     /// The request to send now; nil if the call must wait for its session.
-    private mutating func request(_ number: UInt64, to term: UInt64, wait: Int64, now: Moment) -> Request? {
+    private mutating func request(_ call: Call<Waiter>, _ number: UInt64, to term: UInt64, wait: Int64, now: Moment) -> Request? {
         let milliseconds = UInt32((wait + 999_999) / 1_000_000)
-        switch calls[number].work {
+        switch call.work {
         case .write(let command):
-            guard let call = identified(number, command, now: now) else { return nil }
-            calls[number].addressed.sent(to: term)
-            return .write(call, Sending(term: term, isRepeated: calls[number].uncertain))
+            guard let numbered = identified(call, number, command, now: now) else { return nil }
+            call.addressed.sent(to: term)
+            return .write(numbered, Sending(term: term, isRepeated: call.uncertain))
         case .claimNext(let claim, _):
-            guard let call = identified(number, .claimNext(claim), now: now) else { return nil }
-            calls[number].addressed.sent(to: term)
-            return .write(call, Sending(term: term, isRepeated: calls[number].uncertain, waitMilliseconds: milliseconds))
+            guard let numbered = identified(call, number, .claimNext(claim), now: now) else { return nil }
+            call.addressed.sent(to: term)
+            return .write(numbered, Sending(term: term, isRepeated: call.uncertain, waitMilliseconds: milliseconds))
         case .openSession(let lane): return present(lane, resumed: false)
         case .read(let query, let fresh): return .read(query, fresh: fresh)
         case .heartbeat(let token): return .heartbeat(token)
@@ -185,15 +187,15 @@ extension ClientStateMachine {
     /// The command with its identity. A command that may have taken effect keeps the identity it was sent with, even if that
     /// session is gone, so that the cluster can recognise the retry. Any other command gets an identity of the lane's current
     /// session; if there is none, the call is parked and the result is nil.
-    private mutating func identified(_ number: UInt64, _ command: Command, now: Moment) -> SessionCommand? {
-        let lane = calls[number].lane
-        var identity = calls[number].identity
-        if let old = identity, !calls[number].uncertain, lanes[lane.rawValue].state != .open(session: old.session) {
+    private mutating func identified(_ call: Call<Waiter>, _ number: UInt64, _ command: Command, now: Moment) -> SessionCommand? {
+        let lane = call.lane
+        var identity = call.identity
+        if let old = identity, !call.uncertain, lanes[lane.rawValue].state != .open(session: old.session) {
             identity = nil
         }
         if identity == nil {
             identity = lanes[lane.rawValue].identify()
-            calls[number].identity = identity
+            call.identity = identity
         }
         guard let identity else {
             lanes[lane.rawValue].parked.append(number)
@@ -202,7 +204,7 @@ extension ClientStateMachine {
         }
         return SessionCommand(
             session: identity.session, sequence: identity.sequence,
-            acknowledgedBelow: lanes[lane.rawValue].acknowledgedBelow(for: identity), key: calls[number].key, command: command)
+            acknowledgedBelow: lanes[lane.rawValue].acknowledgedBelow(for: identity), key: call.key, command: command)
     }
 
     /// The request that tells the node which session the lane's number stands for.

@@ -111,7 +111,7 @@ extension ClientStateMachine {
         var numbers = calls.numbers { $0.isOnWire }
         numbers.sort { calls[$0].order < calls[$1].order }
         for number in numbers {
-            takeOffWire(number)
+            takeOffWire(calls[number])
             if calls[number].work.changes { calls[number].uncertain = true }
         }
         queue.prepend(contentsOf: numbers)

@@ -69,7 +69,7 @@ extension ByteWriter {
 
     mutating func newJobs(_ jobs: [NewJob]) {
         varint(UInt64(jobs.count))
-        for job in jobs { newJob(job) }
+        for offset in jobs.indices { newJob(jobs[offset]) }
     }
 
     /// `withBoard`: false if the reader knows the board.
@@ -143,7 +143,7 @@ extension ByteWriter {
 
     package mutating func jobs(_ jobs: [Job]) {
         varint(UInt64(jobs.count))
-        for job in jobs { answered(job) }
+        for offset in jobs.indices { answered(jobs[offset]) }
     }
 }
 

@@ -68,7 +68,9 @@ extension Request {
         if facts.newJobs.count > RequestBounds.newJobs {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
-        if max(facts.tags.count, facts.newJobs.reduce(0) { max($0, $1.tags.count) }) > RequestBounds.tags {
+        if max(facts.tags.count, facts.newJobs.indices.reduce(0) { max($0, facts.newJobs[$1].tags.count) })
+            > RequestBounds.tags
+        {
             return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")
         }
         guard facts.textBytes > RequestBounds.failureBytes else { return nil }
