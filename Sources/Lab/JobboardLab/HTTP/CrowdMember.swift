@@ -4,8 +4,7 @@ final class CrowdMember<Talk: CrowdTalk> {
 
     private(set) var talk: Talk
     private(set) var connection: RawConnection?
-    /// How often it had to connect again.
-    private(set) var moves = 0
+    private var moves = 0
     private var reader = ResponseReader()
     private var node: Int
     private var due = ContinuousClock.now
@@ -39,6 +38,12 @@ final class CrowdMember<Talk: CrowdTalk> {
             }
         }
         if connection.isClosed { moveOn() }
+    }
+
+    /// How often it had to connect again since the last call.
+    func takeMoves() -> Int {
+        defer { moves = 0 }
+        return moves
     }
 
     func change<Result>(_ body: (inout Talk) -> Result) -> Result { body(&talk) }

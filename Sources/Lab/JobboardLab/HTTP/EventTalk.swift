@@ -34,9 +34,10 @@ struct EventTalk: CrowdTalk {
             return status == 200 ? .goOn : .moveOn
         case .body(let bytes):
             text += bytes
-            while let end = text.firstRange(of: [10, 10]) {
-                take(message: text[..<end.lowerBound])
-                text.removeFirst(end.upperBound)
+            // `firstRange(of:)` would cost more than the node spends on a message.
+            while let end = text.indices.dropFirst().first(where: { text[$0] == 10 && text[$0 - 1] == 10 }) {
+                take(message: text[..<(end - 1)])
+                text.removeFirst(end + 1)
             }
             return .goOn
         case .end:

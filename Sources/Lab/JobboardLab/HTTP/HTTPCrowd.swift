@@ -2,8 +2,8 @@ import BoardRules
 import Foundation
 import Synchronization
 
-/// Many clients of HTTP that read events or wait for jobs. All run on one thread, since thousands of complete clients would cost
-/// more than what is measured.
+/// Many clients of HTTP that read events or wait for jobs. Each kind shares one thread, since thousands of complete clients would
+/// cost more than what is measured. The claims have their own, so that their times don't include the work of the readers.
 final class HTTPCrowd: Sendable {
     static let board = "crowd"
     /// How many may connect in one turn.
@@ -51,34 +51,48 @@ final class HTTPCrowd: Sendable {
 
     /// Runs until `end` is called.
     func run() async {
-        await withCheckedContinuation { (finished: CheckedContinuation<Void, Never>) in
-            Thread.detachNewThread { [self] in
-                let followers = (0..<readers).map { CrowdMember(EventTalk(board: Self.board, after: position), node: $0) }
-                let claimers = (0..<claims).map { CrowdMember(ClaimTalk(board: Self.board, who: "c\($0)"), node: $0) }
-                while !state.withLock({ $0.isOver }) { turn(followers, claimers) }
+        async let following: Void = onThread { [self] in
+            let members = (0..<readers).map { CrowdMember(EventTalk(board: Self.board, after: position), node: $0) }
+            while !isOver {
+                for member in ready(members) { member.read() }
+                note(members)
+            }
+        }
+        await onThread { [self] in
+            let members = (0..<claims).map { CrowdMember(ClaimTalk(board: Self.board, who: "c\($0)"), node: $0) }
+            while !isOver {
+                for member in ready(members) {
+                    member.read()
+                    note(given: member.change { $0.takeJobs() })
+                }
+            }
+        }
+        await following
+    }
+
+    private var isOver: Bool { state.withLock { $0.isOver } }
+
+    private func onThread(_ work: @escaping @Sendable () -> Void) async {
+        await withCheckedContinuation { finished in
+            Thread.detachNewThread {
+                work()
                 finished.resume()
             }
         }
     }
 
-    private func turn(_ followers: [CrowdMember<EventTalk>], _ claimers: [CrowdMember<ClaimTalk>]) {
-        connect(followers)
-        connect(claimers)
-        // Claims first, since their times are measured.
-        let connections = claimers.map(\.connection) + followers.map(\.connection)
-        var polled = connections.map { connection in
-            let events = connection?.hasUnsent == true ? POLLIN | POLLOUT : POLLIN
+    /// Connects members, and waits a moment for some that have something to read or send.
+    private func ready<Talk>(_ members: [CrowdMember<Talk>]) -> [CrowdMember<Talk>] {
+        connect(members)
+        let moves = members.reduce(0) { $0 + $1.takeMoves() }
+        state.withLock { $0.reading.moves += moves }
+        var polled = members.map { member in
+            let events = member.connection?.hasUnsent == true ? POLLIN | POLLOUT : POLLIN
             // `poll` ignores negative descriptors.
-            return pollfd(fd: connection?.descriptor ?? -1, events: Int16(events), revents: 0)
+            return pollfd(fd: member.connection?.descriptor ?? -1, events: Int16(events), revents: 0)
         }
-        guard poll(&polled, nfds_t(polled.count), 10) > 0 else { return note(followers, claimers, []) }
-        var given: [JobID] = []
-        for (offset, member) in claimers.enumerated() where polled[offset].revents != 0 {
-            member.read()
-            given += member.change { $0.takeJobs() }
-        }
-        note(followers, claimers, given)
-        for (offset, member) in followers.enumerated() where polled[claimers.count + offset].revents != 0 { member.read() }
+        guard poll(&polled, nfds_t(polled.count), 100) > 0 else { return [] }
+        return members.indices.filter { polled[$0].revents != 0 }.map { members[$0] }
     }
 
     private func connect<Talk>(_ members: [CrowdMember<Talk>]) {
@@ -90,21 +104,21 @@ final class HTTPCrowd: Sendable {
         }
     }
 
-    private func note(_ followers: [CrowdMember<EventTalk>], _ claimers: [CrowdMember<ClaimTalk>], _ given: [JobID]) {
-        let talks = followers.map(\.talk)
-        let (least, most) = (talks.map(\.events).min() ?? 0, talks.map(\.events).max() ?? 0)
+    private func note(_ followers: [CrowdMember<EventTalk>]) {
+        let events = followers.map(\.talk.events)
+        let (following, digests) = (followers.count(where: \.talk.isFollowing), Set(followers.map(\.talk.digest)))
+        let repeated = followers.reduce(0) { $0 + $1.talk.repeated }
         state.withLock { state in
-            state.reading.following = talks.count(where: \.isFollowing)
-            state.reading.events = least...most
-            state.reading.repeated = talks.reduce(0) { $0 + $1.repeated }
-            state.reading.digests = Set(talks.map(\.digest))
-            state.reading.moves = followers.reduce(0) { $0 + $1.moves } + claimers.reduce(0) { $0 + $1.moves }
+            state.reading.events = (events.min() ?? 0)...(events.max() ?? 0)
+            (state.reading.following, state.reading.repeated, state.reading.digests) = (following, repeated, digests)
+        }
+    }
+
+    private func note(given: [JobID]) {
+        let now = ContinuousClock.now
+        state.withLock { state in
             for job in given {
-                if state.reading.claimed[job] == nil {
-                    state.reading.claimed[job] = .now
-                } else {
-                    state.reading.claimedTwice += 1
-                }
+                if state.reading.claimed[job] == nil { state.reading.claimed[job] = now } else { state.reading.claimedTwice += 1 }
             }
         }
     }
