@@ -105,6 +105,7 @@ import Testing
             { $0[2].job.lastModified = JobTimestamp(milliseconds: .max) },
             { $0[0].job.leaseUntil = JobTimestamp(milliseconds: .max) },
             { $0[0].job.owner = String(repeating: "w", count: 256) }, { $0[2].job.state = .claimed },
+            { $0[2].job.fence = 1 }, { $0[2].job.leaseUntil = $0[0].job.leaseUntil },
         ]
         for (number, change) in changes.enumerated() {
             #expect(throws: BrokenInvariant.self, "change \(number)") { _ = try rebuild(change) }

@@ -16,7 +16,7 @@ extension JournalService {
             if let latest, latest.next == file.first { try? journal.write(latest) }
             latest = JournalIndex(first: file.first)
         }
-        for event in page { latest?.add(event) }
+        for offset in page.indices { latest?.add(page[offset]) }
     }
 
     func last(of job: JobID, on board: String, before position: UInt64) throws(EventLogError) -> JournalAnswer {

@@ -80,7 +80,7 @@ package final class JournalService: EventRecorder {
 
     private static func block(of page: EventPage) -> JournalBlock {
         var writer = ByteWriter()
-        for event in page { writer.event(event) }
+        for offset in page.indices { writer.event(page[offset]) }
         let time = min(UInt64(max(0, page[0].time.milliseconds)), JournalOptions.latestTime)
         return JournalBlock(first: page[0].position, count: UInt32(page.count), time: time, payload: writer.bytes)
     }

@@ -35,7 +35,7 @@ public struct JobEvent: Sendable, Equatable {
     public let owner: String?
     private let storedJob: JobID
     private let storedFence, storedPrevious: UInt64
-    private var rare: Rare?
+    private let rare: Rare?
     /// The kind of event.
     public let kind: Kind
     private let hasJob, hasFence, hasPrevious: Bool
@@ -53,7 +53,11 @@ public struct JobEvent: Sendable, Equatable {
     /// The bulk operation that caused the event, or that began or ended with it; nil for other events.
     public package(set) var bulk: UInt64? {
         get { rare?.bulk }
-        set { rare = Rare.of(failure: failure, flow: flow, bulk: newValue) }
+        set {
+            self = JobEvent(
+                position: position, kind: kind, time: time, board: board, job: job, name: name, owner: owner, fence: fence,
+                failure: failure, flow: flow, previous: previous, bulk: newValue)
+        }
     }
 
     package init(
@@ -61,6 +65,7 @@ public struct JobEvent: Sendable, Equatable {
         fence: UInt64? = nil, failure: String? = nil, flow: BoardFlow? = nil, previous: UInt64? = nil,
         bulk: UInt64? = nil
     ) {
+        rare = Rare.of(failure: failure, flow: flow, bulk: bulk)
         self.position = position
         self.kind = kind
         self.time = time
@@ -70,7 +75,6 @@ public struct JobEvent: Sendable, Equatable {
         (storedJob, hasJob) = (job ?? JobID(high: 0, low: 0), job != nil)
         (storedFence, hasFence) = (fence ?? 0, fence != nil)
         (storedPrevious, hasPrevious) = (previous ?? 0, previous != nil)
-        rare = Rare.of(failure: failure, flow: flow, bulk: bulk)
     }
 }
 

@@ -33,11 +33,6 @@ struct Pages<Element: Sendable>: Sendable, RandomAccessCollection {
         count += 1
     }
 
-    /// Calls `body` with the first page, for changes in place. Precondition: the array is not empty.
-    mutating func withFirstPage<Result>(_ body: (UnsafeMutableBufferPointer<Element>) -> Result) -> Result {
-        pages[0].withUnsafeMutableBufferPointer { body($0) }
-    }
-
     mutating func popLast() -> Element? {
         guard count > 0 else { return nil }
         let element = pages[pages.count - 1].removeLast()
