@@ -84,6 +84,27 @@ import WireFormat
         #expect(words.ages == [1, 2])
     }
 
+    @Test func `a failed sync stops the node on whichever thread it was made, and is not reported as durable`() throws {
+        let disk = ScarceDisk()
+        let options = EventLogOptions(segmentBytes: 1 << 20, maxSpares: 0, readySpares: 0)
+        let (log, _) = try EventLog.open(on: disk, identity: LogIdentity(cluster: "test", node: 1), options: options)
+        let words = Words()
+        let worker = DiskWorker(
+            log: log, lastIndex: 0, repairs: RepairStatus(), folder: "/nowhere", logger: Logger(label: "test"),
+            report: { words.heard($0) }, send: { _, _ in }, noted: { _, _ in }, failed: { words.failed($0) })
+        worker.start()
+        let writes = Self.writes(40)
+        for write in writes.dropLast() {
+            worker.addOrPerform(write)
+            #expect(words.wait { persisted, _ in persisted == write.number }, "\(words.now)")
+        }
+        disk.failNextSync()
+        worker.addOrPerform(writes[39])
+        #expect(!words.wait { persisted, _ in persisted == 40 })
+        worker.stop()
+        #expect(words.now.persisted == 39 && words.now.failure?.contains("the disk failed") == true)
+    }
+
     @Test func `writes wait in their order while descriptors are short, and the worker does not call the disk broken`() throws {
         let disk = ScarceDisk()
         let options = EventLogOptions(segmentBytes: 16 << 10, maxSpares: 0, readySpares: 0)

@@ -14,6 +14,8 @@ final class ScarceDisk: Disk, @unchecked Sendable {
         set { lock.withLock { disk.asksUntilScarce = newValue ? 0 : nil } }
     }
 
+    func failNextSync() { lock.withLock { disk.failNext(.sync) } }
+
     var isInPlace: Bool { true }
 
     private func call<Value>(_ body: () throws(DiskError) -> Value) throws(DiskError) -> Value {

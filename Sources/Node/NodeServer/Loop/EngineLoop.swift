@@ -38,6 +38,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         static let turnIsScheduled = Phase(rawValue: 4)
         static let deferredTurnIsScheduled = Phase(rawValue: 8)
         static let goOnIsScheduled = Phase(rawValue: 16)
+        /// A request or a peer's message has arrived since the last write.
+        static let hasReadSockets = Phase(rawValue: 32)
     }
 
     private struct Ticks {
@@ -221,6 +223,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     func receive(_ input: EngineInput) {
         loop.preconditionInEventLoop()
         guard !phase.contains(.isStopped) else { return }
+        if input.isFromSocket { phase.insert(.hasReadSockets) }
         turns.add(input)
         if turns.isFull, !phase.contains(.isInTurn) { return turn() }
         scheduleTurn()
@@ -292,7 +295,9 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         peers.flush()
         turns.passEvents()
         clients.flush()
-        storage.submit()
+        // A sync on this thread leads to the next turn without a look at the sockets. So writes that follow from each other, such
+        // as the steps of a bulk operation on a single node, must go through the disk's thread.
+        if storage.hasWork { storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) }
     }
 
     /// The message of a halt: which node is at fault, and what the operator can do.
@@ -317,5 +322,14 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         if let journal = storage.journal { status.budgets += journal.readings }
         if let logs { status.budgets.append(logs.reading) }
         return status
+    }
+}
+
+extension EngineInput {
+    fileprivate var isFromSocket: Bool {
+        switch self {
+        case .request, .peer: true
+        default: false
+        }
     }
 }

@@ -49,11 +49,12 @@ struct StorageWorkers {
         }
     }
 
-    /// Hands over the work for the log. May block for one quick sync.
-    mutating func submit() {
-        guard !work.isEmpty else { return }
+    var hasWork: Bool { !work.isEmpty }
+
+    /// Hands over the work for the log. `mayBlock`: a quick sync may be done on this thread.
+    mutating func submit(mayBlock: Bool) {
         // The sync of a snapshot can hold up others on the same file system.
-        if work.count == 1, case .write(let write) = work[0], !snapshots.isWriting {
+        if mayBlock, work.count == 1, case .write(let write) = work[0], !snapshots.isWriting {
             disk.addOrPerform(write)
         } else {
             disk.add(work)
