@@ -9,6 +9,12 @@ import Testing
         var job: JobID
     }
 
+    @Test func `a printed event shows its public fields`() {
+        let time = JobTimestamp(milliseconds: 0)
+        let event = JobEvent(position: 5, kind: .failed, time: time, board: "b", job: nil, name: "n", fence: 0, failure: "no ink")
+        #expect("\(event)".contains(#"fence: Optional(0), failure: Optional("no ink"), previous: nil"#))
+    }
+
     /// Also over claims that expire, jobs that are trashed by a timer, and jobs that are posted again once they are forgotten.
     @Test(arguments: [21, 22, 23] as [UInt64])
     func `each event names the one before it of its job, and the board knows the last one`(seed: UInt64) throws {

@@ -110,5 +110,14 @@ import Testing
         for (number, change) in changes.enumerated() {
             #expect(throws: BrokenInvariant.self, "change \(number)") { _ = try rebuild(change) }
         }
+        // With another priority, the job is in order although it has the position of the first one.
+        #expect(throws: BrokenInvariant("two jobs have position 1")) {
+            _ = try rebuild { jobs in
+                let old = jobs[2].job
+                jobs[2].job = Job(
+                    id: old.id, board: old.board, name: old.name, details: old.details, priority: .low, createdOn: old.createdOn,
+                    position: 1, lastModified: old.lastModified, rare: old.rare)
+            }
+        }
     }
 }

@@ -14,6 +14,30 @@ struct RoundTripTests {
         }
     }
 
+    /// The writer begins with 512 bytes.
+    @Test(arguments: 470...520)
+    func `fields and frames are whole wherever the writer grows`(filler: Int) throws {
+        let (start, long) = ([UInt8](repeating: 7, count: filler), [UInt8](repeating: 9, count: 5000))
+        var writer = ByteWriter()
+        let frame = writer.beginFrame()
+        writer.raw(start)
+        writer.varint(.max)
+        writer.u64(0x0102_0304_0506_0708)
+        writer.string("straddling")
+        writer.byteString(long)
+        writer.endFrame(frame)
+        try writer.bytes.withUnsafeBytes { bytes in
+            var reader = ByteReader(bytes)
+            #expect(try Int(reader.u32()) == bytes.count - 4)
+            #expect(try reader.raw(filler) == start)
+            #expect(try reader.varint() == .max)
+            #expect(try reader.u64() == 0x0102_0304_0506_0708)
+            #expect(try reader.string() == "straddling")
+            #expect(try reader.byteString() == long)
+            try reader.finish()
+        }
+    }
+
     @Test func `requests come back as they were`() throws {
         var dice = Dice(seed: 2)
         for _ in 0..<200 {

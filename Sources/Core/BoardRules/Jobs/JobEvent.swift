@@ -78,6 +78,19 @@ public struct JobEvent: Sendable, Equatable {
     }
 }
 
+extension JobEvent: CustomReflectable {
+    /// The public fields, which `print` and `dump` show in place of the stored ones.
+    public var customMirror: Mirror {
+        Mirror(
+            self,
+            children: [
+                "position": position, "kind": kind, "time": time, "board": board, "job": job as Any, "name": name as Any,
+                "flow": flow as Any, "owner": owner as Any, "fence": fence as Any, "failure": failure as Any,
+                "previous": previous as Any, "bulk": bulk as Any,
+            ], displayStyle: .struct)
+    }
+}
+
 extension JobEvent {
     /// Where a watch continues after this event.
     public var cursor: Cursor { Cursor(after: position) }
