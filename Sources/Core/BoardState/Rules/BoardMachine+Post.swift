@@ -45,7 +45,8 @@ extension BoardMachine {
         answers.reserveCapacity(jobs.count)
         for (step, job) in zip(steps, jobs) {
             if step.isNew {
-                answers.append(self.job(in: insert(job, on: boardForPost(name), events: &events)))
+                let slot = insert(job, on: boardForPost(name), events: &events)
+                answers.append(self.job(in: slot))
             } else {
                 answers.append(carryOut(step, job, on: name, answers, &events))
             }
