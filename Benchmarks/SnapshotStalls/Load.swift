@@ -1,5 +1,6 @@
 import Consensus
 import BoardRules
+import BoardState
 import NodeEngine
 
 /// A state with many jobs, and commands of all kinds that touch random parts of it.
@@ -18,10 +19,10 @@ struct Load {
     /// them.
     init(jobs: Int) {
         apply(
-            (0..<Self.sessions).map { _ in
+            (0..<Self.sessions).map { number in
                 SessionCommand(
                     session: 0, sequence: 0, acknowledgedBelow: 0,
-                    command: .openSession(SessionKey(high: 1, low: 1), ttlMilliseconds: 3_600_000))
+                    command: .openSession(SessionKey(high: 1, low: UInt64(number)), ttlMilliseconds: 3_600_000))
             })
         sequence = Array(repeating: 0, count: Self.sessions)
         known.reserveCapacity(jobs)
@@ -29,6 +30,7 @@ struct Load {
             apply((0..<min(100, jobs - start)).map { call(post(start + $0)) })
             if start % 300 == 0 { apply((0..<100).map { _ in call(next()) }) }
         }
+        precondition(state.machine.jobCount == jobs, "only \(state.machine.jobCount) of \(jobs) jobs were posted")
     }
 
     private mutating func call(_ command: Command) -> SessionCommand {
