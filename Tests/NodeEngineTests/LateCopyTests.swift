@@ -1,4 +1,5 @@
 import BoardState
+import Consensus
 import Testing
 import WireFormat
 
@@ -24,6 +25,23 @@ import WireFormat
         try node.turn([node.post()])
         #expect(node.engine.state.machine.claimableCount(board: "default") == 1)
         #expect(node.takeReplies().contains { $0.client == parked.client && $0.claimed == nil })
+    }
+
+    @Test func `a copy that would be refused gets the outcome of the earlier copy in flight`() throws {
+        var node = try LoneEngine()
+        try node.turn([node.post()])
+        node.diskIsStalled = true
+        let first = node.post()
+        try node.turn([first])
+        try node.turn([.headroom(.exhausted)])
+        let repeated = try Self.copy(of: first, &node, isRepeated: true)
+        try node.turn([repeated])
+        node.diskIsStalled = false
+        try node.turn([])
+        let replies = node.takeReplies()
+        let answer = try #require(replies.first { $0.client == first.client }?.response)
+        #expect(node.engine.state.machine.claimableCount(board: "default") == 2)
+        #expect(replies.filter { $0.client == repeated.client }.map(\.response) == [answer])
     }
 
     @Test func `a late copy does not open an owning session again`() throws {

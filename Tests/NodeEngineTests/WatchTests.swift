@@ -1,4 +1,7 @@
 import BoardRules
+import Consensus
+import DiskSimulation
+import NodeStorage
 import Testing
 import WireFormat
 
@@ -26,6 +29,25 @@ import WireFormat
         #expect(rest.map(\.position) == Array(UInt64(first + 1)...5000))
         try node.turn([node.post()])
         #expect(events(node.takeReplies(), watch.client).map(\.position) == [5001])
+    }
+
+    @Test func `a watch gets the events of an installed snapshot`() throws {
+        var (node, ahead) = (try LoneEngine(), try LoneEngine())
+        let watch = node.request(1, .watch(board: nil, after: nil))
+        try node.turn([watch])
+        for _ in 0..<3 { try ahead.turn([ahead.post()]) }
+        let last = try #require(ahead.engine.replica.log.summaries.first { $0.index == ahead.engine.state.index })
+        let service = SnapshotService(on: SimulatedDisk(), settings: ahead.engine.settings)
+        guard case .snapshotTaken(let snapshot?, _) = try service.write(ahead.engine.state, upTo: last) else {
+            throw JobboardError(.internal, "no snapshot was taken")
+        }
+        var engine = node.engine
+        engine.snapshots.fetchedState = ahead.engine.state
+        engine.install(snapshot)
+        engine.advanceWatches()
+        var seen: [JobEvent] = []
+        for case .reply(_, .events(let batch)) in engine.effects { seen += batch.events }
+        #expect(seen.map(\.position) == [1, 2, 3])
     }
 
     @Test func `a client that does not read falls behind and goes on from there`() throws {
