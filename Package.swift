@@ -177,7 +177,7 @@ package.targets += [
     tests("EventLogTests", ["Consensus", "DiskSimulation", "EventLog"]),
     tests("NodeStorageTests", node + ["DiskSimulation"]),
     tests("SimulationTests", node + ["DiskSimulation", "Simulation"]),
-    tests("FuzzTests", ["FuzzTargets"]),
+    tests("FuzzTests", node + ["DiskSimulation", "FuzzTargets"]),
     tests("TidyTests", exclude: ["Exceptions"]),
     tests(
         "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),

@@ -191,3 +191,22 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, reason: unauthorized, severity: warning}
             exp_annotations: {summary: "Cluster c keeps refusing connections or requests (unauthorized)."}
+  # One node that knows of a recent backup is enough.
+  - interval: 5m
+    input_series:
+      - {series: 'jobboard_last_backup_timestamp_seconds{cluster="c", node="1"}', values: "3600x400"}
+      - {series: 'jobboard_last_backup_timestamp_seconds{cluster="d", node="1"}', values: "0x400"}
+      - {series: 'jobboard_last_backup_timestamp_seconds{cluster="d", node="2"}', values: "3600x300 90000x99"}
+      - {series: 'jobboard_last_backup_timestamp_seconds{cluster="e", node="1"}', values: "0x400"}
+    alert_rule_test:
+      - {eval_time: 27h, alertname: JobboardBackupOld, exp_alerts: []}
+      - eval_time: 28h
+        alertname: JobboardBackupOld
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations: {summary: "The last backup of cluster c is 1d 3h 0m 0s old."}
+      - eval_time: 28h
+        alertname: JobboardNoBackup
+        exp_alerts:
+          - exp_labels: {cluster: e, severity: info}
+            exp_annotations: {summary: "Cluster e has never been backed up."}

@@ -74,6 +74,16 @@ groups:
         expr: jobboard_snapshots_unreadable > 0
         labels: {severity: critical}
         annotations: {summary: "Node {{ $labels.node }} can't read the snapshots that it writes, so its log grows until the disk is full."}
+      - alert: JobboardBackupOld
+        expr: time() - (max by (cluster) (jobboard_last_backup_timestamp_seconds) > 0) > 26 * 3600
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The last backup of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} old."}
+      - alert: JobboardNoBackup
+        expr: max by (cluster) (jobboard_last_backup_timestamp_seconds) == 0
+        for: 26h
+        labels: {severity: info}
+        annotations: {summary: "Cluster {{ $labels.cluster }} has never been backed up."}
       - alert: JobboardDatagramsLost
         expr: jobboard_peer_datagrams == 0 and jobboard_peer_reachable == 1
         for: 10m

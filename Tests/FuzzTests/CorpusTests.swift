@@ -38,6 +38,14 @@ import Testing
         #expect(try Corpus.holds(JournalMaker.sampleIndex, as: "index", of: "journal-index"))
     }
 
+    /// These are the golden bytes of format 1.
+    @Test func `the seeds of backups are what is written`() throws {
+        for target in ["backup", "backup-sealed"] {
+            #expect(try Corpus.holds(BackupMaker.withSnapshot, as: "snapshot", of: target))
+            #expect(try Corpus.holds(BackupMaker.logOnly, as: "log", of: target))
+        }
+    }
+
     @Test func `the seeds of snapshots are what is written`() throws {
         for target in ["snapshot", "snapshot-sealed"] { #expect(try Corpus.holds(SnapshotMaker.file, as: "file", of: target)) }
         for target in ["snapshot-state", "snapshot-state-sealed"] {

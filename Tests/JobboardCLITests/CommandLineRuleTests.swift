@@ -25,6 +25,7 @@ import Testing
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
         "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
+        "backup create", "backup inspect", "backup verify", "restore-backup",
     ]
 
     /// The options that say where and how, by the names of their variables.

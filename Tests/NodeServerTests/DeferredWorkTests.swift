@@ -33,10 +33,11 @@ import WireFormat
             send: { _, _ in }, noted: { _, _ in }, failed: { _ in })
         let snapshots = try SnapshotWorker(
             folder: folder, settings: settings, logger: logger, report: { _ in }, send: { _, _ in })
+        let backups = BackupServer(loop: loop, folder: folder, version: "", reserveBytes: 0, logger: logger, reply: { _, _ in })
         let node = EngineLoop(
             loop: loop, engine: recovery.engine,
-            storage: StorageWorkers(disk: disk, snapshots: snapshots, settings: settings), connections: connections,
-            logger: logger, openings: KnownOpenings(), ended: { _ in })
+            storage: StorageWorkers(disk: disk, snapshots: snapshots, backups: backups, settings: settings),
+            connections: connections, logger: logger, openings: KnownOpenings(), ended: { _ in })
         return (node, disk)
     }
 

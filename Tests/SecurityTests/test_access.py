@@ -211,6 +211,13 @@ def test_a_standalone_gateway_passes_its_callers_on(cluster):
     wait_for(lambda: cluster.ask("/v1/boards", cluster.admin, port=port).status == 503)
 
 
+def test_a_backup_needs_admin_and_is_logged_once(cluster):
+    cluster.known_token("onlooker", "--roles", "read,post,work")
+    assert "take backups" in cluster.run("backup", "jobs.backup", *cluster.acting("onlooker"), status=6)
+    cluster.run("backup", "jobs.backup", "--from", 2, *cluster.acting("admin"))
+    wait_for(lambda: cluster.log(2).count('action="take backups"') == 1)
+
+
 def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
     cluster.ask("/v1/boards/audited/set", cluster.admin, {"reset": True})
     wait_for(lambda: re.search("administrative request.*audited.*principal=admin", "".join(map(cluster.log, (1, 2, 3)))))

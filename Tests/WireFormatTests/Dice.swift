@@ -186,12 +186,17 @@ struct Dice: RandomNumberGenerator {
             board: text(), filter: filter(), limit: Int(small()),
             cursor: maybe { JobsQuery.Cursor(text: "a0.\($0.number())") })
         (query.isNewestFirst, query.shortID) = (coin(), maybe { $0.small() })
+        let steps: [BackupStep] = [
+            .start(id: next(), covering: number(), fromOldest: coin()), .read(id: next(), offset: number(), maxBytes: small()),
+            .close(id: next()), .stored,
+        ]
         let queries: [Query] = [
             .job(board: maybe { $0.text() }, jobID()), .owner(board: text(), jobID()), .jobs(query),
             .count(board: text(), state: maybe { $0.state() }), .boards(from: text(), limit: small()), .board(text()),
             .sessions(after: number(), limit: small()),
             .entities(board: maybe { $0.text() }, after: number(), limit: small()), .status, .digest, .caller,
             .history(HistoryQuery(board: text(), job: jobID(), from: maybe { $0.number() }, limit: small())),
+            .backup(steps[below(steps.count)]),
             .explain(board: text(), jobID()), .explainClaim(claimNext()), .bulkOperations,
             .bulkPreview(bulkRequest(), from: maybe { BulkPreview.Cursor(after: $0.number(), last: $0.number()) }),
         ]
@@ -239,6 +244,7 @@ struct Dice: RandomNumberGenerator {
             status.syncTimes.add(microseconds: number())
         }
         status.security = maybe { $0.security() }
+        if coin() { (status.generation, status.lastBackup) = (number(), number()) }
         return status
     }
 
@@ -255,7 +261,7 @@ struct Dice: RandomNumberGenerator {
         return outcomes.map { .outcome($0) } + [
             .replayed(outcomes[2 + below(5)]), .job(job()), .owner(maybe { $0.text() }), .jobs(page), .count(number()),
             .boards(boards()), .board(boardStatus()), .status(status()), .ready(coin()), .sessions(sessions()),
-            .entities(entities()), .caller(grant()),
+            .entities(entities()), .caller(grant()), .backup(Array(text().utf8)),
             .alive(
                 session: number(), milliseconds: small(), fences: [number()] + list { $0.number() },
                 jobs: [ClaimedJob(board: "b", id: JobID(high: next(), low: next()))]),

@@ -203,6 +203,9 @@ enum GoldenSamples {
             "heartbeat", .heartbeat(SessionToken(high: 0x0102, low: 0x0304)), "1400000014c8010000000000000001020000000000000304"),
         request("transfer leadership", .transferLeadership(term: 300, to: 2), "0800000046c8010001ac0202"),
         request("read caller", .read(.caller, fresh: false), "0500000050c8010000"),
+        request(
+            "read backup", .read(.backup(.start(id: 1, covering: 300, fromOldest: true)), fresh: false),
+            "110000005ac801000001010000000000000001ac02"),
         request("read sessions", .read(.sessions(after: 300, limit: 100), fresh: true), "0800000015c8010001ac0264"),
         request(
             "read entities", .read(.entities(board: "d", after: 300, limit: 100), fresh: true), "0b00000016c8010001010164ac0264"),
@@ -316,6 +319,7 @@ enum GoldenSamples {
         response(
             "caller", .caller(Grant(principal: "p", roles: [.read, .work], boards: ["b"], whoPrefix: "w")),
             "0c00000050c801070501700101620177"),
+        response("backup", .backup([7, 8]), "060000005ac801020708"),
         response("otherTerm", .otherTerm(300), "0500000012c801ac02"),
         response(
             "alive",

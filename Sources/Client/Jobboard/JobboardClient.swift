@@ -128,16 +128,25 @@ public final class JobboardClient: Sendable {
 
     /// Asks one particular node, whatever its role, over a connection of its own.
     func ask(node: String, _ work: Work, timeout: Duration?) async -> Reply {
+        do {
+            let client = try pinned(to: node)
+            let reply = await client.ask(work, timeout: timeout)
+            await client.shutdown()
+            return reply
+        } catch {
+            return .failed(error)
+        }
+    }
+
+    /// A new client that talks to one particular node, whatever its role. The caller must shut it down.
+    package func pinned(to node: String) throws(JobboardError) -> JobboardClient {
         guard let endpoint = Endpoint.parse(node) else {
-            return .failed(JobboardError(.invalidArgument, "'\(node)' is not a valid host:port address"))
+            throw JobboardError(.invalidArgument, "'\(node)' is not a valid host:port address")
         }
         var configuration = configuration
         configuration.endpoints = [endpoint]
         (configuration.followsLeader, configuration.learnsNodes) = (false, false)
-        let outbox = transport.startCalls(configuration, ConnectionFlag())
-        let reply = await outbox.ask(work, timeout: (timeout ?? configuration.timeouts.call).clampedNanoseconds)
-        await withCheckedContinuation { outbox.file(.close($0)) }
-        return reply
+        return JobboardClient(configuration, over: transport)
     }
 
     /// Starts a watch; `board` is nil for all boards.

@@ -65,6 +65,13 @@ package struct AppliedState: Sendable {
         return events
     }
 
+    /// Makes this the state of a new cluster after its entry `index`, without events; see `BoardMachine.beginGeneration`.
+    package mutating func beginGeneration(_ generation: UInt64, at index: LogIndex) {
+        machine.beginGeneration(generation)
+        history = EventHistory(capacity: 1, nextPosition: machine.lastPosition + 1)
+        self.index = index
+    }
+
     /// See `BoardMachine.takeReopened`.
     mutating func takeReopened() -> [String] { machine.takeReopened() }
 

@@ -78,6 +78,9 @@ package enum EngineEffect: Sendable {
     indirect case takeSnapshot(AppliedState, upTo: EntrySummary)
     /// Compute the digest of this state's boards, off the event loop; `digestComputed` answers.
     indirect case computeDigest(AppliedState)
+    /// Answer a client's request about a backup. `stored`: the last entry that is both committed and on this node's disk; nil
+    /// while a snapshot is being installed.
+    indirect case backup(ClientReference, BackupStep, stored: EntrySummary?)
     /// Work for the node's event journal, off the event loop. Only a state that has a journal asks for it.
     indirect case journal(JournalWork)
     /// Prepare to store the chunks that this table lists; `snapshotOpened` or `snapshotFailed` answers.

@@ -19,6 +19,10 @@ package struct PeerFacts: Sendable, Equatable {
     package var isCheck: Bool
     /// The key of the sender's datagrams to the receiver in this run. Sent only inside TLS.
     package var datagramKey: [UInt8]?
+    /// The restore that the sender's data comes from; 0 for none. It is part of `membership`, too.
+    package var generation: UInt64 = 0
+    /// The sender's log is empty, so it will adopt a later generation.
+    package var isEmpty = false
 
     package static let datagramKeyBytes = 32
 
@@ -52,6 +56,9 @@ package struct PeerFacts: Sendable, Equatable {
         /// The number and the `stamp` of an opening.
         case met = 6
         case datagramKey = 7
+        case generation = 8
+        /// Empty.
+        case emptyLog = 9
     }
 
     package var extensions: [GreetingExtension] {
@@ -84,6 +91,8 @@ package struct PeerFacts: Sendable, Equatable {
                 })
         }
         if let datagramKey { all.append(GreetingExtension(type: Kind.datagramKey.rawValue, value: datagramKey)) }
+        if generation != 0 { all.append(Self.made(.generation) { $0.u64(generation) }) }
+        if isEmpty { all.append(GreetingExtension(type: Kind.emptyLog.rawValue, value: [])) }
         return all
     }
 
@@ -113,6 +122,8 @@ package struct PeerFacts: Sendable, Equatable {
         }
         epoch = try Self.read(.epoch, of: extensions) { reader throws(WireError) in try reader.u64() }
         isCheck = extensions.contains { $0.type == Kind.check.rawValue }
+        isEmpty = extensions.contains { $0.type == Kind.emptyLog.rawValue }
+        generation = try Self.readIfThere(.generation, of: extensions) { reader throws(WireError) in try reader.u64() } ?? 0
         datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
             try reader.raw(Self.datagramKeyBytes)
         }

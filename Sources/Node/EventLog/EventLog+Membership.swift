@@ -1,6 +1,20 @@
 package import Consensus
 
 extension EventLog {
+    /// 0 unless the folder belongs to a cluster that was restored from a backup.
+    package var generation: UInt64 { record.superblock.membership?.generation ?? 0 }
+
+    /// Makes an empty log that of a node which has lost its data in a restored cluster. Durable on return. Then the log must be
+    /// closed and opened again. Throws `disk`.
+    package func adopt(generation: UInt64) throws(EventLogError) {
+        invariant(generation > self.generation, "generation \(generation) follows \(self.generation)")
+        record.superblock.membership?.generation = generation
+        // The peers' restored folders count their openings from the start, and would look like old copies.
+        record.superblock.met = MetOpenings()
+        (record.isMember, record.isClusterNew) = (false, false)
+        try declareLost()
+    }
+
     /// The owner and the membership in the folder's superblock; nil if the folder has no superblock. Throws `damaged` if both
     /// copies are corrupt.
     package static func owner(on disk: any Disk) throws(EventLogError) -> (LogIdentity, Membership?)? {
@@ -21,6 +35,12 @@ extension EventLog {
     /// The openings of the folder, which may be in use by a running node; nil if the superblock has none.
     package static func history(on disk: any Disk) -> OpeningHistory? {
         (try? SuperblockFile(on: disk))?.newest?.history
+    }
+
+    /// The folder's generation, and whether its log is empty, as far as the superblock tells.
+    package static func origin(on disk: any Disk) -> (generation: UInt64, isEmpty: Bool) {
+        let found = (try? SuperblockFile(on: disk))?.newest
+        return (found?.membership?.generation ?? 0, (found?.notes?.hardState.term ?? 0) == 0)
     }
 
     /// The membership in the folder's superblock; nil if the superblock is unreadable or has none.

@@ -50,7 +50,7 @@ extension EventLog {
     /// `lacking`: an opening of this folder that another node remembers and the folder does not. The folder is then an old copy:
     /// the end of its log and its hard state count as lost.
     /// `membership`: the members of the cluster in the node's configuration. The folder records them; if it has recorded others,
-    /// `wrongMembership` is thrown.
+    /// `wrongMembership` is thrown. A folder that has recorded its members keeps its generation.
     package static func open(
         on disk: any Disk, identity: LogIdentity, membership: Membership? = nil, options: EventLogOptions = EventLogOptions(),
         wasEmptied: Bool = false, begins: Bool = false, chance: UInt16 = 0, lacking: OpeningMark? = nil,
@@ -76,7 +76,7 @@ extension EventLog {
         }
         let log = EventLog(reading, on: disk, options: options)
         log.record.superblock.incarnation += 1
-        if let membership { log.record.superblock.membership = membership }
+        if log.record.superblock.membership == nil { log.record.superblock.membership = membership }
         if begins { (log.record.isMember, log.record.isClusterNew) = (true, false) }
         if let lacking { log.record.superblock.history?.yield(to: lacking) }
         log.record.superblock.history?.open(chance: chance)

@@ -64,7 +64,7 @@ extension EventLog {
     }
 
     /// Whether the log has neither entries nor votes.
-    var isEmpty: Bool { state.last.index == 0 && state.hardState == HardState(term: 0, vote: nil) }
+    package var isEmpty: Bool { state.last.index == 0 && state.hardState == HardState(term: 0, vote: nil) }
 
     /// Marks the end of the log and the hard state as lost, when other nodes know that this empty log had content. The mark is
     /// durable on return. Throws `disk`.

@@ -35,7 +35,7 @@ extension EventLog {
     }
 
     /// Reads the folder until two readings in a row report the same damage, or one reports none.
-    private static func settledReading(of disk: any Disk) throws(EventLogError) -> LogReading {
+    static func settledReading(of disk: any Disk) throws(EventLogError) -> LogReading {
         var seen: LogDamage?
         var tries = 0
         while true {

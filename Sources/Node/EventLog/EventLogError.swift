@@ -9,6 +9,8 @@ package struct EventLogError: Error, Sendable, Equatable, CustomStringConvertibl
         case newer
         /// The folder has a format that is too old for this version; nothing in it was changed.
         case older
+        /// A restore into the folder was interrupted; nothing in it was changed.
+        case unfinished
         /// Bytes that were acknowledged are unreadable, or files are missing.
         case damaged
         /// The block is in the log but can't be read. `EventLog.repair` may restore it.

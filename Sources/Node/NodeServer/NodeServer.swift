@@ -23,6 +23,7 @@ package final class NodeServer: Service {
     let context: PeerContext
     private let dataFolder: String
     private let emptyLog: EmptyLog
+    private let version: String
     let logger: Logger
     private let logs: LogQueue?
     private let others: OtherConnections
@@ -31,11 +32,12 @@ package final class NodeServer: Service {
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
     /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe
-    /// repeatedly. Throws if the node is not in the configuration, or is to rejoin a cluster without other nodes.
+    /// repeatedly. `version`: the program's, for backups. Throws if the node is not in the configuration, or is to rejoin a
+    /// cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
         security: NodeSecurity? = nil, logs: LogQueue? = nil, others: OtherConnections = .absent,
-        observer: (any EventObserver)? = nil, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
+        version: String = "", observer: (any EventObserver)? = nil, entered: @escaping @Sendable (NodePhase) -> Void = { _ in }
     ) throws(ConfigurationError) {
         let own = try configuration.node(node)
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
@@ -46,6 +48,7 @@ package final class NodeServer: Service {
         self.configuration = configuration
         self.own = own
         self.emptyLog = emptyLog
+        self.version = version
         self.logs = logs
         self.others = others
         self.observer = observer
@@ -92,7 +95,11 @@ package final class NodeServer: Service {
             try await group.shutdownGracefully()
             throw error
         }
-        let storage = StorageWorkers(disk: disk, snapshots: snapshots, journal: journal, settings: recovered.settings)
+        let backups = BackupServer(
+            loop: loop, folder: dataFolder, version: version, reserveBytes: 4 * configuration.segmentBytes, logger: logger,
+            reply: { relay.reply($1, to: $0) })
+        let storage = StorageWorkers(
+            disk: disk, snapshots: snapshots, journal: journal, backups: backups, settings: recovered.settings)
         let node = EngineLoop(
             loop: loop, engine: recovered.takeEngine(), storage: storage,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
@@ -176,10 +183,11 @@ package final class NodeServer: Service {
                 // The next attempt closes the files of this one.
                 disk = nil
             case .whole(let recovery):
-                context.openings.opened(recovery.log.history, met: recovery.log.metOpenings)
+                context.openings.opened(
+                    recovery.log.history, met: recovery.log.metOpenings, origin: (recovery.log.generation, false))
                 return RecoveredNode(recovery, repairs)
             case .damaged(let repair):
-                context.openings.opened(repair.openings.own, met: repair.openings.met)
+                context.openings.opened(repair.openings.own, met: repair.openings.met, origin: repair.origin)
                 guard try await carryOut(repair, descriptors) else { return nil }
                 logger.info("\(repair.state.outcome)")
                 if repair.state.isBeginning { emptyLog = .beginning }
@@ -199,7 +207,7 @@ package final class NodeServer: Service {
             repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
             logger: logger,
-            logs: logs, openings: context.openings)
+            logs: logs, context: context)
         let result: Result<Void, any Error>
         do {
             try await listenForClients(node, group)

@@ -38,6 +38,17 @@ package final class FolderRepair {
     /// Called when a peer has recorded this opening of the folder and the folder does not know it.
     package func lacks(_ opening: OpeningMark) { state.lacking = opening }
 
+    /// The generation of the folder, and whether its log is empty.
+    package var origin: (generation: UInt64, isEmpty: Bool) { (log.generation, log.isEmpty) }
+
+    /// Called when a peer belongs to this generation. An empty log adopts a later one. That is safe whatever the other peers
+    /// have, since a node that has lost its log waits until each of them answers in the same generation. Throws disk errors.
+    package func heard(ofGeneration generation: UInt64) throws {
+        guard log.isEmpty, generation > log.generation else { return }
+        try log.adopt(generation: generation)
+        state.adoptedGeneration = generation
+    }
+
     /// Records the current opening of a peer's folder. Throws disk errors.
     package func meet(_ peer: NodeID, _ opening: OpeningMark) throws { try log.meet(peer.rawValue, opening) }
 

@@ -70,6 +70,8 @@ package struct NodeRepair: Sendable {
     /// An opening of the folder that a peer has recorded and the folder does not know. The log must then be opened again, as an
     /// old copy.
     package var lacking: OpeningMark?
+    /// The empty folder has become part of a restored cluster. The log must be opened again.
+    var adoptedGeneration: UInt64?
     /// No peer has a snapshot of the log's compacted beginning, so the log now begins with the first entry. It must be opened
     /// again.
     var isRebased = false
@@ -105,13 +107,15 @@ package struct NodeRepair: Sendable {
     /// Nothing is missing any more, or more is known about what is missing. The log must then be closed, and the folder opened
     /// again.
     package var isDone: Bool {
-        if lacking != nil { return true }
+        if lacking != nil || adoptedGeneration != nil { return true }
         guard !isUnexplained else { return isBeginning }
         return adoptedEnd != nil || isRebased || ((log.missing == nil || isCovered) && !lacksState && !isLost)
     }
 
     /// The cluster is new, and no node is left that could take this for a loss.
-    package var isBeginning: Bool { lacking == nil && isClusterNew && logEnd.peers.peersToLearnOfBeginning.isEmpty }
+    package var isBeginning: Bool {
+        lacking == nil && adoptedGeneration == nil && isClusterNew && logEnd.peers.peersToLearnOfBeginning.isEmpty
+    }
 
     /// The log end that follows from the peers' answers, while it is being written.
     package var adoptingEnd: EntrySummary? { logEnd.adopting }
@@ -133,6 +137,7 @@ package struct NodeRepair: Sendable {
 
     /// The result of the repair, once `isDone`.
     package var outcome: String {
+        if adoptedGeneration != nil { return "the cluster was restored from a backup: adopting its generation" }
         if lacking != nil {
             return (isUnexplained ? "this node has lost its log" : "its data folder is an old copy")
                 + ": a peer has seen a newer state"
@@ -159,8 +164,8 @@ package struct NodeRepair: Sendable {
     package var wayOut: String? {
         guard isLost, !isUnexplained, logEnd.peers.isHopeless else { return nil }
         return
-            "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, and restore "
-            + "every data folder from a backup taken while all nodes were stopped"
+            "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, and run "
+            + "'jobboard restore-backup' for every node"
     }
 
     /// The progress of the repair, as `status` shows it.

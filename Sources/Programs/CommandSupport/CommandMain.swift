@@ -26,7 +26,8 @@ package enum CommandMain<Root: AsyncParsableCommand> {
     private static func runCommand() async -> Never {
         do {
             try SystemText.check(SystemText.arguments)
-            var command = try await parse(NegativeValues.tied(Array(CommandLine.arguments.dropFirst())))
+            let typed = NegativeValues.tied(Array(CommandLine.arguments.dropFirst()))
+            var command = try await parse(CommandWords.completed(typed, of: Root.self))
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {

@@ -45,6 +45,7 @@ struct RootCommand: AsyncParsableCommand {
                     ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
                     LogCommand.self, BenchCommand.self,
                 ]),
+            CommandGroup(name: "Backups", subcommands: [BackupCommand.self, RestoreBackupCommand.self]),
             CommandGroup(name: "Security", subcommands: [CertsCommand.self, TokensCommand.self, SecretCommand.self]),
             CommandGroup(name: "Shell", subcommands: [CompletionCommand.self]),
         ])

@@ -7,6 +7,7 @@ extension FuzzTarget {
         segments, segmentsSealed,
         superblock, superblockSealed, patches,
         snapshot, snapshotSealed, state, stateSealed,
+        backup, backupSealed,
         journal, journalSealed, journalIndex,
         json, jobJSON, texts, history, config,
     ]

@@ -64,7 +64,7 @@ package enum SnapshotMaker {
         SessionCommand(session: 1, sequence: sequence, acknowledgedBelow: 1, command: command)
     }
 
-    private static let blocks: [[SessionCommand]] = {
+    static let blocks: [[SessionCommand]] = {
         var full = NewJob(id: id(1), name: "full", details: Array("{\"a\":[1,2]}".utf8), priority: .high)
         full.book = JobBook(uuid: id(2), name: "book")
         full.key = "key"

@@ -53,8 +53,10 @@ extension TestWorld {
         case .computeDigest(let state): step(node, [.digestComputed(state.index, state.machine.fingerprint())])
         case .notice: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
-        case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet:
-            preconditionFailure("\(effect) of a node that takes no snapshots, keeps no journal and has no corrupt blocks")
+        case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
+            .backup:
+            preconditionFailure(
+                "\(effect) of a node that takes no snapshots or backups, keeps no journal and has no corrupt blocks")
         }
     }
 

@@ -75,6 +75,9 @@ extension Engine {
         guard reads.finish(read) else { return }
         switch read.kind {
         case .query(.digest): askForDigest(read.client)
+        case .query(.backup(let step)):
+            if case .read(_, _, let bytes) = step { turn.bytes -= min(Int(bytes), BackupStep.maxPieceBytes) }
+            effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
         case .query(.history(let query)): startHistory(query, read.client)
         case .query(let query):
@@ -160,7 +163,7 @@ extension Engine {
             return .status(status)
         // A node with an access file answers this before the engine sees it.
         case .caller: return .caller(.unrestricted)
-        case .digest, .history:
+        case .digest, .history, .backup:
             fatalError("\(query) is answered elsewhere")
         }
     }
@@ -226,7 +229,7 @@ extension Read.Kind {
     fileprivate var mayBeLong: Bool {
         switch self {
         case .query(.job), .query(.jobs), .query(.boards), .query(.board), .query(.sessions), .query(.entities),
-            .query(.explainClaim), .query(.history), .query(.bulkOperations), .query(.bulkPreview):
+            .query(.explainClaim), .query(.history), .query(.bulkOperations), .query(.bulkPreview), .query(.backup):
             true
         case .settled(let outcome): outcome.answerBytes > 4096
         case .repeated, .again, .park(.end, _): true
@@ -254,6 +257,7 @@ extension Response {
         case .history(let page): page.events.reduce(64) { $0 + $1.byteCount }
         case .bulkOperations(let operations, _): operations.reduce(64) { $0 + $1.cost }
         case .bulkPreview(let preview): preview.sample.reduce(64) { $0 + $1.answerBytes }
+        case .backup(let piece): 64 + piece.count
         case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }
         case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest, .caller: 256
         }

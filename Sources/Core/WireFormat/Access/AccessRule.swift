@@ -55,6 +55,7 @@ extension Query {
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
         case .bulkOperations: AccessRule("list bulk operations", .read, .cluster)
+        case .backup: AccessRule("take backups", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }
     }

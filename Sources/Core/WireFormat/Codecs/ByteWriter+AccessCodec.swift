@@ -14,9 +14,7 @@ extension ByteWriter {
         if let prefix = grant.whoPrefix { string(prefix) }
     }
 
-    /// Follows the fields of 0.1.0, whose clients skip it.
     mutating func security(_ status: SecurityStatus) {
-        u8(1)
         bool(status.isStale)
         let numbers = [status.certificateEnd, status.authorityEnd, status.accessDigest, status.plainClients, status.plainPeers]
         for number in numbers + SecurityStatus.Refusal.allCases.map({ status.refusals[$0] ?? 0 }) { varint(number) }
@@ -44,8 +42,7 @@ extension ByteReader {
         return grant
     }
 
-    mutating func security() throws(WireError) -> SecurityStatus? {
-        guard remaining > 0, try u8() == 1 else { return nil }
+    mutating func security() throws(WireError) -> SecurityStatus {
         var status = SecurityStatus()
         status.isStale = try bool()
         (status.certificateEnd, status.authorityEnd, status.accessDigest) = (try varint(), try varint(), try varint())

@@ -106,7 +106,12 @@ extension ByteWriter {
         if status.leaderChanges != LeaderChanges() { leaderChanges(status.leaderChanges) }
         if status.commitTimes != TimeHistogram() { histogram(status.commitTimes) }
         if status.syncTimes != TimeHistogram() { histogram(status.syncTimes) }
+        // Clients of 0.1.0 skip the rest.
+        let hasBackups = status.generation != 0 || status.lastBackup != 0
+        let later = flag(status.security != nil, 0) | flag(hasBackups, 1)
+        if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
+        if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -220,7 +225,10 @@ extension ByteReader {
         if flags.has(8) { status.leaderChanges = try leaderChanges() }
         if flags.has(9) { status.commitTimes = try histogram() }
         if flags.has(10) { status.syncTimes = try histogram() }
-        status.security = try security()
+        // The fields of unknown flags come last, and are skipped.
+        let later = remaining > 0 ? try varint() : 0
+        if later.has(0) { status.security = try security() }
+        if later.has(1) { (status.generation, status.lastBackup) = (try varint(), try varint()) }
         return status
     }
 

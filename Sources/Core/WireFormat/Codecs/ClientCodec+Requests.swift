@@ -26,6 +26,7 @@ extension ClientCodec {
         case bulkPreview = 61
         case transferLeadership = 70
         case caller = 80
+        case backup = 90
     }
 
     /// Appends a request's whole frame.
@@ -143,6 +144,7 @@ extension ClientCodec {
         case .read(.status, _): .status
         case .read(.digest, _): .digest
         case .read(.caller, _): .caller
+        case .read(.backup, _): .backup
         case .waitForClaimable: .waitForClaimable
         case .waitForEnd: .waitForEnd
         case .watch: .watch
@@ -166,7 +168,7 @@ extension ClientCodec {
                 term: try reader.varint(), isRepeated: flags.has(0), waitMilliseconds: try reader.varint32())
             return .write(try CommandCodec.decodeOne(&reader), sending)
         case .job, .owner, .jobs, .count, .boards, .board, .sessions, .entities, .history, .explain, .explainClaim, .status,
-            .digest, .bulkOperations, .bulkPreview, .caller:
+            .digest, .bulkOperations, .bulkPreview, .caller, .backup:
             let fresh = try reader.bool()
             return .read(try decodeQuery(tag, &reader), fresh: fresh)
         case .waitForClaimable:
@@ -226,6 +228,7 @@ extension ClientCodec {
             writer.varint(UInt64(limit))
         case .history(let query): writer.history(query)
         case .bulkPreview(let want, let cursor): writer.bulkPreview(want, from: cursor)
+        case .backup(let step): writer.backupStep(step)
         case .status, .digest, .bulkOperations, .caller:
             break
         }
@@ -262,6 +265,7 @@ extension ClientCodec {
             return .history(try reader.historyQuery())
         case .bulkOperations: return .bulkOperations
         case .caller: return .caller
+        case .backup: return .backup(try reader.backupStep())
         case .bulkPreview: return try reader.bulkPreviewQuery()
         case .status:
             return .status

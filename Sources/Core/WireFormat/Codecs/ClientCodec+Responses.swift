@@ -34,6 +34,7 @@ extension ClientCodec {
         case bulkOperations = 61
         case bulkPreview = 62
         case caller = 80
+        case backup = 90
     }
 
     /// Appends a response's whole frame.
@@ -77,6 +78,7 @@ extension ClientCodec {
             writer.varint(index)
             writer.u64(digest)
         case .caller(let grant): writer.grant(grant)
+        case .backup(let piece): writer.byteString(piece)
         case .ready(let ready): writer.bool(ready)
         case .watching(let cursor): writer.string(cursor.text)
         case .events(let batch): writer.events(batch)
@@ -129,6 +131,7 @@ extension ClientCodec {
         case .status: .status
         case .digest: .digest
         case .caller: .caller
+        case .backup: .backup
         case .ready: .ready
         case .watching: .watching
         case .events: .events
@@ -168,6 +171,7 @@ extension ClientCodec {
         case .status: return .status(try reader.status())
         case .digest: return .digest(index: try reader.varint(), try reader.u64())
         case .caller: return .caller(try reader.grant())
+        case .backup: return .backup(try reader.byteString())
         case .ready: return .ready(try reader.bool())
         case .watching: return .watching(after: JobEvent.Cursor(text: try reader.string()))
         case .events: return .events(try reader.events())

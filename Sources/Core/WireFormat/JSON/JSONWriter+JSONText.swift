@@ -119,6 +119,11 @@ extension JSONWriter {
             key("security")
             write(security)
         }
+        if status.generation != 0 { field("generation", status.generation) }
+        if status.lastBackup != 0 {
+            key("last_backup")
+            time(JobTimestamp(milliseconds: Int64(min(status.lastBackup, 1 << 40)) * 1000))
+        }
         endObject()
     }
 

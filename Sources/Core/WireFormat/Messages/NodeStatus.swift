@@ -84,6 +84,10 @@ package struct NodeStatus: Sendable, Equatable {
     package var syncTimes = TimeHistogram()
     /// Nil if the node has no TLS.
     package var security: SecurityStatus?
+    /// 0 unless the cluster was restored from a backup.
+    package var generation: UInt64 = 0
+    /// When this node was last told that a backup was stored, in Unix seconds; 0 for never.
+    package var lastBackup: UInt64 = 0
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

@@ -82,6 +82,7 @@ package enum Query: Sendable, Equatable {
     case digest
     /// Who the caller is to this node. Answered with `.caller`.
     case caller
+    case backup(BackupStep)
 }
 
 /// A node's response to a client.
@@ -111,6 +112,8 @@ package enum Response: Sendable, Equatable {
     /// Equal on all nodes that have applied the same entries.
     case digest(index: LogIndex, UInt64)
     indirect case caller(Grant)
+    /// The next piece of a backup; empty if it is not ready yet.
+    case backup([UInt8])
     case ready(Bool)
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)

@@ -35,6 +35,9 @@ struct ClusterChecker {
         record = ClientRecord(clients: clients)
     }
 
+    /// The committed entries, from the first one on.
+    var committedEntries: [Entry] { committed.compactMap { entries[$0] } }
+
     /// Called after each step of a node; `before` is its state before that step.
     mutating func check(
         _ engine: Engine, before: (term: Term, commit: LogIndex, leads: Bool), _ coverage: inout Coverage

@@ -123,6 +123,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case journalReads = "journal_reads"
     case workDeferred = "work_deferred"
     case requestsShed = "requests_shed"
+    case backupsTaken = "backups_taken"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

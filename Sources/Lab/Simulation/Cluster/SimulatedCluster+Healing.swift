@@ -1,5 +1,6 @@
 import Consensus
 import BoardState
+import DiskSimulation
 import NodeEngine
 import NodeStorage
 
@@ -19,6 +20,7 @@ extension SimulatedCluster {
     /// Ends all faults. Within bounded time there must be a leader, the logs must be equal, and clients must be able to consume
     /// every acknowledged job.
     mutating func heal() throws {
+        try checkBackup()
         phase = .healing
         let healedAt = time
         network.endCuts()
@@ -53,6 +55,17 @@ extension SimulatedCluster {
         try checkSharedCorruption()
         try checker.checkEnd(nodes.map { $0.engine! }, posted: checker.record.postedJobs)
         try checkHistory()
+    }
+
+    /// Works on a copy of one folder, with random numbers of its own, so the run is not affected.
+    private mutating func checkBackup() throws {
+        var check = BackupCheck(
+            settings: setup.settings, committed: checker.committedEntries,
+            lastPosition: checker.reference.state.machine.lastPosition,
+            random: SplitMix64(seed: ~report.seed))
+        let folder = nodes[Int(report.seed % UInt64(nodes.count))].disk.copy()
+        folder.crash(using: &check.random)
+        if try check.run(on: folder) { report.coverage.add(.backupsTaken) }
     }
 
     /// Frames that were to wait until a paused node resumes must not delay those sent from now on.

@@ -185,6 +185,7 @@ extension SimulatedCluster {
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
+        case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): perform(work, at: node)
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)
         case .storeChunk(let snapshot, let number, let bytes): plan(.put(snapshot, number: number, bytes), at: node)

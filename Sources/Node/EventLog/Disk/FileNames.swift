@@ -10,6 +10,11 @@ enum FileNames {
     static let newSnapshot = "snapshot.new"
     /// The same for a snapshot that was fetched from a peer.
     static let fetchedSnapshot = "snapshot.fetched"
+    /// Exists while a restore writes the folder.
+    static let restoring = "restoring"
+    /// The time of the last backup, and its name while it is written.
+    static let lastBackup = "last-backup"
+    static let newLastBackup = "last-backup.new"
     private static let digits = 8
 
     static func segment(_ number: UInt64) -> String { "segment-" + padded(number) }

@@ -51,7 +51,7 @@ struct LogReading {
 
     /// Throws `wrongMembership` if the folder belongs to a cluster of other nodes.
     func check(_ membership: Membership?) throws(EventLogError) {
-        guard let membership, let noted = superblock.newest?.membership, noted != membership else { return }
+        guard let membership, let noted = superblock.newest?.membership, noted.members != membership.members else { return }
         throw EventLogError(
             .wrongMembership,
             "it belongs to a cluster of \(noted.words), but this node's cluster file lists \(membership.words)")

@@ -20,16 +20,17 @@ package struct Membership: Sendable, Equatable {
     /// The number of members that fit in the superblock.
     package static let maxMembers = 64
 
-    /// This version allows only one value for each of the next three.
+    /// This version allows only one value for each of the next two.
     package var shard: UInt32 { 0 }
     /// The number of the configuration; 0 is the one in the cluster file.
     package var configuration: UInt64 { 0 }
-    /// Increases when a cluster is restored from a backup.
-    package var generation: UInt64 { 0 }
+    /// 0 unless the cluster was restored from a backup; see `Generation`. Cluster files don't have it.
+    package var generation: UInt64
     /// In ascending order of id, without duplicates, never empty.
     package let members: [Member]
 
-    package init(voters: some Sequence<UInt64>) {
+    package init(voters: some Sequence<UInt64>, generation: UInt64 = 0) {
+        self.generation = generation
         let ids = Set(voters).sorted()
         invariant(!ids.isEmpty && ids.count <= Self.maxMembers, "\(ids.count) members")
         members = ids.map { Member(id: $0) }
@@ -83,6 +84,7 @@ extension Membership {
     init?(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
         let count: UInt64 = bytes.integer(at: offset + 32)
         guard (1...UInt64(Self.maxMembers)).contains(count) else { return nil }
-        self.init(voters: (0..<Int(count)).map { bytes.integer(at: offset + 40 + $0 * 16) })
+        self.init(
+            voters: (0..<Int(count)).map { bytes.integer(at: offset + 40 + $0 * 16) }, generation: bytes.integer(at: offset + 16))
     }
 }

@@ -88,6 +88,9 @@ package enum ClusterMetrics {
         .gauge("snapshots_unreadable", "Consecutive snapshots that the node could not read back; its log keeps growing.") {
             $0.repair.unreadableSnapshots
         },
+        .gauge("last_backup_timestamp_seconds", "When the last backup was stored, in seconds since 1970; 0 for never.") {
+            $0.lastBackup
+        },
         .counter("log_scrubbed_bytes_total", "Bytes of the log that the scrubber has read to find corrupt blocks.") {
             $0.repair.scrubbedBytes
         },

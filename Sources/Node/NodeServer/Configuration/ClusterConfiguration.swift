@@ -1,7 +1,7 @@
 import Consensus
 import EventLog
 package import Logging
-import NodeEngine
+package import NodeEngine
 import Primitives
 
 /// The contents of a cluster file. `Docs/Configuration.md` describes its keys.
@@ -106,7 +106,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
         return JournalOptions(maxBytes: journalBytes, maxAge: journalDays * 86_400_000, freeBytes: 4 * segmentBytes)
     }
 
-    func engineSettings() -> EngineSettings {
+    package func engineSettings() -> EngineSettings {
         var settings = EngineSettings(
             cluster: cluster,
             clientAddresses: Dictionary(uniqueKeysWithValues: nodes.map { (NodeID($0.id), $0.clientAddress) }))

@@ -58,16 +58,18 @@ package struct FileCheck: Sendable {
     /// Checks the data folder, which may be that of a running node.
     package func folder(_ path: String) -> Finding {
         let identity = LogIdentity(cluster: configuration.cluster, node: own.id)
+        context.openings.opened(nil, met: [:], origin: (0, isEmpty: true))
         do {
             let disk = try PosixDisk(path: path, access: .reader)
-            if let history = EventLog.history(on: disk) { context.openings.opened(history, met: [:]) }
+            try RestoreMarker.refuse(on: disk)
+            context.openings.opened(EventLog.history(on: disk), met: [:], origin: EventLog.origin(on: disk))
             switch try EventLog.owner(on: disk) {
             case nil: return Finding(verdict: .unknown, line: "data folder \(path): has no log yet")
             case (let owner, let membership)?:
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
                 }
-                guard let membership, membership != context.membership else {
+                guard let membership, membership.members != context.membership.members else {
                     return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)")
                 }
                 return Finding(

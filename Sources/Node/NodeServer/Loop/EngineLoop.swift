@@ -93,6 +93,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         if count % 20 == 0 {
             storage.disk.addChecks()
             storage.journal?.flush()
+            storage.tendBackups()
         }
         if count % 100 == 0 {
             storage.snapshots.scrub()
@@ -192,6 +193,13 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         receive(.connectionClosed(connection))
     }
 
+    /// Answers a client at once, outside of turns.
+    func reply(_ response: Response, to client: ClientReference) {
+        guard !phase.contains(.isStopped) else { return }
+        clients.reply(client, response)
+        clients.flush()
+    }
+
     var hello: ClientHello {
         ClientHello(
             cluster: turns.engine.settings.cluster, node: turns.engine.replica.id.rawValue, leader: turns.engine.leaderAddress,
@@ -286,7 +294,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             case .transfer(let peer, let transfer): peers.send(transfer, to: peer)
             case .notice(let notice): NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .meet:
+                .repair, .combine, .release, .meet, .backup:
                 storage.carryOut(effects[offset])
             case .halt: fatalError("handled above")
             }
@@ -318,8 +326,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings
         if !peers.links.isEmpty { status.budgets.append(PeerLink.reading(peers.links.values, connections.budgets)) }
-        status.budgets += storage.disk.queues.readings
-        if let journal = storage.journal { status.budgets += journal.readings }
+        storage.complete(&status)
         if let logs { status.budgets.append(logs.reading) }
         return status
     }

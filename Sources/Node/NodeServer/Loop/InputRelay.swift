@@ -31,6 +31,10 @@ final class InputRelay: @unchecked Sendable {
         loop.execute { self.node?.send(transfer, to: peer) }
     }
 
+    func reply(_ response: Response, to client: ClientReference) {
+        loop.execute { self.node?.reply(response, to: client) }
+    }
+
     func noted(_ peer: NodeID, _ opening: OpeningMark) {
         loop.execute { self.node?.noted(peer, opening) }
     }

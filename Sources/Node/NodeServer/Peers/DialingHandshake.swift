@@ -21,6 +21,7 @@ struct DialingHandshake {
 
     private let context: PeerContext
     private let peer: NodeID
+    private let isCheck: Bool
     /// The hello: the first frame to send.
     let greeting: [UInt8]
     private var state = State.greeted
@@ -29,6 +30,7 @@ struct DialingHandshake {
     init(context: PeerContext, peer: NodeID, nonce: [UInt8], isCheck: Bool = false) {
         self.context = context
         self.peer = peer
+        self.isCheck = isCheck
         var facts = context.facts(for: peer)
         facts.isCheck = isCheck
         greeting = PeerCodec.encode(
@@ -53,7 +55,7 @@ struct DialingHandshake {
                 throw WireError("its cluster secret differs, or its handshake was altered in transit")
             }
             state = .done
-            if let refusal = context.refusal(of: peer, facts) { throw WireError(refusal) }
+            if let refusal = context.refusal(of: peer, facts, isCheck: isCheck) { throw WireError(refusal) }
             return .proved(StreamKeys(context.secret, own: .dialer, greetings), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")

@@ -12,14 +12,18 @@ final class KnownOpenings: Sendable {
         /// Nil before the folder is open.
         var own: OpeningHistory?
         var met: [NodeID: OpeningMark] = [:]
+        var origin: (generation: UInt64, isEmpty: Bool) = (0, false)
     }
 
     private let state = Mutex(State())
 
+    /// The generation of this node's folder, and whether it may still adopt a later one.
+    var origin: (generation: UInt64, isEmpty: Bool) { state.withLock { $0.origin } }
+
     /// The folder was opened, or opened again.
-    func opened(_ own: OpeningHistory, met: [UInt64: OpeningMark]) {
+    func opened(_ own: OpeningHistory?, met: [UInt64: OpeningMark], origin: (generation: UInt64, isEmpty: Bool) = (0, false)) {
         let met = Dictionary(uniqueKeysWithValues: met.map { (NodeID($0), $1) })
-        state.withLock { $0 = State(own: own, met: met) }
+        state.withLock { $0 = State(own: own, met: met, origin: origin) }
     }
 
     /// This node's folder has grown older, durably.

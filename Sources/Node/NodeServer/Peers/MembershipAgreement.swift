@@ -7,10 +7,17 @@ import WireFormat
 /// wrong.
 final class MembershipAgreement: Sendable {
     private let agreeing = Mutex<Set<NodeID>>([])
+    private let latest = Atomic<UInt64>(0)
+
+    /// The latest generation of a peer that was refused for its generation; 0 for none.
+    var otherGeneration: UInt64 { latest.load(ordering: .relaxed) }
 
     /// Why a peer is refused, in one line; nil if its membership is the same. If a majority of the listed nodes has this node's
     /// membership, the line says that the peer's file is the wrong one. `own` is this node.
     func refusal(of peer: NodeID, _ theirs: PeerFacts, own: NodeID, _ ours: PeerFacts) -> String? {
+        if theirs.generation != ours.generation, theirs.members == ours.members, ours.members.contains(peer.rawValue) {
+            return refusal(of: peer, theirs, ofOtherGeneration: ours)
+        }
         guard theirs.membership != ours.membership || !ours.members.contains(peer.rawValue) else {
             _ = agreeing.withLock { $0.insert(peer) }
             return nil
@@ -24,6 +31,18 @@ final class MembershipAgreement: Sendable {
             return "the cluster files of node \(peer) and this node (\(own)) differ: \(lists); use the same file on all nodes"
         }
         return "the cluster file of node \(peer) differs from the majority's: \(lists); copy the majority's file to node \(peer)"
+    }
+
+    private func refusal(of peer: NodeID, _ theirs: PeerFacts, ofOtherGeneration ours: PeerFacts) -> String? {
+        let isNewer = theirs.generation > ours.generation
+        let (older, newer) = isNewer ? (ours, theirs) : (theirs, ours)
+        let (old, new) = isNewer ? ("this node", "node \(peer)") : ("node \(peer)", "this node")
+        if !theirs.isCheck { _ = latest.max(theirs.generation, ordering: .relaxed) }
+        guard !older.isEmpty else {
+            return older.isCheck ? nil : "\(old) has an empty data folder, and reconnects in generation \(newer.generation)"
+        }
+        return "\(new) was restored from a backup (generation \(newer.generation)), but \(old) has older data (generation "
+            + "\(older.generation)); restore the backup there too, or start it with an empty data folder"
     }
 
     private static func words(_ members: [UInt64]) -> String {

@@ -63,9 +63,12 @@ struct PeerContext: Sendable {
 
     /// What this node's hello tells every peer.
     var facts: PeerFacts {
-        PeerFacts(
-            membership: membership.digest(cluster: BlockCodec.clusterTag(cluster)), members: membership.members.map(\.id),
-            epoch: epoch)
+        let origin = openings.origin
+        let members = membership.members.map(\.id)
+        let digest = Membership(voters: members, generation: origin.generation).digest(cluster: BlockCodec.clusterTag(cluster))
+        var facts = PeerFacts(membership: digest, members: members, epoch: epoch)
+        (facts.generation, facts.isEmpty) = origin
+        return facts
     }
 
     /// What this node's hello tells this peer.
@@ -76,8 +79,10 @@ struct PeerContext: Sendable {
     }
 
     /// Why a peer that has proved its identity is refused: it has another membership. Nil if it has the same.
-    func refusal(of peer: NodeID, _ theirs: PeerFacts) -> String? {
-        agreement.refusal(of: peer, theirs, own: own, facts)
+    func refusal(of peer: NodeID, _ theirs: PeerFacts, isCheck: Bool = false) -> String? {
+        var ours = facts
+        ours.isCheck = isCheck
+        return agreement.refusal(of: peer, theirs, own: own, ours)
     }
 
     /// How long a handshake may take.

@@ -28,6 +28,7 @@ enum NodeOpening {
         lacking: OpeningMark?, logger: Logger
     ) throws(NodeError) -> NodeRecovery.Found? {
         do {
+            try RestoreMarker.refuse(on: disk)
             let journal = try configuration.journalOptions.map {
                 try JournalService(
                     on: try PosixDisk(path: folder, access: .journal), cluster: configuration.cluster, options: $0)

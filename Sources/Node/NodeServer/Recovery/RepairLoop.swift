@@ -26,7 +26,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     /// Messages of peers that wait for the disk.
     private let messages: BudgetMeter
     private let logs: LogQueue?
-    private let openings: KnownOpenings
+    private let context: PeerContext
     private let done: EventLoopPromise<Void>
     private var isOver = false
     private(set) var links: [NodeID: PeerLink] = [:]
@@ -42,11 +42,11 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
     init(
         loop: any EventLoop, own: NodeID, cluster: String, members: [ClusterConfiguration.Node], repair: FolderRepair,
         connections: ConnectionRegistry, logger: Logger,
-        logs: LogQueue? = nil, openings: KnownOpenings
+        logs: LogQueue? = nil, context: PeerContext
     ) {
         self.loop = loop
         self.logs = logs
-        self.openings = openings
+        self.context = context
         self.connections = connections
         hello = ClientHello(cluster: cluster, node: own.rawValue, leader: nil, members: members.map(\.clientAddress))
         latest = NodeStatus(cluster: cluster, node: own.rawValue, role: .repairing, term: 0)
@@ -54,6 +54,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
             NodeStatus.Member(node: $0.id, clientAddress: $0.clientAddress, reachable: true, datagrams: true, durable: 0)
         }
         (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
+        latest.generation = repair.origin.generation
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)
         self.logger = logger
@@ -80,6 +81,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         ticks?.count += 1
         ticks?.report(.repairing(waitsFor: latest.repair.waitsFor))
         if let ticks, ticks.count % 20 == 0 { connections.sweep() }
+        let (origin, heard) = (context.openings.origin, context.agreement.otherGeneration)
+        if origin.isEmpty, heard > origin.generation { advance { repair, _ in try repair.heard(ofGeneration: heard) } }
         if !isOver { repair.tick { step in self.loop.execute { self.take(step) } } }
     }
 
@@ -100,12 +103,12 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
-        guard let opening = facts.openings?.newest, !openings.hasNoted(peer, opening) else { return go() }
+        guard let opening = facts.openings?.newest, !context.openings.hasNoted(peer, opening) else { return go() }
         let go = NIOLoopBound(go, eventLoop: loop)
         advance { repair, _ in
             try repair.meet(peer, opening)
         } then: {
-            self.openings.noted(peer, opening)
+            self.context.openings.noted(peer, opening)
             go.value()
         }
     }

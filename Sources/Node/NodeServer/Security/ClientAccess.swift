@@ -165,6 +165,10 @@ final class ClientAccess {
     }
 
     private func audit(_ request: Request, _ rule: AccessRule, _ principal: Principal) {
+        // One line for a backup, not one for each piece.
+        if case .read(.backup(let step), _) = request {
+            guard case .start = step else { return }
+        }
         var metadata: Logger.Metadata = [
             LogKey.principal: "\(principal.name)", LogKey.action: "\(rule.action)", LogKey.address: "\(address?.text ?? "?")",
         ]

@@ -1,22 +1,33 @@
+import Consensus
 import Dispatch
+import EventLog
 import NodeEngine
 import PeerProtocol
 import WireFormat
 
-/// The threads that use a running node's data folder: one for the log, those for its snapshots, and one for its event journal.
+/// The threads that use a running node's data folder: for the log, its snapshots, its event journal, and backups.
 struct StorageWorkers {
     let disk: DiskWorker
     let snapshots: SnapshotWorker
     /// Nil if the node keeps no journal.
     let journal: JournalWorker?
+    private let backups: BackupServer
+    private let generation: UInt64
+    /// The log is no longer needed up to here, except by a backup.
+    private var releasable: LogIndex?
     /// Work for the log's thread that is handed over together, since a write costs one sync however many there are.
     private var work: [DiskWorker.Work] = []
     private let combinedCandidates: Int
 
-    init(disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, settings: EngineSettings) {
+    init(
+        disk: DiskWorker, snapshots: SnapshotWorker, journal: JournalWorker? = nil, backups: BackupServer,
+        settings: EngineSettings
+    ) {
         self.disk = disk
         self.snapshots = snapshots
         self.journal = journal
+        self.backups = backups
+        generation = disk.log.generation
         combinedCandidates = settings.combinedCandidates
     }
 
@@ -42,11 +53,26 @@ struct StorageWorkers {
         case .combine(let block, let copies):
             work.append(.combine(block, copies, candidates: combinedCandidates))
         case .release(let index):
-            work.append(.release(through: index))
+            releasable = backups.holdsLog ? index : nil
+            if releasable == nil { work.append(.release(through: index)) }
+            // A backup keeps its snapshot open, so that can go.
             snapshots.removeOlder(than: index)
+        case .backup(let client, let step, let stored): backups.take(step, from: client, stored: stored)
         case .meet(let peer, let opening): work.append(.meetGrown(peer, opening))
         case .reply, .send, .transfer, .notice, .halt: fatalError("\(effect) does not concern the data folder")
         }
+    }
+
+    /// To be called five times a second.
+    mutating func tendBackups() {
+        backups.tick()
+        if releasable != nil, !backups.holdsLog, let index = releasable.take() { disk.add([.release(through: index)]) }
+    }
+
+    /// Adds what the workers know.
+    func complete(_ status: inout NodeStatus) {
+        status.budgets += disk.queues.readings + (journal?.readings ?? []) + [backups.reading]
+        (status.generation, status.lastBackup) = (generation, backups.lastStored)
     }
 
     var hasWork: Bool { !work.isEmpty }
@@ -65,6 +91,7 @@ struct StorageWorkers {
     /// Finishes the work that was handed over, and closes the log. Returns false if that takes longer than this time, for example
     /// since the disk does not answer.
     func stop(within time: DispatchTimeInterval) async -> Bool {
+        backups.stop()
         let (disk, snapshots, journal) = (disk, snapshots, journal)
         return await BlockingWork.ends(within: time) {
             disk.stop()

@@ -22,6 +22,18 @@ package struct CommandWords {
         }
     }
 
+    /// The command line with a default subcommand written out, as in `backup create FILE`. A word that looks like a mistyped
+    /// subcommand is left for `check` to refuse.
+    package static func completed(_ arguments: [String], of program: any ParsableCommand.Type) -> [String] {
+        let found = CommandWords(arguments, of: program)
+        let (configuration, rest) = (found.command.configuration, arguments.dropFirst(found.words.count))
+        guard let standard = configuration.defaultSubcommand, let next = rest.first, !["-h", "--help", "help"].contains(next)
+        else { return arguments }
+        let names = configuration.subcommands.map { $0._commandName }
+        let isCommand = synonyms[next] != nil || nearest(to: next, in: names + ["list", "restore"]) != nil
+        return isCommand && next.allSatisfy(\.isLetter) ? arguments : found.words + [standard._commandName] + rest
+    }
+
     /// What other tools call these commands. The nearest spelling would suggest something else, or nothing.
     private static let synonyms = [
         "ls": "list", "jobs": "list", "get": "show", "inspect": "show", "describe": "show", "info": "status", "stats": "status",
@@ -38,8 +50,9 @@ package struct CommandWords {
         guard let unknown else { return }
         let names = command.configuration.subcommands.map { $0._commandName }
         let known = Self.synonyms[unknown.lowercased()].flatMap { names.contains(String($0.prefix { $0 != " " })) ? $0 : nil }
-        let meant = known ?? Self.nearest(to: unknown.lowercased(), in: names)
-        let near = meant.map { ". Did you mean '\((words + [$0]).joined(separator: " "))'?" } ?? ""
+        let meant = (known ?? Self.nearest(to: unknown.lowercased(), in: names)).map { (words + [$0]).joined(separator: " ") }
+        let near =
+            (words + [unknown] == ["backup", "restore"] ? "restore-backup" : meant).map { ". Did you mean '\($0)'?" } ?? ""
         let help = ([program] + words + ["--help"]).joined(separator: " ")
         throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (see '\(help)')")
     }

@@ -13,6 +13,8 @@ enum ValueForm {
         "id": uuid, "uuid": uuid, "UUID:NAME": "a uuid, a colon and a name",
         "number": number, "index": number, "bytes": number, "port": "a number up to 65535",
         "id|auto": "a node's id, or auto", "node": "a node's id, such as 2",
+        "size": "a number of bytes, or a size such as 500KB or 20MiB",
+        "position|time": "an event's position, or a time such as \(time)",
         "numbers": "whole numbers, such as 1,16,64",
         "when": "claimed, ended, a duration such as 1h, or a time such as \(time)",
     ]

@@ -113,7 +113,7 @@ struct ServeCommand: AsyncParsableCommand {
             emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
             logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
-            observer: gateway?.observer, entered: phases.enter)
+            version: RootCommand.number, observer: gateway?.observer, entered: phases.enter)
         jobboard_close_sockets_on_crash()
         let signals = await listenToSignals(level, security, logger)
         defer { signals.cancel() }
@@ -222,9 +222,12 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     private func folder(_ configuration: ClusterConfiguration, _ number: UInt64) -> String {
-        if let data { return data }
-        guard config != nil else { return Self.defaultData }
-        return "\(configuration.dataFolder ?? Self.defaultData)/node-\(number)"
+        data ?? Self.defaultFolder(config == nil ? nil : configuration, number)
+    }
+
+    /// The data folder of a node without --data. `file`: nil without a cluster file.
+    static func defaultFolder(_ file: ClusterConfiguration?, _ node: UInt64) -> String {
+        file.map { "\($0.dataFolder ?? defaultData)/node-\(node)" } ?? defaultData
     }
 }
 

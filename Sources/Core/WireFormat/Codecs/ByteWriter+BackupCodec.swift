@@ -1,0 +1,40 @@
+extension ByteWriter {
+    mutating func backupStep(_ step: BackupStep) {
+        switch step {
+        case .start(let id, let index, let fromOldest):
+            u8(BackupTag.start.rawValue)
+            u64(id)
+            varint(flag(fromOldest, 0))
+            varint(index)
+        case .read(let id, let offset, let maxBytes):
+            u8(BackupTag.read.rawValue)
+            u64(id)
+            varint(offset)
+            varint(UInt64(maxBytes))
+        case .close(let id):
+            u8(BackupTag.close.rawValue)
+            u64(id)
+        case .stored: u8(BackupTag.stored.rawValue)
+        }
+    }
+}
+
+extension ByteReader {
+    mutating func backupStep() throws(WireError) -> BackupStep {
+        switch try tag("backup step") as BackupTag {
+        case .start:
+            let (id, flags) = (try u64(), try flags(known: 0b1))
+            return .start(id: id, covering: try varint(), fromOldest: flags.has(0))
+        case .read: return .read(id: try u64(), offset: try varint(), maxBytes: try varint32())
+        case .close: return .close(id: try u64())
+        case .stored: return .stored
+        }
+    }
+}
+
+private enum BackupTag: UInt8 {
+    case start = 1
+    case read = 2
+    case close = 3
+    case stored = 4
+}

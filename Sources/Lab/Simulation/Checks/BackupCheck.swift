@@ -1,0 +1,70 @@
+import BoardState
+import Consensus
+import DiskSimulation
+import EventLog
+import NodeEngine
+import NodeStorage
+
+/// Backs up a copy of a node's folder as the faults have left it, and restores that while the power fails.
+struct BackupCheck {
+    private static let options = EventLogOptions(segmentBytes: 16 << 10)
+
+    let settings: EngineSettings
+    /// The committed entries, from the first one on.
+    let committed: [Entry]
+    /// The last position that the cluster has given.
+    let lastPosition: UInt64
+    var random: SplitMix64
+
+    /// Returns false if the folder is too damaged for a backup, or has no entries.
+    mutating func run(on folder: SimulatedDisk) throws -> Bool {
+        let source: BackupSource
+        do {
+            source = try BackupSource(on: folder, end: .commit, fromOldest: random.below(2) == 0, version: "", time: 0)
+        } catch {
+            guard [.damaged, .missing, .notInLog].contains(error.code) else { throw Violation("a backup fails: \(error)") }
+            return false
+        }
+        var replay = BackupReplay(settings: settings)
+        while case let piece = try source.read(maxBytes: 1 + Int(random.below(8192))), !piece.isEmpty { try replay.take(piece) }
+        let backup = try replay.finish()
+        var expected = AppliedState(limits: settings.limits)
+        let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
+        for entry in committed.prefix(Int(backup.header.last.index)) { _ = try expected.replay(entry, blockDecoder: blocks) }
+        guard backup.state.index == expected.index, backup.state.machine.fingerprint() == expected.machine.fingerprint() else {
+            throw Violation("a backup through entry \(backup.state.index) differs from the committed log")
+        }
+        let restored = try restore(backup)
+        guard JobState.allCases.allSatisfy({ restored.totals(state: $0) == expected.machine.totals(state: $0) }) else {
+            throw Violation("a restored node has other jobs than its backup")
+        }
+        // Each fence comes with an event, so no fence is above the last position.
+        guard min(restored.lastPosition, restored.highestFence) >= lastPosition, restored.sessionCount == 0 else {
+            throw Violation("a restored node would repeat fences or positions, or continue a session")
+        }
+        return true
+    }
+
+    /// Restores until the folder is no longer marked or empty, as an operator would, and starts a node from it.
+    private mutating func restore(_ backup: BackupReplay.Contents) throws -> BoardMachine {
+        let generation = Generation(now: 1_800_000_000_000, mark: 0)
+        guard let cluster = RestoredCluster(backup, settings: settings, voters: [1], generation: generation) else {
+            throw Violation("a generation is refused")
+        }
+        let disk = SimulatedDisk()
+        repeat {
+            disk.callsUntilPowerLoss = Int(random.below(150))
+            let isDone = (try? cluster.write(node: 1, on: disk, options: Self.options, chance: 0)) != nil
+            disk.crash(using: &random)
+            if isDone { break }
+        } while try RestoreMarker.isWritable(disk)
+        try RestoreMarker.refuse(on: disk)
+        let found = try NodeRecovery.open(
+            on: disk, node: NodeID(1), voters: [NodeID(1)], settings: settings, options: Self.options, seed: 0,
+            now: Moment(monotonic: 0, wall: 0))
+        guard case .whole(let node) = found, node.log.generation == generation.number else {
+            throw Violation("a restored folder is damaged, or lacks its generation")
+        }
+        return node.engine.state.machine
+    }
+}

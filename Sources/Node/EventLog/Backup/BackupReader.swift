@@ -1,0 +1,130 @@
+package import Consensus
+import Crypto
+
+/// Reads a backup from pieces that can be cut anywhere, and verifies every part before it returns it.
+///
+/// Accepts any bytes: invalid ones throw `damaged` or `newer`, after which the reader must not be used. It holds one item at a
+/// time.
+package struct BackupReader {
+    package enum Part: Sendable {
+        /// The next bytes of the snapshot's state.
+        case state([UInt8])
+        /// The next entry after the snapshot.
+        case entry(Entry)
+    }
+
+    /// The table of a snapshot of 800 GiB is no larger than the largest block.
+    private static let maxItemBytes = BlockCodec.headerBytes + BlockCodec.maxPayloadBytes
+
+    /// Nil until its bytes have arrived.
+    package private(set) var header: BackupHeader?
+    private var buffer: [UInt8] = []
+    /// How much of the buffer was read, and the same in the file.
+    private var (start, offset) = (0, 0 as UInt64)
+    private var hash = SHA256()
+    /// The snapshot's table, and how many of its chunks were read.
+    private var contents: SnapshotContents?
+    private var chunks = 0
+    /// The last entry so far.
+    private var tip = EntrySummary.beforeFirst
+    private var digest: [UInt8]?
+
+    package init() {}
+
+    /// The number of bytes that were added.
+    package var byteCount: UInt64 { offset + UInt64(available) }
+
+    private var available: Int { buffer.count - start }
+
+    /// Call `next` until it returns nil before adding more.
+    package mutating func add(_ piece: [UInt8]) {
+        buffer.removeFirst(start)
+        start = 0
+        buffer += piece
+    }
+
+    /// The next part; nil if that needs more bytes, or at the end.
+    package mutating func next() throws(EventLogError) -> Part? {
+        if header == nil, available >= BackupHeader.byteCount {
+            header = try BackupHeader.read(take(BackupHeader.byteCount))
+            tip = header?.base ?? tip
+        }
+        guard let header else { return nil }
+        if byteCount > header.fileBytes { try header.check(size: byteCount) }
+        if header.base.index > 0, contents == nil {
+            guard let table = try item(of: header) else { return nil }
+            guard let found = SnapshotContents(table), found.last == header.base, found.cluster == header.cluster else {
+                throw damaged("the snapshot's table of contents is invalid")
+            }
+            contents = found
+        }
+        if let chunk = contents?.chunks.dropFirst(chunks).first {
+            guard let stored = try item(of: header) else { return nil }
+            guard let raw = stored.withUnsafeBytes({ SnapshotChunk.raw($0, chunk) }) else {
+                throw damaged("chunk \(chunks) of the snapshot does not match its digest")
+            }
+            chunks += 1
+            return .state(raw)
+        }
+        if tip.index < header.last.index { return try nextEntry(of: header).map { .entry($0) } }
+        if digest == nil { try readTrailer(of: header) }
+        return nil
+    }
+
+    /// To be called at the end of the file. Returns the header, and the SHA-256 that identifies the backup.
+    package func finish() throws(EventLogError) -> (header: BackupHeader, digest: [UInt8]) {
+        let header = if let header { header } else { try BackupHeader.read(buffer) }
+        try header.check(size: byteCount)
+        guard let digest else { throw damaged("it ends before its last entry") }
+        return (header, digest)
+    }
+
+    private mutating func nextEntry(of header: BackupHeader) throws(EventLogError) -> Entry? {
+        guard let block = try item(of: header) else { return nil }
+        let entry: Entry
+        do {
+            entry = try BlockCodec.parse(block, cluster: header.cluster)
+        } catch {
+            if let what = block.withUnsafeBytes(NewerFormat.inBlockHeader) { throw .newer(what, in: "the backup") }
+            throw damaged("entry \(tip.index + 1): \(error)")
+        }
+        guard entry.index == tip.index + 1, entry.parent == tip.digest, entry.time <= header.last.time else {
+            throw damaged("entry \(entry.index) does not follow entry \(tip.index)")
+        }
+        tip = entry.summary
+        return entry
+    }
+
+    private mutating func readTrailer(of header: BackupHeader) throws(EventLogError) {
+        guard tip == header.last, offset + UInt64(BackupHeader.trailerBytes) == header.fileBytes else {
+            throw damaged("its last entry is not the one in its header")
+        }
+        guard available == BackupHeader.trailerBytes else { return }
+        let expected = Array(hash.finalize())
+        guard take(BackupHeader.trailerBytes) == expected else { throw damaged("the file does not match its SHA-256") }
+        digest = expected
+    }
+
+    /// The next item; nil until all of it has arrived.
+    private mutating func item(of header: BackupHeader) throws(EventLogError) -> [UInt8]? {
+        guard available >= BackupHeader.lengthBytes else { return nil }
+        let length = Int(buffer.withUnsafeBytes { $0.integer(at: start, as: UInt32.self) })
+        let end = offset + UInt64(BackupHeader.lengthBytes + length + BackupHeader.trailerBytes)
+        guard length <= Self.maxItemBytes, end <= header.fileBytes else { throw damaged("an item's length is invalid") }
+        guard available >= BackupHeader.lengthBytes + length else { return nil }
+        _ = take(BackupHeader.lengthBytes)
+        return take(length)
+    }
+
+    private mutating func take(_ count: Int) -> [UInt8] {
+        let bytes = Array(buffer[start..<start + count])
+        bytes.withUnsafeBytes { hash.update(bufferPointer: $0) }
+        start += count
+        offset += UInt64(count)
+        return bytes
+    }
+
+    private func damaged(_ cause: String) -> EventLogError {
+        EventLogError(.damaged, "the backup is damaged near byte \(offset): \(cause)")
+    }
+}

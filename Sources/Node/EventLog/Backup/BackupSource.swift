@@ -1,0 +1,104 @@
+package import Consensus
+import Crypto
+
+/// Produces the bytes of a backup from a data folder, piece by piece: a snapshot and the blocks after it, as they are stored.
+///
+/// Changes nothing and takes no lock, so the node may be running. Reading fails if the node recycles a segment that is still
+/// needed. Used by one thread at a time.
+package final class BackupSource {
+    /// Where the backup ends.
+    package enum End: Sendable, Equatable {
+        /// At an entry that the folder's running node knows to be committed.
+        case entry(EntrySummary)
+        /// At the end of the log. A folder learns of commits late, so its last entries may well have been acknowledged.
+        case last
+        /// At the last entry that the folder knows to be committed.
+        case commit
+        /// At the end of the log, or before the first entry that can't be read.
+        case damage
+    }
+
+    private static let blockBytes = 512 << 10
+
+    package let header: BackupHeader
+    private let disk: any Disk
+    private let reading: LogReading
+    private let snapshot: SnapshotFile?
+    private var nextChunk = 0
+    /// The last entry so far.
+    private var tip: EntrySummary
+    /// Bytes that were produced and not yet returned.
+    private var pending: [UInt8] = []
+    /// Nil after the trailer.
+    private var hash: SHA256? = SHA256()
+
+    /// `fromOldest`: starts at the oldest snapshot instead of the newest, to include more of the log. `time`: Unix milliseconds.
+    ///
+    /// Throws `damaged` if the folder lacks something that the backup needs, and `notInLog` if it has no entries.
+    package init(on disk: any Disk, end: End, fromOldest: Bool, version: String, time: UInt64) throws(EventLogError) {
+        try RestoreMarker.refuse(on: disk)
+        let reading = try EventLog.settledReading(of: disk)
+        var snapshot: SnapshotFile?
+        do throws(EventLogError) {
+            let extent = BackupExtent(reading, end)
+            snapshot = try extent.snapshot(on: disk, oldest: fromOldest)
+            header = try extent.header(after: snapshot, version: version, time: time)
+        } catch {
+            snapshot?.close()
+            reading.close()
+            throw error
+        }
+        self.disk = disk
+        self.reading = reading
+        self.snapshot = snapshot
+        tip = header.base
+        add(header.encoded())
+        if let snapshot { add(item: snapshot.contents.encoded()) }
+    }
+
+    package func close() {
+        snapshot?.close()
+        reading.close()
+    }
+
+    /// The next bytes; none at the end.
+    package func read(maxBytes: Int) throws(EventLogError) -> [UInt8] {
+        while pending.count < maxBytes, let hash {
+            if let snapshot, nextChunk < snapshot.contents.chunks.count {
+                add(item: try snapshot.storedChunk(nextChunk))
+                nextChunk += 1
+            } else if tip.index < header.last.index {
+                try addBlocks()
+            } else {
+                pending += hash.finalize()
+                self.hash = nil
+            }
+        }
+        defer { pending.removeFirst(min(maxBytes, pending.count)) }
+        return Array(pending.prefix(maxBytes))
+    }
+
+    private func addBlocks() throws(EventLogError) {
+        let files = LogFiles(segments: reading.segments, patches: reading.patches)
+        let entries = try EntryReader(disk: disk, files: files, cluster: reading.cluster)
+            .read(reading.scan.state, from: tip.index + 1, through: header.last.index, maxBytes: Self.blockBytes)
+        guard !entries.isEmpty else { throw EventLogError(.damaged, "entry \(tip.index + 1) can't be read") }
+        for entry in entries {
+            guard entry.parent == tip.digest else {
+                throw EventLogError(.damaged, "entry \(entry.index) does not follow the entry before it")
+            }
+            add(item: entry.block)
+            tip = entry.summary
+        }
+    }
+
+    private func add(item: [UInt8]) {
+        add(withUnsafeBytes(of: UInt32(item.count).littleEndian) { Array($0) })
+        add(item)
+    }
+
+    private func add(_ bytes: [UInt8]) {
+        bytes.withUnsafeBytes { hash?.update(bufferPointer: $0) }
+        pending += bytes
+    }
+}

@@ -1,0 +1,131 @@
+import BoardState
+import Consensus
+package import EventLog
+package import NodeEngine
+
+/// Verifies a backup and replays it, from pieces that can be cut anywhere. Accepts any bytes.
+package struct BackupReplay {
+    /// Where the replay stops. The rest of the backup is still verified.
+    package enum Limit: Sendable, Equatable {
+        /// After the last command whose events all have this position or a lower one.
+        case position(UInt64)
+        /// After the last entry with this log time or an earlier one, in Unix milliseconds.
+        case time(UInt64)
+    }
+
+    /// A backup that was read to its end.
+    package struct Contents {
+        package let header: BackupHeader
+        /// The SHA-256 that identifies the backup.
+        package let digest: [UInt8]
+        /// The state at the limit.
+        package var state: AppliedState
+    }
+
+    /// A copy of the state makes its next changes slow, so one is made only after this many bytes of blocks.
+    private static let checkpointBytes = 4 << 20
+    private static let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
+
+    private let limit: Limit?
+    private var reader = BackupReader()
+    /// Nil once the snapshot is read.
+    private var decoder: SnapshotDecoder?
+    private var state: AppliedState
+    private var hasStopped = false
+    /// An entry's positions are known only once it is applied. This earlier state and the entries since are the way back.
+    private var checkpoint: AppliedState?
+    private var recent: (entries: [Entry], bytes: Int) = ([], 0)
+
+    /// `settings`: the board's limits, and the largest state that can be loaded.
+    package init(until limit: Limit? = nil, settings: EngineSettings) {
+        self.limit = limit
+        decoder = SnapshotDecoder(limits: settings.limits, rememberedEvents: 1, largest: settings.loadableBytes)
+        state = AppliedState(limits: settings.limits)
+    }
+
+    /// Nil until its bytes have arrived.
+    package var header: BackupHeader? { reader.header }
+
+    /// Throws `damaged` or `newer`, and `notInLog` if the limit is before the backup's snapshot.
+    package mutating func take(_ piece: [UInt8]) throws(EventLogError) {
+        reader.add(piece)
+        while let part = try reader.next() {
+            switch part {
+            case .state(let bytes):
+                do { try decoder?.take(bytes) } catch { throw Self.unreadable(error) }
+            case .entry(let entry):
+                try endSnapshot()
+                do { if !hasStopped { try apply(entry) } } catch { throw EventLogError(.damaged, error.description) }
+            }
+        }
+    }
+
+    /// To be called at the end of the file. Also throws `notInLog` if the limit is after the end of the backup.
+    package consuming func finish() throws(EventLogError) -> Contents {
+        let (header, digest) = try reader.finish()
+        try endSnapshot()
+        switch limit {
+        case .position(let position)? where !hasStopped && position > state.machine.lastPosition:
+            throw EventLogError(.notInLog, "the backup ends earlier, at position \(state.machine.lastPosition)")
+        case .time(let time)? where time > max(header.time, header.last.time):
+            throw EventLogError(.notInLog, "the backup was taken earlier, at \(Self.text(max(header.time, header.last.time)))")
+        case .time? where state.index == 0:
+            throw EventLogError(.notInLog, "the cluster did not exist yet")
+        default: return Contents(header: header, digest: digest, state: state)
+        }
+    }
+
+    private mutating func endSnapshot() throws(EventLogError) {
+        guard var decoder = decoder.take(), let base = reader.header?.base, base.index > 0 else { return }
+        do { state = try decoder.finish() } catch { throw Self.unreadable(error) }
+        guard state.index == base.index else { throw Self.unreadable(SnapshotError("it belongs to entry \(state.index)")) }
+        let isTooEarly =
+            switch limit {
+            case .position(let position)?: position < state.machine.lastPosition
+            case .time(let time)?: time < base.time
+            case nil: false
+            }
+        guard isTooEarly else { return }
+        throw EventLogError(
+            .notInLog,
+            "the backup starts later, at position \(state.machine.lastPosition) (\(Self.text(base.time))); "
+                + "use an older backup, or one taken with --full-log")
+    }
+
+    private mutating func apply(_ entry: Entry) throws(ApplyError) {
+        switch limit {
+        case .time(let time)? where entry.time > time: hasStopped = true
+        case .position(let position)?:
+            if checkpoint == nil || recent.bytes > Self.checkpointBytes { (checkpoint, recent) = (state, ([], 0)) }
+            _ = try state.replay(entry, blockDecoder: Self.blocks)
+            guard state.machine.lastPosition <= position else { return try stop(inside: entry, at: position) }
+            recent.entries.append(entry)
+            recent.bytes += entry.block.count
+        case .time?, nil: _ = try state.replay(entry, blockDecoder: Self.blocks)
+        }
+    }
+
+    /// Goes back to the state before the entry, and applies as many of its commands as the position allows. Unrelated requests
+    /// share entries, so stopping before the whole entry would lose some that came first.
+    private mutating func stop(inside entry: Entry, at position: UInt64) throws(ApplyError) {
+        hasStopped = true
+        state = checkpoint.take() ?? state
+        for earlier in recent.entries { _ = try state.replay(earlier, blockDecoder: Self.blocks) }
+        let calls = try AppliedState.commands(in: entry, blockDecoder: Self.blocks)
+        var (trial, count) = (state, 0)
+        trial.begin(entry)
+        guard trial.machine.lastPosition <= position else { return }
+        for call in calls {
+            _ = trial.carryOut(call)
+            guard trial.machine.lastPosition <= position else { break }
+            count += 1
+        }
+        _ = state.apply(entry, count: count, call: { calls[$0] }, outcome: { _, _ in })
+    }
+
+    private static func unreadable(_ error: SnapshotError) -> EventLogError {
+        EventLogError(.damaged, "the backup's snapshot can't be loaded: \(error)")
+    }
+
+    private static func text(_ time: UInt64) -> String { JobTimestamp(milliseconds: Int64(time)).description }
+}

@@ -1,0 +1,103 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Consensus
+import EventLog
+import WireFormat
+
+/// `jobboard backup FILE`.
+struct BackupCreateCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "create",
+        abstract: "Write a backup of a running cluster, or of a data folder.",
+        discussion: """
+            The backup holds everything that was acknowledged before the command started. It is read from a follower if \
+            possible, and from another node if that one fails. It is not encrypted.
+
+            The file appears only when it is complete and on disk, with mode 0600. It replaces an earlier backup of that name, \
+            but no other file.
+
+            Examples:
+              jobboard backup jobs.backup --config cluster.json
+              jobboard backup - --rate 20MB | ssh vault 'cat > jobs.backup'
+              jobboard backup jobs.backup --data /var/lib/jobboard
+            """)
+
+    /// How much of a folder's log is taken.
+    enum Extent: EnumerableFlag {
+        case withUncommitted, committedOnly, untilDamage
+
+        static func help(for value: Extent) -> ArgumentHelp? {
+            switch value {
+            case .withUncommitted:
+                "With --data: include the last entries, which the folder doesn't know to be committed. Default."
+            case .committedOnly: "With --data: leave those entries out, although they may have been acknowledged."
+            case .untilDamage: "With --data: stop before the first unreadable entry instead of failing."
+            }
+        }
+    }
+
+    @Argument(help: ArgumentHelp("Where to write the backup; - for standard output.", valueName: "file"), completion: .file())
+    var file: String
+
+    @Option(help: ArgumentHelp("Read from this node only.", valueName: "node"))
+    var from: UInt64?
+
+    @Option(help: ArgumentHelp("The most bytes per second, such as 20MB. Default: no limit.", valueName: "size"))
+    var rate: ByteRate?
+
+    @Flag(help: "Start at the oldest snapshot instead of the newest, so that 'restore-backup --until' reaches further back.")
+    var fullLog = false
+
+    @Option(
+        help: ArgumentHelp("Read this data folder instead of asking the cluster.", valueName: "folder"), completion: .directory)
+    var data: String?
+
+    @Flag var extent: Extent?
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    func validate() throws {
+        if data != nil, from != nil { throw ValidationError("--from and --data can't be used together") }
+        if data == nil, extent != nil {
+            throw ValidationError("--with-uncommitted, --committed-only and --until-damage require --data")
+        }
+    }
+
+    func run() async throws {
+        let start = ContinuousClock.now
+        let done = try await Interruption.cancelling { [self] in
+            let copy = BackupCopy(to: try BackupOutput(path: file), rate: rate)
+            defer { copy.end() }
+            let header =
+                if let data { try await read(folder: data, into: copy) } else {
+                    try await cluster.withClient {
+                        try await LiveBackup(cluster: cluster, client: $0, node: from, fromOldest: fullLog).take(into: copy)
+                    }
+                }
+            return (header, copy.isStandardOutput)
+        }
+        guard let (header, isStandardOutput) = done else { throw CommandFailure.failed("interrupted; the backup is incomplete") }
+        let line =
+            "backed up \(header.identity) through entry \(header.last.index): \(Figures.bytes(header.fileBytes)) in "
+            + "\(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s"
+        guard !isStandardOutput else { return Console.note(Console.printable(line)) }
+        try output.print([line], ids: [file]) { BackupText.write(header, to: &$0) }
+    }
+
+    private func read(folder: String, into copy: BackupCopy) async throws -> BackupHeader {
+        try LegacyDataFolder.refuse(folder)
+        let end: BackupSource.End = extent == .committedOnly ? .commit : extent == .untilDamage ? .damage : .last
+        do {
+            let source = try BackupSource(
+                on: try PosixDisk(path: folder, access: .reader), end: end, fromOldest: fullLog, version: RootCommand.number,
+                time: UInt64(JobTimestamp.now.milliseconds))
+            defer { source.close() }
+            return try await copy.run { _, maxBytes in try source.read(maxBytes: maxBytes) }
+        } catch let error as EventLogError {
+            let advice = error.code == .missing ? "; use another node's folder, or pass --until-damage to save the rest" : ""
+            throw EventLogError(
+                error.code == .missing ? .damaged : error.code, "data folder \(folder): \(error.description)\(advice)")
+        }
+    }
+}

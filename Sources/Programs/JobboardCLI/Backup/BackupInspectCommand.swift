@@ -1,0 +1,27 @@
+import ArgumentParser
+import EventLog
+
+/// `jobboard backup inspect`.
+struct BackupInspectCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "inspect",
+        abstract: "Show where and when a backup was taken.",
+        discussion: """
+            Checks only the header and the size of the file; 'jobboard backup verify' checks the rest. Of two backups of one \
+            cluster and generation, the more recent one has the higher term in its last entry, or the same term and the higher \
+            index.
+
+            Example:
+              jobboard backup inspect jobs.backup
+            """)
+
+    @Argument(help: ArgumentHelp("The backup; - for standard input.", valueName: "file"), completion: .file())
+    var file: String
+
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let header = try BackupInput(path: file).header()
+        try output.print(BackupText.lines(header), ids: [file]) { BackupText.write(header, to: &$0) }
+    }
+}

@@ -1,0 +1,37 @@
+import ArgumentParser
+import BoardState
+import NodeEngine
+import NodeServer
+import NodeStorage
+import WireFormat
+
+/// `jobboard backup verify`.
+struct BackupVerifyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "verify",
+        abstract: "Check that a backup can be restored, and show what it holds.",
+        discussion: """
+            Checks every digest and rebuilds the boards in memory, which takes as much memory as a node. The state digest is \
+            the one that 'jobboard status --digest' shows at the same entry. Exits with 1 if the backup is damaged.
+
+            Example:
+              jobboard backup verify jobs.backup
+            """)
+
+    @Argument(help: ArgumentHelp("The backup; - for standard input.", valueName: "file"), completion: .file())
+    var file: String
+
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let backup = try BackupInput(path: file).replay(settings: ClusterConfiguration.singleNode().engineSettings())
+        let hex = String(backup.state.machine.fingerprint(), radix: 16)
+        let digest = String(repeating: "0", count: 16 - hex.count) + hex
+        let lines = BackupText.lines(backup.header) + BackupText.lines(backup.state, digest: digest) + ["the backup is intact"]
+        try output.print(lines, ids: [file]) { json in
+            BackupText.write(backup.header, to: &json)
+            BackupText.write(backup.state, to: &json)
+            json.field("state_digest", digest)
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import BoardRules
+import CommandSupport
+import EventLog
+import Jobboard
+import Logging
+import WireFormat
+
+/// Takes a backup from a running cluster.
+///
+/// One linearizable read tells which entry the backup must include. After that any node that has the entry will do, so the
+/// backup needs neither a leader nor a quorum to finish.
+struct LiveBackup {
+    /// How often each node is tried.
+    private static let rounds = 2
+
+    let cluster: ClusterOptions
+    let client: JobboardClient
+    /// The only node to read from.
+    let node: UInt64?
+    let fromOldest: Bool
+
+    func take(into copy: BackupCopy) async throws -> BackupHeader {
+        let index = try await confirmedIndex()
+        var failure = CommandFailure(.unavailable, code: "unavailable", "no node can serve a backup; see 'jobboard status'")
+        for _ in 0..<Self.rounds {
+            let reports = await ClusterStatus.ask(try cluster.addresses().addresses, through: client, timeout: .seconds(1))
+            for source in try sources(in: reports) {
+                do {
+                    let header = try await read(from: source.address, covering: index, into: copy)
+                    await announce(to: reports)
+                    return header
+                } catch let error where error is JobboardError || error is EventLogError {
+                    try Task.checkCancellation()
+                    failure = Self.failure(error, of: source.name)
+                    guard copy.canStartAgain, failure.status != .notAllowed else { throw failure }
+                    Console.report("warning: \(failure.message)", .warning)
+                }
+            }
+        }
+        throw failure
+    }
+
+    private func confirmedIndex() async throws -> UInt64 {
+        do {
+            return try await client.confirmedIndex()
+        } catch {
+            var failure = error
+            if error.code == .unavailable { failure.message += "; without a quorum, back up a node's folder with --data" }
+            throw failure
+        }
+    }
+
+    /// Followers first, since the leader has the most work.
+    private func sources(in reports: [ClusterStatus.Report]) throws(CommandFailure) -> [ClusterStatus.Report] {
+        if let node {
+            let members = reports.flatMap { $0.status?.members ?? [] }
+            guard members.isEmpty || members.contains(where: { $0.node == node }) else {
+                throw .usage("node \(node) is not in this cluster")
+            }
+            return reports.first { $0.node == node }.map { [$0] } ?? []
+        }
+        func rank(_ report: ClusterStatus.Report) -> (Int, UInt64) {
+            (report.status?.role == .leader ? 0 : 1, report.status?.applied ?? 0)
+        }
+        return reports.filter { $0.status.map { $0.role != .repairing } ?? false }.sorted { rank($0) > rank($1) }
+    }
+
+    private func read(from address: String, covering index: UInt64, into copy: BackupCopy) async throws -> BackupHeader {
+        let (source, id) = (try client.pinned(to: address), UInt64.random(in: .min ... .max))
+        let result: Result<BackupHeader, any Error>
+        do {
+            try await source.backup(.start(id: id, covering: index, fromOldest: fromOldest))
+            let header = try await copy.run { try await source.backup(.read(id: id, offset: $0, maxBytes: UInt32($1))) }
+            result = .success(header)
+        } catch {
+            result = .failure(error)
+        }
+        // In a task of its own, since this one may be cancelled.
+        await Task { _ = try? await source.backup(.close(id: id), timeout: .milliseconds(500)) }.value
+        await source.shutdown()
+        return try result.get()
+    }
+
+    /// Tells every node that runs, so that the metric does not depend on the source.
+    private func announce(to reports: [ClusterStatus.Report]) async {
+        await withDiscardingTaskGroup { group in
+            for report in reports where report.status != nil {
+                guard let node = try? client.pinned(to: report.address) else { continue }
+                group.addTask {
+                    _ = try? await node.backup(.stored, timeout: .seconds(1))
+                    await node.shutdown()
+                }
+            }
+        }
+    }
+
+    private static func failure(_ error: any Error, of node: String) -> CommandFailure {
+        var failure = CommandFailure(error)
+        if (error as? JobboardError)?.code == .unsupported {
+            failure.message = "its version can't serve backups; upgrade it, or back up its folder with --data"
+        }
+        if failure.status == .notFound { failure = .failed(failure.message) }
+        failure.message = "the backup from \(node) failed: \(failure.message)"
+        return failure
+    }
+}

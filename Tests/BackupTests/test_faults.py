@@ -1,0 +1,167 @@
+"""Backups and restores while processes die, disks fill up and operators make mistakes."""
+
+import itertools
+import os
+import subprocess
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from backups import Board
+from cluster import PATIENCE, wait_for
+
+
+def noise(_):
+    return os.urandom(5000).hex()
+
+
+def serving(board):
+    return next((n for n, status in board.statuses().items() if status["budgets"]["open_backups"]["used"]), None)
+
+
+class DyingNodes(unittest.TestCase):
+    def test_a_backup_outlives_the_leader_and_its_source(self):
+        with Board(3) as board:
+            board.start().post(30, details=noise)
+            leader = board.leader()
+            backup = board.begin("backup", "jobs.backup", "--rate", "100KB", "--timeout", "2s")
+            source = wait_for("a source", lambda: serving(board))
+            board.kill(leader, source)
+            _, errors = backup.communicate(timeout=PATIENCE)
+            self.assertEqual(backup.returncode, 0, errors)
+            (contents,) = board.ask("backup", "verify", "jobs.backup")
+            self.assertEqual((contents["unclaimed"], {leader, source, contents["node"]}), (30, {1, 2, 3}))
+
+    def test_a_stream_fails_with_its_source_or_its_reader(self):
+        with Board() as board:
+            board.start().post(30, details=noise)
+            for end, cause in [(lambda: backup.stdout.close(), "Broken pipe"), (board.kill, "from node 1 failed")]:
+                backup = board.begin("backup", "-", "--rate", "10KB", "--timeout", "1s")
+                self.assertEqual(backup.stdout.read(4), "jbak")
+                end()
+                self.assertGreater(backup.wait(PATIENCE), 0)
+                self.assertIn(cause, backup.stderr.read())
+
+    def test_a_slow_backup_holds_the_log_while_it_is_compacted(self):
+        with Board(snapshot_bytes=1 << 20) as board:
+            board.start().post(800, details=noise)
+            wait_for("a snapshot", lambda: board.statuses()[1]["snapshot_index"])
+            board.post(500, details=noise)
+            backup = board.begin("backup", "-", "--full-log")
+            data, is_loading = bytearray(backup.stdout.buffer.read(4096)), threading.Event()
+
+            def trickle():
+                while not is_loading.wait(0.05):
+                    data.extend(backup.stdout.buffer.read(16384))
+
+            reader = threading.Thread(target=trickle)
+            reader.start()
+            snapshots = set()
+            while len(snapshots) < 4:
+                for action in ("trash", "purge"):
+                    board.succeed("bulk", action, "--all", "--yes", "--wait")
+                board.post(400, details=noise)
+                snapshots.add(board.statuses()[1]["snapshot_index"])
+            is_loading.set()
+            reader.join()
+            self.assertTrue((board.folder / "n1/segment-00000001").exists())
+            (board.folder / "slow.backup").write_bytes(data + backup.stdout.buffer.read())
+            self.assertEqual(backup.wait(PATIENCE), 0)
+            self.assertEqual(board.ask("backup", "verify", "slow.backup")[0]["unclaimed"], 1300)
+            wait_for("the log to be released", lambda: not (board.folder / "n1/segment-00000001").exists())
+
+
+class EachStep(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.board = Board()
+        cls.addClassCleanup(cls.board.__exit__)
+        cls.board.start().fill()
+        cls.board.succeed("backup", "old.backup")
+        cls.board.post(250, details=noise)
+        cls.board.succeed("backup", "new.backup")
+        cls.library = cls.board.folder / "faults.so"
+        subprocess.run(["clang", "-shared", "-fPIC", "-o", cls.library, Path(__file__).with_name("faults.c")], check=True)
+
+    def each_step(self, attempt):
+        """Calls `attempt` with a folder and the variables for a fault, for both kinds at each step, until the steps run out."""
+
+        def run(kind, step):
+            folder = self.board.folder / f"{attempt.__name__}-{kind}-{step}"
+            folder.mkdir()
+            fault = {"LD_PRELOAD": self.library, "FAULT_FOLDER": folder, "FAULT_KIND": kind, "FAULT_STEP": step}
+            done = attempt(folder, {name: str(value) for name, value in fault.items()})
+            if done.returncode and kind == "full":
+                self.assertEqual((done.returncode, len(done.stderr.splitlines())), (1, 1), done)
+                self.assertIn("No space left", done.stderr)
+            return done.returncode == 0
+
+        for kind in ("kill", "full"):
+            with ThreadPoolExecutor(8) as pool:
+                for first in itertools.count(1, 8):
+                    results = list(pool.map(run, [kind] * 8, range(first, first + 8)))
+                    self.assertFalse(first == 1 and results[0], "no fault was injected")
+                    if results[-1]:
+                        break
+
+    def test_a_backup_leaves_the_earlier_one_or_a_complete_one(self):
+        old = (self.board.folder / "old.backup").read_bytes()
+
+        def back_up(folder, fault):
+            file = folder / "jobs.backup"
+            file.write_bytes(old)
+            done = self.board.run(["backup", file, "--data", "n1"], variables=fault)
+            if done.returncode == 0 or file.read_bytes() != old:
+                self.assertEqual(self.board.ask("backup", "verify", file)[0]["unclaimed"], 288)
+            if done.returncode >= 0:
+                self.assertEqual(list(folder.iterdir()), [file])
+            return done
+
+        self.each_step(back_up)
+
+    def test_a_restore_is_complete_or_refused_by_the_node_and_can_be_repeated(self):
+        with Board() as unused:
+
+            def restore(folder, fault):
+                node = ["--config", unused.folder / "cluster.json", "--node", 1, "--data", folder]
+                done = self.board.run(["restore-backup", "old.backup", *node], variables=fault)
+                if (folder / "restoring").exists():
+                    self.assertNotEqual(done.returncode, 0)
+                    self.assertIn("did not finish", self.board.run(["serve", *node, "--check"]).stdout)
+                    self.board.succeed("restore-backup", "old.backup", *node)
+                self.board.succeed("backup", f"{folder}.backup", "--data", folder)
+                self.assertEqual(self.board.ask("backup", "verify", f"{folder}.backup")[0]["unclaimed"], 38)
+                return done
+
+            self.each_step(restore)
+            (unused.folder / "n1").mkdir()
+            (unused.folder / "n1/restoring").touch()
+            done = unused.run(unused.serve_arguments(1))
+            self.assertEqual((done.returncode, "did not finish" in done.stderr), (2, True), done)
+
+    def test_mistakes_are_refused_and_change_nothing(self):
+        board, good = self.board, (self.board.folder / "old.backup").read_bytes()
+        files = {"empty": b"", "not a jobboard backup": b"{}", "truncated": good[:-1], "digest": good[:600] + b"\xff" + good[601:]}
+        with Board(3) as new:
+            for cause, content in files.items():
+                (new.folder / "bad").write_bytes(content)
+                new.refuse(1, cause, "backup", "verify", "bad")
+                new.refuse(1, cause, *new.restoring("bad", 1))
+            board.refuse(2, "is not a backup", "backup", "cluster.json")
+            board.refuse(2, "node 4 is not", "backup", "a.backup", "--from", 4)
+            board.refuse(1, "No space left", "backup", "/dev/full")
+            board.refuse(2, "is not empty", *board.restoring("old.backup", 1))
+            old, other = board.folder / "old.backup", board.folder / "new.backup"
+            generation = new.restore(old, nodes=[1])
+            new.refuse(2, f"already holds generation {generation}", *new.restoring(old, 1))
+            for cause, file, options in [
+                ("another restore", other, ["--generation", generation]),
+                ("another restore", old, ["--generation", generation, "--until", 40]),
+                ("an hour old", old, ["--generation", generation - (3700 << 20)]),
+                ("in the future", old, ["--generation", generation + (3700 << 20)]),
+                ("ends earlier", old, ["--until", 1000]),
+                ("taken earlier", old, ["--until", "2200-01-01T00:00:00Z"]),
+            ]:
+                new.refuse(2, cause, *new.restoring(file, 2, *options))
+            self.assertFalse((new.folder / "n2").exists())

@@ -1,0 +1,48 @@
+import Consensus
+package import DiskSimulation
+package import EventLog
+package import NodeEngine
+import NodeStorage
+import WireFormat
+
+/// Creates the backups that fuzzing starts from.
+package enum BackupMaker {
+    package static let settings = EngineSettings(cluster: Digests.cluster, clientAddresses: [:])
+    package static let options = EventLogOptions(segmentBytes: 16 << 10)
+
+    /// A snapshot of entry 2, and entries 3 and 4.
+    package static let withSnapshot = backup(fromOldest: false)
+    /// Entries 1 to 4.
+    package static let logOnly = backup(fromOldest: true)
+
+    /// A folder with the commands of `SnapshotMaker` at the times 1000 to 1003, committed through entry 3, and a snapshot of
+    /// entry 2.
+    package static func folder() throws -> SimulatedDisk {
+        let disk = SimulatedDisk()
+        let (log, _) = try EventLog.open(on: disk, identity: LogIdentity(cluster: Digests.cluster, node: 2), options: options)
+        defer { log.close() }
+        var (state, last) = (AppliedState(), EntrySummary.beforeFirst)
+        for calls in SnapshotMaker.blocks {
+            let draft = EntryDraft(
+                kind: .commands, term: 3, index: last.index + 1, time: 1000 + last.index, firstCommand: last.nextCommand,
+                commandCount: UInt32(calls.count), parent: last.digest, payload: CommandCodec.encode(calls))
+            let entry = BlockCodec.seal(draft, cluster: log.cluster)
+            let vote = HardState(term: 3, vote: nil)
+            try log.append([LogWrite(number: 1, hardState: vote, truncateFrom: nil, entries: [entry], commit: last.index)])
+            _ = state.apply(entry, count: calls.count, call: { calls[$0] }) { _, _ in }
+            last = entry.summary
+            if last.index == 2 { _ = try SnapshotService(on: disk, settings: settings, chunkBytes: 256).write(state, upTo: last) }
+        }
+        try log.markDurable()
+        return disk
+    }
+
+    private static func backup(fromOldest: Bool) -> [UInt8] {
+        do {
+            return try BackupSource(on: try folder(), end: .last, fromOldest: fromOldest, version: "0.2.0", time: 2000)
+                .read(maxBytes: .max)
+        } catch {
+            preconditionFailure("\(error)")
+        }
+    }
+}
