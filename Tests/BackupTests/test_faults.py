@@ -1,6 +1,7 @@
 """Backups and restores while processes die, disks fill up and operators make mistakes."""
 
 import itertools
+import json
 import os
 import subprocess
 import threading
@@ -32,6 +33,19 @@ class DyingNodes(unittest.TestCase):
             self.assertEqual(backup.returncode, 0, errors)
             (contents,) = board.ask("backup", "verify", "jobs.backup")
             self.assertEqual((contents["unclaimed"], {leader, source, contents["node"]}), (30, {1, 2, 3}))
+
+    def test_a_node_that_lacks_acknowledged_writes_is_no_source(self):
+        with Board(5) as board:
+            board.start().kill(1, 2)
+            board.post(1)
+            board.set_aside(1)
+            # With another secret, node 1 stays in repair and node 2 stays behind.
+            (board.folder / "cluster.json").write_text(json.dumps(board.settings | {"secret": "another" * 8}))
+            for node in (1, 2):
+                board.launch(node)
+            wait_for("all nodes", lambda: len(board.statuses()) == 5)
+            done = board.run(["backup", "jobs.backup", "--from", 2, "--timeout", "3s"])
+            self.assertEqual((done.returncode, "on its disk yet" in done.stderr), (5, True), done)
 
     def test_a_stream_fails_with_its_source_or_its_reader(self):
         with Board() as board:
@@ -139,6 +153,15 @@ class EachStep(unittest.TestCase):
             (unused.folder / "n1/restoring").touch()
             done = unused.run(unused.serve_arguments(1))
             self.assertEqual((done.returncode, "did not finish" in done.stderr), (2, True), done)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_root_restores_for_the_owner_of_the_parent_folder(self):
+        parent = self.board.folder / "service"
+        parent.mkdir()
+        os.chown(parent, 4711, 4712)
+        with Board() as new:
+            new.restore(self.board.folder / "old.backup", "--data", parent / "data/node-1")
+        self.assertEqual({(path.stat().st_uid, path.stat().st_gid) for path in parent.rglob("*")}, {(4711, 4712)})
 
     def test_mistakes_are_refused_and_change_nothing(self):
         board, good = self.board, (self.board.folder / "old.backup").read_bytes()

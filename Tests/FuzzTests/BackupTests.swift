@@ -138,6 +138,13 @@ import WireFormat
         }
     }
 
+    @Test func `a restored folder keeps its generation when its superblock is lost`() throws {
+        let (cluster, disk) = (try cluster(), SimulatedDisk())
+        try write(cluster, on: disk)
+        try disk.remove("superblock")
+        #expect(try start(on: disk) == cluster.state.machine.fingerprint())
+    }
+
     @Test func `a restore on a full disk frees the space and can be repeated`() throws {
         let cluster = try cluster()
         for capacity in stride(from: 0, to: 25_000 as UInt64, by: 331) {

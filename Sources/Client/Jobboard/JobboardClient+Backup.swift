@@ -2,10 +2,13 @@ package import BoardRules
 package import WireFormat
 
 extension JobboardClient {
-    /// An entry that includes every write that was acknowledged before this call.
-    package func confirmedIndex() async throws(JobboardError) -> UInt64 {
+    /// The status of a node that has applied every write that was acknowledged before this call.
+    package func confirmedStatus() async throws(JobboardError) -> NodeStatus {
+        // A repairing node answers a request for its status without a quorum. This read moves the client to another node.
+        _ = try await count()
         guard case .status(let status) = try await read(.status, .linearizable, nil) else { throw Self.unexpectedResponse }
-        return status.applied
+        guard status.role != .repairing else { throw JobboardError(.unavailable, "node \(status.node) has started a repair") }
+        return status
     }
 
     /// Returns the piece that a `read` step asks for, and nothing for the other steps. The steps of one backup must go to one

@@ -37,6 +37,11 @@ extension EventLog {
         (try? SuperblockFile(on: disk))?.newest?.history
     }
 
+    /// The last entry that the folder's superblock knows of; 0 if it is unreadable.
+    package static func lastIndex(on disk: any Disk) -> LogIndex {
+        (try? SuperblockFile(on: disk))?.newest?.notes?.last.index ?? 0
+    }
+
     /// The folder's generation, and whether its log is empty, as far as the superblock tells.
     package static func origin(on disk: any Disk) -> (generation: UInt64, isEmpty: Bool) {
         let found = (try? SuperblockFile(on: disk))?.newest

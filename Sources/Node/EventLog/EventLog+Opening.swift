@@ -50,7 +50,7 @@ extension EventLog {
     /// `lacking`: an opening of this folder that another node remembers and the folder does not. The folder is then an old copy:
     /// the end of its log and its hard state count as lost.
     /// `membership`: the members of the cluster in the node's configuration. The folder records them; if it has recorded others,
-    /// `wrongMembership` is thrown. A folder that has recorded its members keeps its generation.
+    /// `wrongMembership` is thrown. The folder keeps a later generation.
     package static func open(
         on disk: any Disk, identity: LogIdentity, membership: Membership? = nil, options: EventLogOptions = EventLogOptions(),
         wasEmptied: Bool = false, begins: Bool = false, chance: UInt16 = 0, lacking: OpeningMark? = nil,
@@ -76,7 +76,10 @@ extension EventLog {
         }
         let log = EventLog(reading, on: disk, options: options)
         log.record.superblock.incarnation += 1
-        if log.record.superblock.membership == nil { log.record.superblock.membership = membership }
+        if var membership {
+            membership.generation = max(membership.generation, reading.generation)
+            log.record.superblock.membership = membership
+        }
         if begins { (log.record.isMember, log.record.isClusterNew) = (true, false) }
         if let lacking { log.record.superblock.history?.yield(to: lacking) }
         log.record.superblock.history?.open(chance: chance)
@@ -110,7 +113,9 @@ extension EventLog {
             disk.close(segment.file)
             try disk.rename(segment.name, to: FileNames.spare(segment.number))
         }
-        for name in try LogFolder(on: disk).leftovers { try disk.remove(name) }
+        let folder = try LogFolder(on: disk)
+        for name in folder.leftovers { try disk.remove(name) }
+        if folder.generation < generation { disk.close(try disk.open(FileNames.generation(generation), create: true)) }
         try disk.syncFolder()
         try findSpares()
         guard reading.scan.isEndCorrupt || segments.files.isEmpty else { return }

@@ -55,7 +55,7 @@ struct BackupExtent {
         try check(last, wanted: wanted)
         return BackupHeader(
             identity: report.identity, cluster: reading.cluster,
-            generation: reading.superblock.newest?.membership?.generation ?? 0,
+            generation: reading.generation,
             time: time, version: version, base: base, last: last, commit: min(commit, last.index), isFromFolder: confirmed == nil,
             fileBytes: bytes)
     }

@@ -20,7 +20,9 @@ package enum RestoreMarker {
             disk.close(try disk.open(FileNames.restoring, create: true))
             try disk.syncFolder()
             let folder = try LogFolder(on: disk)
-            let log = folder.leftovers + folder.spares + folder.segments.map(FileNames.segment) + [FileNames.superblock]
+            let log =
+                folder.leftovers + folder.spares + folder.segments.map(FileNames.segment)
+                + [FileNames.superblock, FileNames.generation(folder.generation)]
             for name in try disk.list() where log.contains(name) || FileNames.snapshotIndex(name) != nil { try disk.remove(name) }
             try disk.syncFolder()
         } catch {

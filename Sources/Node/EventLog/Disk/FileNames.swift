@@ -37,6 +37,9 @@ enum FileNames {
     /// The index of that file.
     static func journalIndex(_ position: UInt64) -> String { "index-" + padded(position) }
     static func journalIndexPosition(_ name: String) -> UInt64? { number(name, after: "index-", atMost: .max) }
+    /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
+    static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
+    static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }
     static func isSpare(_ name: String) -> Bool { number(name, after: "spare-") != nil }
 
     private static func padded(_ number: UInt64) -> String {

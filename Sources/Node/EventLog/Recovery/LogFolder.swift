@@ -9,6 +9,8 @@ struct LogFolder {
     var spares: [String] = []
     /// Files that were not completed.
     var leftovers: [String] = []
+    /// The latest one that has a file; 0 for none.
+    var generation: UInt64 = 0
 
     init(on disk: any Disk) throws(DiskError) {
         for name in try disk.list().sorted() {
@@ -16,6 +18,8 @@ struct LogFolder {
                 segments.append(number)
             } else if let number = FileNames.patchNumber(name) {
                 patches.append(number)
+            } else if let number = FileNames.generationNumber(name) {
+                generation = max(generation, number)
             } else if FileNames.isSpare(name) {
                 spares.append(name)
             } else if [

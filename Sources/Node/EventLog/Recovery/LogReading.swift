@@ -13,6 +13,8 @@ struct LogReading {
     var scan: LogScan
     /// The number of blocks in the patch files, including those that the log has elsewhere too.
     var patchedBlocks: Int
+    /// From the superblock, or else from the name of a file.
+    var generation: UInt64
     private let disk: any Disk
 
     /// `identity`: the expected owner of the folder; nil to accept any.
@@ -39,7 +41,7 @@ struct LogReading {
             return LogReading(
                 identity: owner.identity, cluster: owner.cluster, superblock: superblock, segments: held,
                 released: segments.filter { $0.number < first }, patches: patches, scan: scan, patchedBlocks: blocks.count,
-                disk: disk)
+                generation: superblock.newest?.membership?.generation ?? folder.generation, disk: disk)
         } catch let error as DiskError {
             throw EventLogError(error)
         } catch let error as EventLogError {

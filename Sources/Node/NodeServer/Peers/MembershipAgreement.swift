@@ -41,8 +41,14 @@ final class MembershipAgreement: Sendable {
         guard !older.isEmpty else {
             return older.isCheck ? nil : "\(old) has an empty data folder, and reconnects in generation \(newer.generation)"
         }
-        return "\(new) was restored from a backup (generation \(newer.generation)), but \(old) has older data (generation "
-            + "\(older.generation)); restore the backup there too, or start it with an empty data folder"
+        let restored = "\(new) was restored from a backup (generation \(newer.generation))"
+        // Only a majority knows which side is the cluster, and wrong advice would destroy its data.
+        guard agreeing.withLock({ $0.subtracting([peer]).count }) + 1 > ours.members.count / 2 else {
+            return "\(restored), but \(old) has older data (generation \(older.generation)); "
+                + "all nodes of one restore need the same --generation"
+        }
+        return (isNewer ? "\(restored) without the majority" : "\(restored), but \(old) has older data")
+            + "; start node \(peer) with an empty data folder and a current version, and it fetches everything from the others"
     }
 
     private static func words(_ members: [UInt64]) -> String {

@@ -113,7 +113,6 @@ final class BackupServer: @unchecked Sendable {
             throw JobboardError(
                 .notFound, "the node has closed the backup: it has restarted, or the backup was idle for too long")
         }
-        backup.lastAsked = .now()
         let piece = try backup.piece?.get()
         let isNext = piece.map { offset == backup.offset + UInt64($0.count) } ?? false
         guard isNext || offset == backup.offset else { throw JobboardError(.invalidArgument, "a backup must be read in order") }
@@ -121,7 +120,8 @@ final class BackupServer: @unchecked Sendable {
             reply(client, .backup(piece))
         } else {
             if let earlier = backup.waiter { reply(earlier, .backup([])) }
-            (backup.offset, backup.piece, backup.waiter) = (offset, nil, client)
+            // Only progress counts as a sign of life, since only then is the free space checked.
+            (backup.offset, backup.piece, backup.waiter, backup.lastAsked) = (offset, nil, client, .now())
         }
         backups[id] = backup
         if isNext { work(on: id) { try $0.open?.source.read(maxBytes: min(maxBytes, BackupStep.maxPieceBytes)) ?? [] } }
@@ -132,7 +132,9 @@ final class BackupServer: @unchecked Sendable {
         guard let files = backups[id]?.files else { return }
         queue.async { [self] in
             let piece = Result { try produce(files) }.mapError { JobboardError(.internal, "can't read the data folder: \($0)") }
-            let hasSpace = ((try? files.open?.disk.freeSpace()) ?? 0) >= reserveBytes
+            // The node's next snapshot must fit, too.
+            let needed = reserveBytes + 2 * (files.open?.source.header.fileBytes ?? 0)
+            let hasSpace = ((try? files.open?.disk.freeSpace()) ?? 0) >= needed
             isStopped.withLock { isStopped in
                 if !isStopped { loop.execute { self.produced(piece, id, hasSpace: hasSpace) } }
             }

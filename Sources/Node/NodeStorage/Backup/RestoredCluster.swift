@@ -37,12 +37,12 @@ package struct RestoredCluster {
     }
 
     /// Writes one node's folder. If that fails or is interrupted, the folder is still empty or stays marked as unfinished, and
-    /// the call can be repeated. `chance`: see `EventLog.open`.
+    /// the call can be repeated. `chance`: see `EventLog.open`. `lastStep`: called when all files exist.
     ///
     /// Precondition: `RestoreMarker.isWritable`.
     package func write(
         node: UInt64, on disk: any Disk, options: EventLogOptions, chunkBytes: Int = SnapshotContents.usualChunkBytes,
-        chance: UInt16
+        chance: UInt16, lastStep: () throws(EventLogError) -> Void = {}
     ) throws(EventLogError) {
         try RestoreMarker.set(on: disk)
         do throws(EventLogError) {
@@ -57,6 +57,7 @@ package struct RestoredCluster {
             let hardState = HardState(term: base.term, vote: nil)
             try log.append(
                 [LogWrite(number: 0, hardState: hardState, truncateFrom: nil, reset: base, entries: [], commit: base.index)])
+            try lastStep()
         } catch {
             // Frees the space again.
             try? RestoreMarker.set(on: disk)

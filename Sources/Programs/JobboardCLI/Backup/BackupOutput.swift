@@ -28,6 +28,7 @@ final class BackupOutput {
             file = open(given, O_WRONLY | O_CLOEXEC | O_NOCTTY)
         } else {
             guard !given.isEmpty, !given.hasSuffix("/") else { throw .usage("'\(given)' is not a file name") }
+            guard exists || lstat(given, &status) != 0 else { throw .usage("\(given) is a link to a file that does not exist") }
             if exists { try Self.checkReplaceable(given) }
             let path = exists ? Self.resolved(given) : given
             self.path = path

@@ -25,8 +25,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
 
     func run() async throws {
         let backup = try BackupInput(path: file).replay(settings: ClusterConfiguration.singleNode().engineSettings())
-        let hex = String(backup.state.machine.fingerprint(), radix: 16)
-        let digest = String(repeating: "0", count: 16 - hex.count) + hex
+        let digest = JSONWriter.hex(backup.state.machine.fingerprint())
         let lines = BackupText.lines(backup.header) + BackupText.lines(backup.state, digest: digest) + ["the backup is intact"]
         try output.print(lines, ids: [file]) { json in
             BackupText.write(backup.header, to: &json)

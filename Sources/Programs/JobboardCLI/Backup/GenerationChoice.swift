@@ -70,7 +70,8 @@ struct GenerationChoice {
         }
         if let old = reports.first(where: { $0.status.map { $0.generation != generation.number && $0.lastIndex > 0 } ?? false }) {
             Console.report(
-                "warning: \(old.name) is still running with other data; stop it before starting the restored nodes", .warning)
+                "warning: \(old.name) is still running with other data; stop all old nodes before starting the restored ones. "
+                    + "To replace a single node, start it with an empty folder instead", .warning)
         }
     }
 }

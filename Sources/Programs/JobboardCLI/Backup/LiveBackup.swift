@@ -20,29 +20,32 @@ struct LiveBackup {
     let fromOldest: Bool
 
     func take(into copy: BackupCopy) async throws -> BackupHeader {
-        let index = try await confirmedIndex()
+        let confirmed = try await confirmedStatus()
         var failure = CommandFailure(.unavailable, code: "unavailable", "no node can serve a backup; see 'jobboard status'")
+        var warnings: Set<String> = []
         for _ in 0..<Self.rounds {
+            // A node from before a restore may still be running, and may even have a longer log.
             let reports = await ClusterStatus.ask(try cluster.addresses().addresses, through: client, timeout: .seconds(1))
+                .filter { $0.status.map { ($0.cluster, $0.generation) == (confirmed.cluster, confirmed.generation) } ?? true }
             for source in try sources(in: reports) {
                 do {
-                    let header = try await read(from: source.address, covering: index, into: copy)
+                    let header = try await read(from: source.address, covering: confirmed.applied, into: copy)
                     await announce(to: reports)
                     return header
                 } catch let error where error is JobboardError || error is EventLogError {
                     try Task.checkCancellation()
                     failure = Self.failure(error, of: source.name)
                     guard copy.canStartAgain, failure.status != .notAllowed else { throw failure }
-                    Console.report("warning: \(failure.message)", .warning)
+                    if warnings.insert(failure.message).inserted { Console.report("warning: \(failure.message)", .warning) }
                 }
             }
         }
         throw failure
     }
 
-    private func confirmedIndex() async throws -> UInt64 {
+    private func confirmedStatus() async throws -> NodeStatus {
         do {
-            return try await client.confirmedIndex()
+            return try await client.confirmedStatus()
         } catch {
             var failure = error
             if error.code == .unavailable { failure.message += "; without a quorum, back up a node's folder with --data" }

@@ -20,33 +20,53 @@ struct RestoreFolder {
     private func check(_ disk: PosixDisk) throws {
         guard try !RestoreMarker.isWritable(disk) else { return }
         let generation = EventLog.origin(on: disk).generation
-        let content = generation == 0 ? "is not empty" : "already holds generation \(generation)"
+        let content =
+            generation == 0 || EventLog.lastIndex(on: disk) == 0 ? "is not empty" : "already holds generation \(generation)"
         throw CommandFailure.usage("data folder \(path) \(content); move it away, or choose another with --data")
     }
 
+    /// A folder beside this one that has served under the generation, as one that was moved away would have.
+    func sibling(serving generation: Generation, after restoredIndex: UInt64) -> String? {
+        let parent = Self.parent(of: path)
+        let names = (try? PosixDisk(path: parent, access: .reader).list()) ?? []
+        return names.map { parent + "/" + $0 }.first { path in
+            guard let disk = try? PosixDisk(path: path, access: .reader) else { return false }
+            return EventLog.origin(on: disk).generation == generation.number && EventLog.lastIndex(on: disk) > restoredIndex
+        }
+    }
+
     func write(_ cluster: RestoredCluster, node: UInt64, segmentBytes: UInt64) throws {
+        var (created, existing, owner) = ([String](), path, stat())
+        while stat(existing, &owner) != 0, existing != Self.parent(of: existing) {
+            created.append(existing)
+            existing = Self.parent(of: existing)
+        }
         let disk = try PosixDisk(path: path, access: .owner)
         // Again, now that it is locked.
         try check(disk)
-        do {
+        do throws(EventLogError) {
+            try pass(created, to: owner)
             try cluster.write(
-                node: node, on: disk, options: EventLogOptions(segmentBytes: segmentBytes), chance: .random(in: .min ... .max))
+                node: node, on: disk, options: EventLogOptions(segmentBytes: segmentBytes), chance: .random(in: .min ... .max)
+            ) { () throws(EventLogError) in
+                let names = ((try? disk.list()) ?? []).filter { $0 != "lost+found" } + ["lock"]
+                try pass(names.map { path + "/" + $0 }, to: owner)
+            }
         } catch {
             throw CommandFailure.failed("\(error.description); nothing was restored, and the command can be run again")
         }
-        try passToOwner(try disk.list() + ["lock"])
     }
 
     /// Root often restores into the folder of a service's user, which could not open root's files.
-    private func passToOwner(_ names: [String]) throws(CommandFailure) {
-        let folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        defer { close(folder) }
-        var status = stat()
-        guard geteuid() == 0, fstat(folder, &status) == 0, status.st_uid != 0 else { return }
-        for name in names where name != "lost+found" {
-            guard fchownat(folder, name, status.st_uid, status.st_gid, AT_SYMLINK_NOFOLLOW) == 0 else {
-                throw .failed("can't change the owner of \(path)/\(name): \(String(cString: strerror(errno)))")
-            }
+    private func pass(_ paths: [String], to owner: stat) throws(EventLogError) {
+        guard geteuid() == 0, owner.st_uid != 0 else { return }
+        for path in paths where lchown(path, owner.st_uid, owner.st_gid) != 0 {
+            throw EventLogError(.disk, "can't change the owner of \(path): \(String(cString: strerror(errno)))")
         }
+    }
+
+    private static func parent(of path: String) -> String {
+        let parts = path.split(separator: "/").dropLast().joined(separator: "/")
+        return path.hasPrefix("/") ? "/" + parts : parts.isEmpty ? "." : parts
     }
 }

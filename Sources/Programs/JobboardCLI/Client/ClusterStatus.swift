@@ -25,9 +25,24 @@ enum ClusterStatus {
         var trouble: NodeTrouble? { status == nil ? error.map { NodeTrouble($0) } ?? .unreachable : nil }
     }
 
+    /// The nodes that take part in the cluster. Of nodes with different generations, the larger group counts.
+    static func serving(_ reports: [Report]) -> [NodeStatus] {
+        let running = reports.compactMap(\.status).filter { $0.role != .repairing }
+        return Dictionary(grouping: running, by: \.generation).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value
+            ?? []
+    }
+
+    /// A line if running nodes refuse each other because of a restore; otherwise empty.
+    private static func generations(_ reports: [Report]) -> String {
+        let running = reports.compactMap(\.status).filter { $0.role != .repairing }
+        guard running.count > serving(reports).count else { return "" }
+        return "the nodes come from different restores and refuse each other: "
+            + running.map { "node \($0.node) has generation \($0.generation)" }.joined(separator: ", ") + "\n"
+    }
+
     /// What is wrong with the cluster as a whole; nil when it has a leader and a majority that serves.
     static func failure(_ reports: [Report]) -> CommandFailure? {
-        let serving = reports.compactMap(\.status).filter { $0.role != .repairing }
+        let serving = serving(reports)
         guard reports.contains(where: { $0.status != nil }) else {
             if let refusal = reports.compactMap(\.error).first(where: { ExitStatus($0) == .notAllowed }) {
                 return CommandFailure(refusal)
@@ -131,7 +146,7 @@ enum ClusterStatus {
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
         return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
-            + changes(reports)
+            + generations(reports) + changes(reports)
     }
 
     private static func security(_ report: Report) -> String? {
