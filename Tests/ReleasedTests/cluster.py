@@ -13,13 +13,15 @@ from pathlib import Path
 
 # Seconds after which anything that is awaited counts as stuck.
 PATIENCE = 60
+# Test processes that run at the same time need ranges of their own.
+_PORTS = [int(port) for port in os.environ.get("TEST_PORTS", "20000 32000").split()]
 _taken_ports = set()
 
 
 def free_port():
     """A port below the ephemeral range, so that no outgoing connection takes it while a node restarts."""
     while True:
-        port = random.randrange(20000, 32000)
+        port = random.randrange(*_PORTS)
         if port in _taken_ports:
             continue
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
