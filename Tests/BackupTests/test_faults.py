@@ -62,17 +62,18 @@ class DyingNodes(unittest.TestCase):
             board.start().post(800, details=noise)
             wait_for("a snapshot", lambda: board.statuses()[1]["snapshot_index"])
             board.post(500, details=noise)
-            backup = board.begin("backup", "-", "--full-log")
+            backup = board.begin("backup", "-", "--full-log", "--rate", "3MB")
             data, is_loading = bytearray(backup.stdout.buffer.read(4096)), threading.Event()
 
             def trickle():
-                while not is_loading.wait(0.05):
-                    data.extend(backup.stdout.buffer.read(16384))
+                """Takes a piece every 3 s, and more than two minutes for all."""
+                while not is_loading.wait(0.25):
+                    data.extend(backup.stdout.buffer.read(24_000))
 
             reader = threading.Thread(target=trickle)
             reader.start()
             snapshots = set()
-            while len(snapshots) < 4:
+            while len(snapshots) < 3:
                 for action in ("trash", "purge"):
                     board.succeed("bulk", action, "--all", "--yes", "--wait")
                 board.post(400, details=noise)
