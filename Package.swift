@@ -105,7 +105,7 @@ package.targets += layer(
     module("Primitives"),
     module("BoardRules"),
     module("WireFormat", ["BoardRules", "Primitives"]),
-    module("BoardState", ["BoardRules", deque]),
+    module("BoardState", ["BoardRules", "Primitives", deque]),
     module("Consensus", ["Primitives", deque]),
     module("PeerProtocol", ["Consensus", "WireFormat"]),
     module("NodeEngine", values + ["BoardState", "Consensus", "PeerProtocol", deque, ordered]))
@@ -132,6 +132,7 @@ package.targets += layer(
     "Programs",
     .target(name: "CProcess"),
     module("CertificateIssuing", ["Transport", "TransportTLS", crypto] + certificates + nio),
+    module("DataUpgrade", node + [crypto, deque, heap]),
     module(
         "CommandSupport",
         node + ["CProcess", "Jobboard", "JobboardTLS", "NodeServer", logging, signals, argumentParser, histogram] + nio),
@@ -140,7 +141,8 @@ package.targets += layer(
     program(
         "JobboardCLI",
         node + ["CProcess", "CommandSupport", "HTTPGateway", "Jobboard", "NodeServer", "ProcessHarness"]
-            + ["CertificateIssuing", "Transport", "TransportTLS", logging, lifecycle, signals, argumentParser] + nio))
+            + ["CertificateIssuing", "DataUpgrade", "Transport", "TransportTLS", logging, lifecycle, signals, argumentParser]
+            + nio))
 
 package.targets += layer(
     "Lab",

@@ -1,8 +1,9 @@
-"""Backups and restores while processes die, disks fill up and operators make mistakes."""
+"""Backups, restores and conversions while processes die, disks fill up and operators make mistakes."""
 
 import itertools
 import json
 import os
+import shutil
 import subprocess
 import threading
 import unittest
@@ -10,7 +11,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from backups import Board
-from cluster import PATIENCE, wait_for
+from cluster import PATIENCE, Cluster, contents, wait_for
+from releases import UNNUMBERED, program
 
 
 def noise(_):
@@ -154,6 +156,22 @@ class EachStep(unittest.TestCase):
             (unused.folder / "n1/restoring").touch()
             done = unused.run(unused.serve_arguments(1))
             self.assertEqual((done.returncode, "did not finish" in done.stderr), (2, True), done)
+
+    def test_a_conversion_of_old_folders_can_be_repeated(self):
+        with Cluster.stored(program(), UNNUMBERED / "one-node.tar.xz") as old:
+            before = contents(old.folder / "n1")
+
+            def convert(folder, fault):
+                shutil.copytree(old.folder / "n1", folder / "n1")
+                command = ["upgrade", "data", "--config", "cluster.json", folder / "n1"]
+                done = old.run(command, variables=fault)
+                self.assertEqual(old.run(command).returncode, 0)
+                self.assertEqual(sorted(path.name for path in folder.iterdir()), ["n1", "n1.8e58e42"])
+                self.assertEqual(contents(folder / "n1.8e58e42"), before)
+                self.board.succeed("log", "verify", folder / "n1")
+                return done
+
+            self.each_step(convert)
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_root_restores_for_the_owner_of_the_parent_folder(self):

@@ -106,7 +106,7 @@ class ActionTests(ConsoleCase):
         self.press("main button", "Post a job")
         for label, text, why, good in [
             ("Name", "é" * 128, "255 bytes", "a"), ("Name", "a\tb", "control characters", "a"),
-            ("Board", "my board", "begin with a letter", "form"), ("Details", "{width: 1}", "position 1", ""),
+            ("Board", "my board", "up to 128 of", "form"), ("Details", "{width: 1}", "position 1", ""),
             ("Delay", "soon", "such as 90s", ""), ("Failures", "1,500", "whole number", ""), ("Key", "k" * 256, "255 bytes", ""),
             ("Tags", "süß", "A tag has", ""), ("Tags", "a b c d e f g h i", "at most 8", ""),
         ]:

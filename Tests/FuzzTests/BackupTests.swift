@@ -27,12 +27,13 @@ import WireFormat
         return try replay(try source.read(maxBytes: .max)).header
     }
 
-    private func cluster() throws -> RestoredCluster {
+    private func cluster() throws -> NewFolder {
         let backup = try replay(BackupMaker.withSnapshot)
-        return try #require(RestoredCluster(backup, settings: BackupMaker.settings, voters: [1], generation: Self.generation))
+        return try #require(
+            NewFolder(restoring: backup, settings: BackupMaker.settings, voters: [1], generation: Self.generation))
     }
 
-    private func write(_ cluster: RestoredCluster, on disk: SimulatedDisk) throws {
+    private func write(_ cluster: NewFolder, on disk: SimulatedDisk) throws {
         try cluster.write(node: 1, on: disk, options: BackupMaker.options, chunkBytes: 256, chance: 0)
     }
 
@@ -116,7 +117,7 @@ import WireFormat
 
     @Test func `a generation must be above the backup's counters`() throws {
         let backup = try replay(BackupMaker.withSnapshot)
-        #expect(RestoredCluster(backup, settings: BackupMaker.settings, voters: [1], generation: Generation(11)) == nil)
+        #expect(NewFolder(restoring: backup, settings: BackupMaker.settings, voters: [1], generation: Generation(11)) == nil)
     }
 
     @Test(arguments: [false, true]) func `a restore that ends at any call is complete or can be repeated`(losesPower: Bool) throws

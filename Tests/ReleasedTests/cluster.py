@@ -1,5 +1,6 @@
 """Real nodes on loopback, in a temporary folder."""
 
+import hashlib
 import http.client
 import json
 import os
@@ -41,6 +42,11 @@ def wait_for(what, condition):
             raise AssertionError(f"timed out waiting for {what}")
         time.sleep(0.02)
     return result
+
+
+def contents(folder):
+    paths = [path for path in folder.rglob("*") if path.name != "lock"]
+    return {path.relative_to(folder): path.is_file() and hashlib.sha1(path.read_bytes()).digest() for path in paths}
 
 
 def is_ready(port):

@@ -1,31 +1,38 @@
 """Data that a release wrote opens whole, or is refused untouched."""
 
-import hashlib
+import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster
+from cluster import Cluster, contents
 from releases import NUMBERED, UNNUMBERED, load, program
 from steps import Conversation
 
 
-def contents(folder):
-    return {path: path.is_file() and hashlib.sha1(path.read_bytes()).digest() for path in folder.rglob("*")}
+def expected_of(archive):
+    return load(archive.with_name(archive.name.replace(".tar.", ".expected.json.")))
+
+
+def conversion(cluster, *nodes):
+    return ["upgrade", "data", "--config", "cluster.json", *(f"n{node}" for node in nodes or cluster.nodes)]
 
 
 class StoredClusters(unittest.TestCase):
+    def check_answers(self, cluster, reads, writes):
+        talk = Conversation(cluster)
+        with ThreadPoolExecutor(3) as pool:
+            found = [line for lines in pool.map(talk.check, reads) for line in lines]
+        found += [line for step in writes for line in talk.check(step)]
+        self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
+
     def test_stored_clusters_open_whole(self):
         for release in NUMBERED:
             archives = sorted(release.glob("*.tar.xz"))
             self.assertTrue(archives, f"{release} has no stored cluster")
             for archive in archives:
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
-                    expected = load(archive.with_name(archive.name.replace(".tar.", ".expected.json.")))
-                    talk = Conversation(cluster.start())
-                    with ThreadPoolExecutor(3) as pool:
-                        found = [line for lines in pool.map(talk.check, expected["reads"]) for line in lines]
-                    found += [line for step in expected["writes"] for line in talk.check(step)]
-                    self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
+                    expected = expected_of(archive)
+                    self.check_answers(cluster.start(), expected["reads"], expected["writes"])
 
     def test_backups_of_stored_clusters_restore_to_the_same_jobs(self):
         for archive in [archive for release in NUMBERED for archive in sorted(release.glob("*.tar.xz"))]:
@@ -35,18 +42,44 @@ class StoredClusters(unittest.TestCase):
                     done = new.run(command)
                     self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
-                expected = load(archive.with_name(archive.name.replace(".tar.", ".expected.json.")))
+                expected = expected_of(archive)
                 # Events are not restored.
                 reads = [step for step in expected["reads"] if step["run"][0] not in ("history", "watch")]
-                talk = Conversation(new.start())
-                with ThreadPoolExecutor(3) as pool:
-                    found = [line for lines in pool.map(talk.check, reads) for line in lines]
-                found += [line for step in expected["writes"] for line in talk.check(step)]
-                self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
+                self.check_answers(new.start(), reads, expected["writes"])
+
+    def test_clusters_of_8e58e42_open_whole_after_their_conversion(self):
+        for archive in sorted(UNNUMBERED.glob("*.tar.xz")):
+            with self.subTest(cluster=archive.name), Cluster.stored(program(), archive) as cluster:
+                before = {node: contents(cluster.folder / f"n{node}") for node in cluster.nodes}
+                for _ in range(2):
+                    done = cluster.run(conversion(cluster))
+                    self.assertEqual(done.returncode, 0, done)
+                expected = expected_of(archive)
+                self.check_answers(cluster.start(), expected["reads"], expected["writes"])
+                self.assertEqual({node: contents(cluster.folder / f"n{node}.8e58e42") for node in cluster.nodes}, before)
+
+    def test_a_conversion_needs_all_folders_or_a_majority_and_consent(self):
+        archive = UNNUMBERED / "three-nodes-snapshot.tar.xz"
+        with Cluster.stored(program(), archive) as cluster:
+            shutil.rmtree(cluster.folder / "n3")
+            before = contents(cluster.folder)
+            for command, cause in [
+                (conversion(cluster, 1, 2), "--allow-missing"),
+                ([*conversion(cluster, 1), "--allow-missing"], "folders of 2 nodes"),
+                (conversion(cluster), "no such folder"),
+                (["upgrade", "data", "n1"], "--config"),
+            ]:
+                done = cluster.run(command)
+                self.assertTrue(done.returncode > 0 and len(done.stderr.splitlines()) == 1 and cause in done.stderr, done)
+            self.assertEqual(contents(cluster.folder), before)
+            done = cluster.run([*conversion(cluster, 1, 2), "--allow-missing"])
+            self.assertEqual(done.returncode, 0, done)
+            expected = expected_of(archive)
+            self.check_answers(cluster.start(), expected["reads"], expected["writes"])
 
     def test_folders_of_8e58e42_are_refused_unchanged(self):
         archives = sorted(UNNUMBERED.glob("*.tar.xz"))
-        self.assertEqual(len(archives), 4)
+        self.assertGreaterEqual(len(archives), 4)
         for archive in archives:
             with self.subTest(cluster=archive.name), Cluster.stored(program(), archive) as cluster:
                 before = contents(cluster.folder)

@@ -1,4 +1,6 @@
-"""Takes a cluster of three nodes from one version to another and back, under load. Scripts/upgrade-test runs it.
+"""Takes a cluster of three nodes from one version to another, back, and forward for good, under load.
+
+Scripts/upgrade-test runs it:
 
     python3 Tests/ReleasedTests/upgrade.py OLD_PROGRAM NEW_PROGRAM
 """
@@ -12,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from cluster import Cluster, wait_for
+from cluster import Cluster, contents, wait_for
 
 # Jobs that each client must get through between two restarts.
 ROUNDS = 3
@@ -165,6 +167,28 @@ class Upgrade:
         require(ends == consumed, "the CONSUMED events differ from the acknowledgements")
 
 
+def finalize(upgrade):
+    """Refused while a node is old. Afterwards the clients of both versions go on, and the old version refuses the folders."""
+    cluster, new = upgrade.cluster, upgrade.programs["new"]
+    for remaining in (2, 1, 0):
+        upgrade.restart("new")
+        with upgrade.under_load():
+            done = cluster.run(["upgrade", "finalize", "--yes"], new)
+            require("unsupported" in done.stderr if remaining else done.returncode == 0, done)
+            upgrade.await_rounds()
+            upgrade.await_snapshots()
+        upgrade.check()
+    cluster.stop(1)
+    before = contents(cluster.folder / "n1")
+    done = cluster.run(cluster.serve_arguments(1), upgrade.programs["old"])
+    require(done.returncode > 0 and "newer" in done.stderr and contents(cluster.folder / "n1") == before, done)
+    print("finalized; the old version says:", done.stderr.splitlines()[-1], flush=True)
+    with upgrade.under_load():
+        cluster.start(1, program=new)
+        upgrade.await_rounds()
+    upgrade.check()
+
+
 def main():
     if len(sys.argv) != 3:
         sys.exit(__doc__)
@@ -183,7 +207,9 @@ def main():
                 for command in (["verify", f"n{node}"], ["diff", f"n{node}", f"n{node % 3 + 1}"]):
                     done = cluster.run(["log", *command], program)
                     require(done.returncode == 0, done)
-    print("upgraded and downgraded: no call failed, and every job was consumed exactly once")
+        cluster.start()
+        finalize(upgrade)
+    print("upgraded, downgraded, upgraded and finalized: no call failed, and every job was consumed exactly once")
 
 
 if __name__ == "__main__":

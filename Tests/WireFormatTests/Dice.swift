@@ -208,7 +208,7 @@ struct Dice: RandomNumberGenerator {
                 .waitForEnd(board: text(), job: jobID(), milliseconds: small()),
                 .watch(board: maybe { $0.text() }, after: maybe { $0.cursor() }, filter: filter()), .cancel(number()),
                 .heartbeat(SessionToken(high: number(), low: number())),
-                .transferLeadership(term: number(), to: maybe { $0.number() }),
+                .transferLeadership(term: number(), to: maybe { $0.number() }), .raiseFormat(UInt16(below(1 << 16))),
             ]
     }
 
@@ -245,6 +245,10 @@ struct Dice: RandomNumberGenerator {
         }
         status.security = maybe { $0.security() }
         if coin() { (status.generation, status.lastBackup) = (number(), number()) }
+        if coin() {
+            (status.formats.version, status.formats.cluster) = (text(), UInt16(below(4)))
+            (status.formats.folder, status.formats.newest) = (UInt16(below(4)), UInt16(below(1 << 16)))
+        }
         return status
     }
 

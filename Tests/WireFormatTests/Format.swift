@@ -72,7 +72,7 @@ struct Format: Sendable, CustomTestStringConvertible {
         })
 
     static let peerHello = Format(
-        testDescription: "peer hello", prefix: Array("JBPH".utf8) + [1, 0, 1, 0],
+        testDescription: "peer hello", prefix: Array("JBPH".utf8) + [1, 0, 2, 0],
         samples: { dice in
             let nonce = (0..<32).map { _ in UInt8(truncatingIfNeeded: dice.next()) }
             let hello = PeerHello(

@@ -132,7 +132,9 @@ extension GoldenSamples {
                     extensions: [GreetingExtension(type: 5, value: [0xaa]), GreetingExtension(type: 300, value: [])])),
             "140000004a42434c010003000163000000020501aaac0200"),
         GoldenSample(
-            "peer hello", PeerCodec.encode(PeerHello(cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(0..<32))),
+            "peer hello",
+            PeerCodec.encode(
+                PeerHello(formats: FormatRange(1, 1), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(0..<32))),
             """
             2d0000004a4250480100010001630102000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\
             00

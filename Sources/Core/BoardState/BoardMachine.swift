@@ -1,3 +1,5 @@
+package import Primitives
+
 /// The replicated state of all boards and sessions. It applies commands and returns outcomes and events.
 ///
 /// Deterministic: machines that applied the same blocks are equal (`fingerprint`), whatever the blocks contain. A command is
@@ -15,6 +17,7 @@ package struct BoardMachine: Sendable {
         var owningSessions = OwningSessions()
         var idempotencyKeys = IdempotencyKeys()
         var bulk = BulkOperations()
+        var format = DataFormat.one
     }
 
     /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
@@ -53,6 +56,12 @@ package struct BoardMachine: Sendable {
     }
 
     package var limits: BoardLimits { sharedLimits.values }
+
+    /// The format whose rules apply.
+    package var format: DataFormat { rare[0].format }
+
+    /// A format never falls.
+    package mutating func raise(to format: DataFormat) { rare[0].format = max(rare[0].format, format) }
 
     /// The sessions that own claims. Their numbers are out of the same row as those of the sessions that number requests.
     var owningSessions: OwningSessions {

@@ -14,8 +14,8 @@ package struct AppliedState: Sendable {
         history = EventHistory(capacity: rememberedEvents)
     }
 
-    /// A state from a snapshot.
-    init(machine: BoardMachine, history: EventHistory, index: LogIndex) {
+    /// A state from a snapshot, or from a conversion.
+    package init(machine: BoardMachine, history: EventHistory, index: LogIndex) {
         self.machine = machine
         self.history = history
         self.index = index
@@ -35,6 +35,24 @@ package struct AppliedState: Sendable {
             throw ApplyError(description: "entry \(entry.index) holds a command that can't be read: \(error)")
         }
     }
+
+    /// The payload of a configuration entry.
+    static func payload(raisingTo format: DataFormat) -> [UInt8] {
+        var writer = ByteWriter()
+        writer.u16(format.rawValue)
+        return writer.bytes
+    }
+
+    /// The format in a configuration entry; nil for other kinds.
+    package static func format(in entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> DataFormat? {
+        guard entry.kind == .configuration else { return nil }
+        guard let bytes = blockDecoder.payload(entry), bytes.count == 2,
+            let format = DataFormat(rawValue: UInt16(bytes[0]) | UInt16(bytes[1]) << 8)
+        else { throw ApplyError(description: "entry \(entry.index) holds a configuration that this version does not know") }
+        return format
+    }
+
+    package mutating func raise(to format: DataFormat) { machine.raise(to: format) }
 
     /// Applies the next entry with its `count` commands and returns its events. Passes each outcome to `outcome`, with the
     /// command's offset in the entry. `isChecked`: see `BoardMachine.apply`.
@@ -103,7 +121,9 @@ package struct AppliedState: Sendable {
     /// Applies an entry whose outcomes are not needed.
     package mutating func replay(_ entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [JobEvent] {
         let calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
+        let format = try Self.format(in: entry, blockDecoder: blockDecoder)
         begin(entry)
+        if let format { raise(to: format) }
         for offset in calls.indices { machine.replay(calls[offset], events: &events) }
         return end(entry)
     }

@@ -34,6 +34,7 @@ extension Engine {
                 return false
             }
         }
+        if entry.kind == .configuration { effects.append(.notice(.format(state.machine.format))) }
         countForSnapshots(entry)
         notifyWaiters(events)
         return true

@@ -45,7 +45,8 @@ package struct Engine: Sendable {
         turn = Turn(now: now)
         leader = LeaderRequests(settings)
         repair = BlockRepair(peers: replica.peers)
-        routes = PeerRoutes(peers: replica.peers, openFor: 3 * settings.replica.heartbeat)
+        routes = PeerRoutes(
+            peers: replica.peers, openFor: 3 * settings.replica.heartbeat, startedEmpty: replica.log.lastIndex == 0)
     }
 
     /// Runs one turn.
@@ -60,6 +61,7 @@ package struct Engine: Sendable {
         expireParked()
         buildNameIndexes()
         serveParkedClaims()
+        raiseFormatOfNewCluster()
         sealBatches()
         proposeBulkStep()
         startReads()
@@ -94,6 +96,7 @@ package struct Engine: Sendable {
         case .peer(let frame, let channel):
             routes.heard(frame, via: channel, now: turn.now.monotonic)
             drive(.message(from: frame.from, frame.message))
+        case .peerOffers(let peer, let format): routes.gate.offers[peer] = format
         case .peerStreamLost(let peer): drive(.connectionLost(peer))
         case .persisted(let number): drive(.persisted(upTo: number))
         case .loaded(let peer, let entries): drive(.loaded(for: peer, entries: entries))
@@ -159,6 +162,7 @@ package struct Engine: Sendable {
             }
         case .heartbeat(let token): takeHeartbeat(token, client)
         case .transferLeadership(let term, let node): transferLeadership(of: term, to: node.map { NodeID($0) }, client)
+        case .raiseFormat(let number): raiseFormat(to: number, client)
         case .cancel(let request):
             cancel(ClientReference(connection: client.connection, request: request))
         }

@@ -19,6 +19,8 @@ package enum EngineInput: Sendable {
     /// The client reads again.
     case connectionWritable(UInt64)
     indirect case peer(PeerFrame, via: PeerChannel)
+    /// The newest format that the peer has offered in a handshake. Comes before any message of the peer's current run.
+    case peerOffers(NodeID, DataFormat)
     /// A stream to or from this peer broke.
     case peerStreamLost(NodeID)
     /// Every write up to this number is on stable storage.
@@ -95,6 +97,8 @@ package enum EngineEffect: Sendable {
     indirect case finishSnapshot(SnapshotReference, readingState: Bool)
     /// The log up to this entry is no longer needed, nor are snapshots other than the newest two; `released` answers.
     case release(through: LogIndex)
+    /// Record durably that the folder has this format, before any later write.
+    case raiseFolder(to: DataFormat)
     /// A peer's data folder has grown older: remember that, durably.
     case meet(NodeID, grownTo: OpeningMark)
     /// An invariant is violated: stop the node and log the reason.

@@ -8,6 +8,8 @@ package enum Notice: Sendable, Equatable {
     case leader(NodeID?, term: Term, because: LeaderChangeReason)
     /// Whether datagrams from and to this peer arrive, when that has changed.
     case datagrams(NodeID, from: Bool, to: Bool)
+    /// The cluster's format has risen.
+    case format(DataFormat)
     case fetchesSnapshot(index: LogIndex, from: NodeID)
     case installedSnapshot(index: LogIndex)
     /// This node has written a snapshot that it can't read.

@@ -24,6 +24,9 @@ package struct PeerFacts: Sendable, Equatable {
     /// The sender's log is empty, so it will adopt a later generation.
     package var isEmpty = false
 
+    /// From the hello itself, not from an extension.
+    package var formats = PeerHello.formats
+
     package static let datagramKeyBytes = 32
 
     /// The maximum number of members in a hello.
@@ -100,6 +103,11 @@ package struct PeerFacts: Sendable, Equatable {
         var writer = ByteWriter()
         write(&writer)
         return GreetingExtension(type: kind.rawValue, value: writer.bytes)
+    }
+
+    package init(_ hello: PeerHello) throws(WireError) {
+        try self.init(hello.extensions)
+        formats = hello.formats
     }
 
     /// Throws if a fact is missing or invalid. Extensions of unknown types are ignored.

@@ -14,6 +14,7 @@ extension EventLog {
         let frames = try frameSizes(of: writes)
         try refuseTruncationIntoHole(writes)
         try reserveSegments(for: frames)
+        for write in writes { try raise(for: write.entries) }
         let (hardState, segment) = (state.hardState, segments.last.number)
         try poisoning { () throws(DiskError) in
             for write in writes { try add(write) }

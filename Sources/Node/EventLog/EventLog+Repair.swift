@@ -11,6 +11,7 @@ extension EventLog {
         guard var next = missing else { return [] }
         let (taken, changed) = Self.take(entries.filter(isGenuine), into: &next)
         guard let changed else { return [] }
+        try raise(for: taken)
         let locations = try writePatch(taken)
         holes.missing = next
         var patched: [Digest: BlockLocation] = [:]
@@ -93,6 +94,7 @@ extension EventLog {
         invariant(last.index >= state.base.index, "the log begins behind entry \(state.base.index)")
         let frames = [HardState.encodedBytes, EntrySummary.encodedBytes].map { UInt64(FramePrefix.byteCount + $0) }
         try reserveSegments(for: frames)
+        try raise(to: last.kind.format)
         try poisoning { () throws(DiskError) in
             try add(.hardState, payloadBytes: HardState.encodedBytes, commit: state.commit) { hardState.write(to: $0, at: 0) }
             // The frame of a truncation names the last entry, which need not be in this log.

@@ -23,7 +23,6 @@ package final class NodeServer: Service {
     let context: PeerContext
     private let dataFolder: String
     private let emptyLog: EmptyLog
-    private let version: String
     let logger: Logger
     private let logs: LogQueue?
     private let others: OtherConnections
@@ -32,7 +31,7 @@ package final class NodeServer: Service {
 
     /// `emptyLog`: how to interpret a log in which nothing has ever happened. `logs`: the queue that `logger` writes to, whose
     /// use the node's status shows. `security`: to share it with a gateway. `entered`: told each phase, on any thread, maybe
-    /// repeatedly. `version`: the program's, for backups. Throws if the node is not in the configuration, or is to rejoin a
+    /// repeatedly. `version`: the program's. Throws if the node is not in the configuration, or is to rejoin a
     /// cluster without other nodes.
     package init(
         configuration: ClusterConfiguration, node: UInt64, dataFolder: String, emptyLog: EmptyLog = .unexplained, logger: Logger,
@@ -44,11 +43,12 @@ package final class NodeServer: Service {
             throw ConfigurationError("node \(node) can't rejoin: it is the only node of cluster \"\(configuration.cluster)\"")
         }
         network = try NodeNetwork(configuration, own: own)
-        context = try PeerContext(configuration, own: own, security: security)
+        var context = try PeerContext(configuration, own: own, security: security)
+        context.version = version
+        self.context = context
         self.configuration = configuration
         self.own = own
         self.emptyLog = emptyLog
-        self.version = version
         self.logs = logs
         self.others = others
         self.observer = observer
@@ -96,7 +96,8 @@ package final class NodeServer: Service {
             throw error
         }
         let backups = BackupServer(
-            loop: loop, folder: dataFolder, version: version, reserveBytes: 4 * configuration.segmentBytes, logger: logger,
+            loop: loop, folder: dataFolder, version: context.version, reserveBytes: 4 * configuration.segmentBytes,
+            logger: logger,
             reply: { relay.reply($1, to: $0) })
         let storage = StorageWorkers(
             disk: disk, snapshots: snapshots, journal: journal, backups: backups, settings: recovered.settings)

@@ -38,6 +38,9 @@ package final class FolderRepair {
     /// Called when a peer has recorded this opening of the folder and the folder does not know it.
     package func lacks(_ opening: OpeningMark) { state.lacking = opening }
 
+    /// The format that a version must know to open the folder.
+    package var format: DataFormat { log.format }
+
     /// The generation of the folder, and whether its log is empty.
     package var origin: (generation: UInt64, isEmpty: Bool) { (log.generation, log.isEmpty) }
 
@@ -128,7 +131,7 @@ package final class FolderRepair {
             case .finishSnapshot(let snapshot):
                 _ = try snapshots.finish(snapshot, readingState: false)
                 // Takes as long as loading it. No client is served meanwhile, and the next action may empty the log for it.
-                try snapshots.check(snapshot)
+                try log.raise(to: try snapshots.check(snapshot))
                 try goOn { $0.finished(snapshot) }
                 lacksSpace = false
             case .continueLog(let snapshot, let write):

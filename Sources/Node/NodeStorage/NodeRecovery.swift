@@ -1,3 +1,4 @@
+import BoardState
 package import Consensus
 package import EventLog
 package import NodeEngine
@@ -64,6 +65,8 @@ package struct NodeRecovery {
             let engine = try recover(
                 suffix, start.snapshot, log, node: node, voters: voters, settings: settings, journal: journal, seed: seed,
                 now: now)
+            // A superblock that was rebuilt has forgotten the format.
+            try log.raise(to: recovery.entries.reduce(engine.state.machine.format) { max($0, $1.kind.format) })
             return .whole(
                 NodeRecovery(
                     engine: engine, log: log, recovery: recovery, damagedSnapshots: start.damagedSnapshots,

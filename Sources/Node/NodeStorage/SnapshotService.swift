@@ -43,9 +43,9 @@ package final class SnapshotService {
         var encoder = SnapshotEncoder(state)
         do throws(EventLogError) {
             while let piece = encoder.next() { try writer.add(piece) }
-            if let reason = try fault(upTo: last.index, { try writer.readAgain($0) }) {
+            if case .failure(let fault) = try format(upTo: last.index, { try writer.readAgain($0) }) {
                 writer.cancel()
-                return .snapshotUnreadable(last.index, reason: reason)
+                return .snapshotUnreadable(last.index, reason: fault.description)
             }
             let snapshot = try writer.finish()
             return .snapshotTaken(snapshot, storedBytes: try storedBytes(of: snapshot))
@@ -55,19 +55,19 @@ package final class SnapshotService {
         }
     }
 
-    /// Why no state can be restored from a snapshot; nil if one can. `read` passes on all of its bytes, in order.
-    private func fault(
+    /// The format of a snapshot, or why no state can be restored from it. `read` passes on all of its bytes, in order.
+    private func format(
         upTo index: LogIndex, _ read: (([UInt8]) throws -> Void) throws -> Void
-    ) throws(EventLogError) -> String? {
+    ) throws(EventLogError) -> Result<DataFormat, SnapshotError> {
         var decoder = decoder(pageBytes: pageBytes)
         do {
             try read { try decoder.take($0) }
             let found = try decoder.finishCheck()
-            return found == index ? nil : "it holds the state at entry \(found)"
+            return found == index ? .success(decoder.format) : .failure(SnapshotError("it holds the state at entry \(found)"))
         } catch let error as EventLogError {
             throw error
         } catch {
-            return "\(error)"
+            return .failure(SnapshotError("\(error)"))
         }
     }
 
@@ -77,17 +77,18 @@ package final class SnapshotService {
             pageBytes: pageBytes)
     }
 
-    /// Throws `damaged` if no state can be restored from a snapshot of another node. To be called before the log is emptied for
-    /// it.
-    package func check(_ snapshot: SnapshotReference) throws(EventLogError) {
+    /// Returns the format of another node's snapshot, and throws `damaged` if no state can be restored from it. To be called
+    /// before the log is emptied for it.
+    @discardableResult
+    package func check(_ snapshot: SnapshotReference) throws(EventLogError) -> DataFormat {
         let file = try store.open(snapshot.index)
         defer { file.close() }
-        let reason = try fault(upTo: snapshot.index) { take in
+        let result = try format(upTo: snapshot.index) { take in
             for number in file.contents.chunks.indices { try take(try file.chunk(number)) }
         }
-        guard let reason else { return }
-        throw EventLogError(
-            .damaged, "the fetched snapshot up to entry \(snapshot.index) can't be read, so the log is kept: \(reason)")
+        return try result.mapError {
+            EventLogError(.damaged, "the fetched snapshot up to entry \(snapshot.index) can't be read, so the log is kept: \($0)")
+        }.get()
     }
 
     private func storedBytes(of snapshot: SnapshotReference) throws(EventLogError) -> UInt64 {

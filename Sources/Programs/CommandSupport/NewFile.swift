@@ -20,4 +20,15 @@ package enum NewFile {
         return stat(model, &status) == 0 && chown(path, status.st_uid, status.st_gid) == 0
             && chmod(path, status.st_mode & 0o777) == 0
     }
+
+    /// Returns false and sets `errno` if it fails.
+    package static func copyOwner(from model: String, to path: String) -> Bool {
+        var status = stat()
+        return stat(model, &status) == 0 && lchown(path, status.st_uid, status.st_gid) == 0
+    }
+
+    package static func isMountPoint(_ folder: String) -> Bool {
+        var (own, parent) = (stat(), stat())
+        return stat(folder, &own) == 0 && stat(folder + "/..", &parent) == 0 && own.st_dev != parent.st_dev
+    }
 }

@@ -41,7 +41,8 @@ extension FuzzTarget {
         let part = replay(bytes, pieceBytes: 1000, until: .position(position))
         hold(part?.state.machine.lastPosition ?? 0 <= position, "a replay has passed its limit")
         let generation = Generation(now: 1_800_000_000_000, mark: 0)
-        guard let cluster = RestoredCluster(part ?? whole, settings: BackupMaker.settings, voters: [1], generation: generation)
+        guard
+            let cluster = NewFolder(restoring: part ?? whole, settings: BackupMaker.settings, voters: [1], generation: generation)
         else { return }
         do {
             try cluster.write(node: 1, on: SimulatedDisk(), options: BackupMaker.options, chance: 0)

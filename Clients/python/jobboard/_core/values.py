@@ -18,7 +18,7 @@ Duration = float | timedelta
 
 JSON_BYTES = 256 << 10
 FAILURE_BYTES = 16 << 10
-_BOARD = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,127}")
+_BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
@@ -102,7 +102,7 @@ def words(value: str | Iterable[str] | None) -> list[str] | None:
 
 def board_name(text: str) -> str:
     if not isinstance(text, str) or not _BOARD.fullmatch(text):
-        rule = "start with a letter or digit, and have at most 128 ASCII letters, digits, '.', '_' and '-'"
+        rule = "have 1 to 128 ASCII letters, digits, '.', '_' and '-'"
         raise InvalidArgument(f"a board's name must {rule}; got {text!r}")
     return text
 

@@ -28,7 +28,7 @@ def duration(text: str) -> float:
 
 
 def _boards(text: str) -> list[tuple[str, int]]:
-    matches = [re.fullmatch(r"([A-Za-z0-9][\w.-]{0,127})(?::(\d+))?", item.strip(), re.ASCII) for item in text.split(",")]
+    matches = [re.fullmatch(r"([\w.-]{1,128})(?::(\d+))?", item.strip(), re.ASCII) for item in text.split(",")]
     boards = [(match[1], int(match[2] or 1)) for match in matches if match]
     if len(boards) < len(matches) or not all(1 <= weight <= 1000 for _, weight in boards):
         raise argparse.ArgumentTypeError(f"{text!r} is not a board with an optional weight of 1 to 1000, like mail:3")

@@ -179,6 +179,7 @@ extension ClientStateMachine {
         case .read(let query, let fresh): return .read(query, fresh: fresh)
         case .heartbeat(let token): return .heartbeat(token)
         case .transferLeadership(let term, let node): return .transferLeadership(term: term, to: node)
+        case .raiseFormat(let format): return .raiseFormat(format)
         case .waitForClaimable(let board, _): return .waitForClaimable(board: board, milliseconds: milliseconds)
         case .waitForEnd(let board, let job, _): return .waitForEnd(board: board, job: job, milliseconds: milliseconds)
         }

@@ -11,7 +11,10 @@ extension TestWorld {
     mutating func start(_ node: Int) {
         guard nodes[node].engine == nil else { return }
         let (voters, seed, moment) = (nodes.map(\.id), nextSeed(), moment)
+        var settings = settings
+        settings.newestFormat = .newest
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
+        step(node, voters.map { .peerOffers($0, .newest) })
     }
 
     /// Ends the process. Writes that were not durable are lost, and the connections of its peers and clients close.
@@ -51,7 +54,7 @@ extension TestWorld {
             step(node, [.loaded(for: peer, entries: Array(nodes[node].disk.entries.dropFirst(Int(index - 1))))])
         case .reply(let client, let response): reply(client, response, from: node)
         case .computeDigest(let state): step(node, [.digestComputed(state.index, state.machine.fingerprint())])
-        case .notice: break
+        case .notice, .raiseFolder: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
         case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
             .backup:

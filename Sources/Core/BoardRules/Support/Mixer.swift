@@ -4,6 +4,8 @@ package struct Mixer {
 
     package init() {}
 
+    package init(state: UInt64) { self.state = state }
+
     /// Adds a number. The full-width multiplication spreads each input bit over the whole state.
     package mutating func combine(_ value: UInt64) { state = Self.fold(value, into: state) }
 

@@ -1,3 +1,4 @@
+import Primitives
 import DequeModule
 
 extension BoardMachine {
@@ -87,6 +88,7 @@ struct StateHash: Sendable {
             if let slot = machine.owningSessions.slot(of: number) { mixer.combine(machine.owningSessions[slot]) }
         }
         for operation in machine.bulk.all { mixer.combine(operation) }
+        if machine.format > .one { mixer.combine(UInt64(machine.format.rawValue)) }
         return mixer.value
     }
 

@@ -1,3 +1,4 @@
+import Primitives
 import DequeModule
 
 extension BoardMachine {
@@ -67,8 +68,9 @@ extension BoardMachine {
             try require(job.position <= lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
-            // A complete job still names the claim that consumed it.
-            try require((job.owner != nil) == (isClaimed || job.state == .complete), "\(job.id): owner and state differ")
+            // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
+            let hasOwner = isClaimed || (job.state == .complete && (job.owner != nil || format == .one))
+            try require((job.owner != nil) == hasOwner, "\(job.id): owner and state differ")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(

@@ -1,3 +1,5 @@
+import Primitives
+
 extension BoardMachine {
     /// The error in a command that doesn't depend on the state of the boards; nil if there is none.
     package func validate(_ command: Command) -> JobboardError? {
@@ -181,11 +183,12 @@ extension BoardMachine {
                 .invalidArgument,
                 "a board's name has 1 to \(limits.boardNameBytes) characters out of A-Z, a-z, 0-9, '.', '_', '-'")
         }
-        // Names with other beginnings are left for the cluster's own use.
-        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_") {
-            throw JobboardError(.invalidArgument, "a board's name begins with a letter or digit")
+        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), format == .one {
+            throw Self.nameNeedsFormatTwo
         }
     }
+
+    package static let nameNeedsFormatTwo = JobboardError(.invalidArgument, "a board's name begins with a letter or digit")
 
     private static func isPlain(_ name: String) -> Bool {
         let (low, high) = boardNameBytes

@@ -1,3 +1,5 @@
+package import Primitives
+
 /// Restores a machine from the parts that a `BoardSaver` produced, in the same order.
 ///
 /// Accepts any input: parts that no valid machine can produce are refused, and the restored machine behaves like the saved one.
@@ -23,8 +25,11 @@ package struct BoardRestorer: Sendable {
     private static let longestRefusal = 4096
 
     /// `pageBytes`: if set, the parts are only checked, in pages of about this size.
-    package init(limits: BoardLimits, counters: SavedCounters, pageBytes: Int? = nil) throws(BrokenInvariant) {
+    package init(limits: BoardLimits, counters: SavedCounters, format: DataFormat = .one, pageBytes: Int? = nil)
+        throws(BrokenInvariant)
+    {
         machine = BoardMachine(limits: limits)
+        machine.raise(to: format)
         check = pageBytes.map { RestorationCheck(pageBytes: $0) }
         try require(counters.accountedBytes <= Self.largest, "\(counters.accountedBytes) is not a valid number of bytes")
         accountedBytes = Int(counters.accountedBytes)
@@ -309,9 +314,9 @@ package struct BoardRestorer: Sendable {
         try requireWithinCount()
     }
 
-    /// Returns the machine after checking all its invariants.
-    package mutating func finish() throws(BrokenInvariant) -> BoardMachine {
-        try require(machine.accountedBytes == accountedBytes, "the size of the state differs from its counters")
+    /// Returns the machine after checking all its invariants. `isCounted`: false if the size in the counters is only a bound.
+    package mutating func finish(isCounted: Bool = true) throws(BrokenInvariant) -> BoardMachine {
+        try require(!isCounted || machine.accountedBytes == accountedBytes, "the size of the state differs from its counters")
         try machine.inspect()
         return machine
     }

@@ -50,6 +50,11 @@ package enum EntryKind: UInt8, Sendable, CaseIterable {
     case tick = 3
     /// No content. Every node takes a snapshot of its state here, so that all snapshots have the same bytes.
     case snapshotMark = 4
+    /// Raises the cluster's format. A kind of its own, so that 0.1.0 can neither store nor acknowledge it.
+    case configuration = 5
+
+    /// The oldest format that has this kind.
+    package var format: DataFormat { self == .configuration ? .two : .one }
 }
 
 /// Identifies a snapshot of the state machine, which contains the effects of all entries up to `last`.

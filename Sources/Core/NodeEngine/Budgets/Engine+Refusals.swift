@@ -12,7 +12,8 @@ extension Engine {
 
     /// Counts refusals by the rules of the state that are due to a budget, and adds the budget's name.
     mutating func countRefusal(_ outcome: Outcome, of call: SessionCommand) -> Outcome {
-        guard case .refused(let error) = outcome, error.code == .overloaded else { return outcome }
+        guard case .refused(let error) = outcome else { return outcome }
+        guard error.code == .overloaded else { return .refused(withRemedy(error)) }
         let lacksKey = call.key != nil && !state.machine.hasCapacityForKey(of: RepeatedRequest(call))
         let budget = lacksKey ? .idempotencyKeys : exceededBudget(by: call.command.facts)
         report.refused(over: budget)

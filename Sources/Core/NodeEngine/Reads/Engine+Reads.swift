@@ -197,6 +197,7 @@ extension Engine {
         status.complete = UInt64(state.machine.totals(state: .complete))
         status.trashed = UInt64(state.machine.totals(state: .trashed))
         status.members = members
+        (status.formats.cluster, status.formats.newest) = (state.machine.format.rawValue, settings.newestFormat.rawValue)
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort
         status.budgets = budgetReadings

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import PeerProtocol
 import WireFormat
 
@@ -140,6 +140,7 @@ extension Engine {
         snapshots.fetch = nil
         // The replica decides whether to install it, and `install` then takes the state.
         snapshots.fetchedState = fetched
+        if fetched.machine.format > .one { effects.append(.raiseFolder(to: fetched.machine.format)) }
         drive(.snapshotFetched(snapshot))
         guard snapshots.fetchedState == nil else { return snapshots.fetchedState = nil }
         keep(snapshot, storedBytes: storedBytes)

@@ -1,4 +1,5 @@
 package import BoardState
+package import Primitives
 import WireFormat
 
 /// Reads the bytes of a `SnapshotEncoder`, in pieces that can be cut anywhere.
@@ -30,8 +31,10 @@ package struct SnapshotDecoder: Sendable {
     /// Nil if the state is to be read.
     private let pageBytes: Int?
     private var stage = Stage.start
-    private var index: UInt64 = 0
-    private var lastPosition: UInt64 = 0
+    /// Known after the first bytes.
+    package private(set) var format = DataFormat.one
+    /// From the first record.
+    private var last: (index: UInt64, position: UInt64) = (0, 0)
     private var restorer: BoardRestorer?
     private var history: EventHistory
     /// The received part of an incomplete record.
@@ -80,7 +83,7 @@ package struct SnapshotDecoder: Sendable {
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
             try check(machine.fingerprint())
-            return AppliedState(machine: machine, history: history, index: index)
+            return AppliedState(machine: machine, history: history, index: last.index)
         } catch {
             throw SnapshotError(error.description)
         }
@@ -91,7 +94,7 @@ package struct SnapshotDecoder: Sendable {
         var restorer = try takeRestorer()
         do throws(BrokenInvariant) {
             try check(try restorer.finishCheck())
-            return index
+            return last.index
         } catch {
             throw SnapshotError(error.description)
         }
@@ -119,9 +122,10 @@ package struct SnapshotDecoder: Sendable {
             var reader = ByteReader(UnsafeRawBufferPointer(rebasing: all[..<8]))
             guard try reader.u32() == SnapshotFormat.magic else { throw SnapshotError("not a snapshot") }
             let version = try reader.u32()
-            guard version == SnapshotFormat.version else {
-                throw SnapshotError("the snapshot has format \(version), not \(SnapshotFormat.version)")
+            guard let format = UInt16(exactly: version).flatMap(DataFormat.init) else {
+                throw SnapshotError("the snapshot has format \(version), which this version does not know")
             }
+            self.format = format
             stage = .state
             offset = 8
         }
@@ -149,9 +153,9 @@ package struct SnapshotDecoder: Sendable {
         switch stage {
         case .state:
             try expect(SnapshotFormat.stateKind, try reader.u8())
-            index = try reader.varint()
+            last.index = try reader.varint()
             let counters = try reader.savedCounters()
-            lastPosition = counters.lastPosition
+            last.position = counters.lastPosition
             accounted = (counters.accountedBytes, try reader.varint())
             let (sum, isTooLarge) = accounted.state.addingReportingOverflow(accounted.events)
             guard !isTooLarge, sum <= largest else {
@@ -160,7 +164,7 @@ package struct SnapshotDecoder: Sendable {
                         + "limit of \(largest) bytes"
                 )
             }
-            restorer = try BoardRestorer(limits: limits, counters: counters, pageBytes: pageBytes)
+            restorer = try BoardRestorer(limits: limits, counters: counters, format: format, pageBytes: pageBytes)
             stage = .section(.boards)
         case .section(var section):
             let kind = try reader.u8()
@@ -175,8 +179,8 @@ package struct SnapshotDecoder: Sendable {
             let count = try reader.varint()
             if section.isOptional, count == 0 { throw SnapshotError("an empty section of kind \(kind)") }
             if section == .events {
-                guard count <= lastPosition else { throw SnapshotError("more events than the event counter allows") }
-                history = EventHistory(capacity: rememberedEvents, nextPosition: lastPosition - count + 1)
+                guard count <= last.position else { throw SnapshotError("more events than the event counter allows") }
+                history = EventHistory(capacity: rememberedEvents, nextPosition: last.position - count + 1)
             }
             goOn(section, left: count)
         case .items(let section, let left):

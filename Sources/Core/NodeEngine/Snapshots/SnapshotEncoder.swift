@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 import WireFormat
 
 /// Encodes a copy of an applied state, piece by piece, on a separate thread while the engine continues with the original. See
@@ -20,6 +21,7 @@ package struct SnapshotEncoder: Sendable {
 
     private var stage = Stage.start
     private let index: UInt64
+    private let format: DataFormat
     private var saver: BoardSaver
     private var history: EventHistory
     /// The next event.
@@ -31,6 +33,7 @@ package struct SnapshotEncoder: Sendable {
 
     package init(_ state: AppliedState) {
         index = state.index
+        format = state.machine.format
         saver = BoardSaver(state.machine)
         history = state.history
         position = state.history.oldest
@@ -61,7 +64,7 @@ package struct SnapshotEncoder: Sendable {
         switch stage {
         case .start:
             writer.u32(SnapshotFormat.magic)
-            writer.u32(SnapshotFormat.version)
+            writer.u32(UInt32(format.rawValue))
             let frame = begin(&writer)
             writer.u8(SnapshotFormat.stateKind)
             writer.varint(index)

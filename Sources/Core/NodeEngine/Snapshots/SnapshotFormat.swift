@@ -1,4 +1,4 @@
-/// The bytes of an applied state: `jsnp`, the format's number as a `u32`, then records. A record is a `u32` length and as
+/// The bytes of an applied state: `jsnp`, the state's `DataFormat` as a `u32`, then records. A record is a `u32` length and as
 /// many bytes, and starts with its kind where the place does not tell it.
 ///
 ///     the state     kind 0, the index of the last entry, its time, the last position, fence and session, the
@@ -23,7 +23,6 @@
 enum SnapshotFormat {
     /// `jsnp`.
     static let magic: UInt32 = 0x706e_736a
-    static let version: UInt32 = 1
     static let stateKind: UInt8 = 0
     static let endKind: UInt8 = 255
     static let prefixLength = 4

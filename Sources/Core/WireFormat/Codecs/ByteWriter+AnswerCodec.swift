@@ -108,10 +108,14 @@ extension ByteWriter {
         if status.syncTimes != TimeHistogram() { histogram(status.syncTimes) }
         // Clients of 0.1.0 skip the rest.
         let hasBackups = status.generation != 0 || status.lastBackup != 0
-        let later = flag(status.security != nil, 0) | flag(hasBackups, 1)
+        let later = flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
+        if later.has(2) {
+            string(status.formats.version)
+            for number in [status.formats.cluster, status.formats.folder, status.formats.newest] { u16(number) }
+        }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -229,6 +233,10 @@ extension ByteReader {
         let later = remaining > 0 ? try varint() : 0
         if later.has(0) { status.security = try security() }
         if later.has(1) { (status.generation, status.lastBackup) = (try varint(), try varint()) }
+        if later.has(2) {
+            status.formats.version = try string()
+            (status.formats.cluster, status.formats.folder, status.formats.newest) = (try u16(), try u16(), try u16())
+        }
         return status
     }
 

@@ -25,6 +25,7 @@ extension ClientCodec {
         case bulkOperations = 60
         case bulkPreview = 61
         case transferLeadership = 70
+        case raiseFormat = 71
         case caller = 80
         case backup = 90
     }
@@ -68,6 +69,7 @@ extension ClientCodec {
             writer.varint(flag(node != nil, 0))
             writer.varint(term)
             if let node { writer.varint(node) }
+        case .raiseFormat(let format): writer.u16(format)
         case .cancel(let other):
             writer.varint(other)
         }
@@ -150,6 +152,7 @@ extension ClientCodec {
         case .watch: .watch
         case .heartbeat: .heartbeat
         case .transferLeadership: .transferLeadership
+        case .raiseFormat: .raiseFormat
         case .cancel: .cancel
         }
     }
@@ -188,6 +191,7 @@ extension ClientCodec {
         case .transferLeadership:
             let flags = try reader.flags(known: 0b1)
             return .transferLeadership(term: try reader.varint(), to: try flags.has(0) ? reader.varint() : nil)
+        case .raiseFormat: return .raiseFormat(try reader.u16())
         case .cancel:
             return .cancel(try reader.varint())
         }
@@ -271,7 +275,7 @@ extension ClientCodec {
             return .status
         case .digest:
             return .digest
-        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .cancel:
+        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .raiseFormat, .cancel:
             fatalError("request tag \(tag) is not a query")
         }
     }

@@ -119,6 +119,7 @@ extension JSONWriter {
             key("security")
             write(security)
         }
+        if status.formats.cluster > 1 { field("format", UInt64(status.formats.cluster)) }
         if status.generation != 0 { field("generation", status.generation) }
         if status.lastBackup != 0 {
             key("last_backup")

@@ -88,6 +88,7 @@ package struct NodeStatus: Sendable, Equatable {
     package var generation: UInt64 = 0
     /// When this node was last told that a backup was stored, in Unix seconds; 0 for never.
     package var lastBackup: UInt64 = 0
+    package var formats = FormatStatus()
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

@@ -29,6 +29,9 @@ package enum Request: Sendable, Equatable {
     /// `.ready(true)` when the transfer has begun, and with `.ready(false)` by the leader of another term, so that a repeated
     /// request does not move the leadership twice.
     case transferLeadership(term: Term, to: UInt64?)
+    /// Asks the leader to raise the cluster's format to this number. Answered with `.ready(true)` if the cluster has it, and with
+    /// `.ready(false)` while that is not committed yet.
+    case raiseFormat(UInt16)
     /// Ends the watch or wait with this request number. There is no response.
     case cancel(UInt64)
 }

@@ -48,7 +48,7 @@ struct BackupCheck {
     /// Restores until the folder is no longer marked or empty, as an operator would, and starts a node from it.
     private mutating func restore(_ backup: BackupReplay.Contents) throws -> BoardMachine {
         let generation = Generation(now: 1_800_000_000_000, mark: 0)
-        guard let cluster = RestoredCluster(backup, settings: settings, voters: [1], generation: generation) else {
+        guard let cluster = NewFolder(restoring: backup, settings: settings, voters: [1], generation: generation) else {
             throw Violation("a generation is refused")
         }
         let disk = SimulatedDisk()

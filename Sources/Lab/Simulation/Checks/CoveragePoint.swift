@@ -124,6 +124,8 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case workDeferred = "work_deferred"
     case requestsShed = "requests_shed"
     case backupsTaken = "backups_taken"
+    case downgrades
+    case formatsRaised = "formats_raised"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

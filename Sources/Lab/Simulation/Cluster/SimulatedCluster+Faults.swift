@@ -61,6 +61,7 @@ extension SimulatedCluster {
         case .oldCopy: try putOldCopy(at: node)
         case .clientDeath: killClient()
         case .transferRequest: try requestTransfer(to: node)
+        case .upgrade: try upgrade(node)
         case .clockJump:
             report.coverage.add(.clockJumps)
             nodes[node].clock.skew += Int64(random.below(10_000)) - 5000

@@ -28,6 +28,7 @@ extension SimulatedCluster {
         for node in nodes.indices {
             dropLateFrames(to: node)
             nodes[node].endFaults()
+            if plan.upgradeEvery > 0 { try install(.newest, at: node) }
             hurrySync(node)
             if !nodes[node].isUp { try start(node) }
         }

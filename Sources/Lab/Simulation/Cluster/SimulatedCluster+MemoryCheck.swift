@@ -8,7 +8,7 @@ extension SimulatedCluster {
     /// In every third run each node has a small memory limit of its own.
     mutating func drawMemoryLimits() {
         guard random.below(3) == 0 else { return }
-        for node in nodes.indices { nodes[node].memoryBytes = (9 + random.below(12)) << 10 }
+        for node in nodes.indices { nodes[node].installed.memoryBytes = (9 + random.below(12)) << 10 }
     }
 
     /// State that can grow beyond the limit, apart from sessions and idempotency keys: the owners of claimed jobs, and retained
@@ -18,7 +18,7 @@ extension SimulatedCluster {
     /// The accounted state never exceeds the largest memory limit of any node, and a leader respects each follower's limit as
     /// soon as the follower has reported it.
     func checkMemory(_ engine: Engine, after inputs: [EngineInput], wasLeader: Bool, in term: Term) throws(Violation) {
-        guard let most = nodes.indices.lazy.map({ nodes[$0].memoryBytes }).max(), most > 0 else { return }
+        guard let most = nodes.indices.lazy.map({ nodes[$0].installed.memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
         let used = machine.accountedBytes - unlimited
@@ -28,7 +28,7 @@ extension SimulatedCluster {
         guard wasLeader, engine.replica.isLeader, engine.replica.term == term else { return }
         for case .peer(let frame, _) in inputs {
             guard case .heartbeatReply(let reply) = frame.message, reply.term == term else { continue }
-            let limit = nodes[Int(frame.from.rawValue) - 1].memoryBytes
+            let limit = nodes[Int(frame.from.rawValue) - 1].installed.memoryBytes
             guard (engine.replica.clusterMemory ?? .max) <= limit else {
                 throw Violation("the leader ignores the memory limit of node \(frame.from), which is \(limit)")
             }

@@ -69,7 +69,7 @@ extension SimulatedCluster {
 
     mutating func arrive(_ bytes: [UInt8], from: Int, to: Int, _ channel: PeerChannel, _ stream: UInt64) throws {
         let link = link(from, to)
-        guard nodes[to].isUp, !network.cutLinks.contains(link) else { return }
+        guard nodes[to].isUp, !network.cutLinks.contains(link), understands(to, from) else { return }
         if channel == .stream, !network.isOpen(stream, on: link) { return }
         if channel == .datagram, plan.noDatagrams > 0 || network.cutDatagrams.contains(link) { return }
         guard time >= nodes[to].faults.pausedUntil else {

@@ -120,7 +120,9 @@ extension SimulatedCluster {
         nodes[node].engine!.step(inputs, at: nodes[node].moment(time), into: &effects)
         let engine = nodes[node].engine!
         for effect in effects {
-            if case .persist(let write) = effect { try checker.ordered(write, by: nodes[node].id, &report.coverage) }
+            guard case .persist(let write) = effect else { continue }
+            try checker.ordered(write, by: nodes[node].id, &report.coverage)
+            if plan.upgradeEvery > 0 { try checkFormat(of: write, by: engine.replica, at: node) }
         }
         if engine.replica.term > before.term || engine.replica.isLeader != before.leads {
             trace.note(time, "node \(nodes[node].id) \(engine.replica.isLeader ? "leads" : "is in") term \(engine.replica.term)")
@@ -139,7 +141,10 @@ extension SimulatedCluster {
             recordBulkChanges()
         }
         note(UInt64(node), engine.replica.term, engine.replica.commit, engine.state.machine.lastPosition, UInt64(effects.count))
-        for effect in keepingWatchesInOrder(effects) { try perform(effect, at: node, engine) }
+        for effect in keepingWatchesInOrder(effects) {
+            try perform(effect, at: node, engine)
+            if case .raiseFolder = effect, !nodes[node].isRunning { return }
+        }
         if engine.hasDeferredWork { planDeferredTurn(of: node) }
     }
 
@@ -185,6 +190,7 @@ extension SimulatedCluster {
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
+        case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): perform(work, at: node)
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)

@@ -94,6 +94,7 @@ extension SimulatedCluster {
         }
         guard try note(second.own, of: secondID, at: node), try note(first.own, of: firstID, at: other) else { return }
         network.meet(node, other)
+        try exchangeFormats(node, other)
     }
 
     /// False if the disk failed.

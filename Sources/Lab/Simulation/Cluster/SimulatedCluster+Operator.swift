@@ -4,7 +4,7 @@ import WireFormat
 
 extension SimulatedCluster {
     /// Like those of hostile clients, its answers are not read.
-    private static let operatorConnection = HostileClients.firstConnection - 1
+    static let operatorConnection = HostileClients.firstConnection - 1
 
     /// Asks every node for a leadership transfer: to this node, which may be down or the leader, or to any. Some requests are
     /// late copies from an earlier term.

@@ -50,7 +50,9 @@ package struct SimulatedCluster {
     package init(seed: UInt64, nodes count: Int, plan given: FaultPlan? = nil) {
         precondition((1...15).contains(count), "a simulated cluster has 1 to 15 nodes, not \(count)")
         var random = SplitMix64(seed: seed)
-        let drawn = FaultPlan(drawnFrom: &random)
+        var drawn = FaultPlan(drawnFrom: &random)
+        // By the seed itself, so that all other runs stay as they are.
+        if seed % 10 == 9 { drawn.upgradeEvery = 50 + seed / 10 % 8 * 50 }
         plan = given ?? drawn
         setup = ClusterSetup(nodes: count, seed: seed, smallBudgets: plan.smallBudgets, &random)
         hostile = HostileClients(seed: plan.hostility ^ seed)
@@ -61,6 +63,8 @@ package struct SimulatedCluster {
             if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
             if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }
             node.clock.skew += Int64(plan.clocksAhead)
+            // Some of these clusters are new, and start at the newest format.
+            if plan.upgradeEvery > 0, random.below(4) > 0 { node.installed.newestFormat = .newest }
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }

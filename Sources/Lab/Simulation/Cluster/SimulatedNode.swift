@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Consensus
 import DiskSimulation
 import EventLog
@@ -7,6 +7,14 @@ import NodeStorage
 
 /// One simulated node: the real engine, log and recovery over a simulated disk.
 struct SimulatedNode {
+    /// What the next process starts with.
+    struct Installation {
+        /// The memory limit that the node reports, in bytes; 0 for none.
+        var memoryBytes: UInt64 = 0
+        /// The newest format of the program's version.
+        var newestFormat = DataFormat.one
+    }
+
     let id: NodeID
     let disk = SimulatedDisk()
     var truth = DurableTruth()
@@ -14,8 +22,7 @@ struct SimulatedNode {
     var folder = FolderHistory()
     var faults = NodeFaults()
     var clock = SimulatedClock()
-    /// The memory limit that the node reports, in bytes; 0 for none.
-    var memoryBytes: UInt64 = 0
+    var installed = Installation()
 
     /// Counts starts, so that events from an earlier process don't reach a later one.
     private(set) var incarnation: UInt64 = 0
@@ -55,7 +62,11 @@ struct SimulatedNode {
     ) throws -> Bool {
         precondition(!isUp, "node \(id) runs already")
         var settings = given
-        settings.replica.memoryBytes = memoryBytes
+        settings.replica.memoryBytes = installed.memoryBytes
+        // The old version refuses a raised folder, so the operator installs the new one again.
+        let format = EventLog.format(on: disk.copy())
+        installed.newestFormat = max(installed.newestFormat, format ?? .one)
+        settings.newestFormat = installed.newestFormat
         incarnation += 1
         defer { (folder.isBeginning, folder.lacking) = (false, nil) }
         try expectRefusal(ofWrongFileFor: voters, settings, options, time, seed)
@@ -75,6 +86,9 @@ struct SimulatedNode {
         if folder.oldCopy != .believed {
             try truth.recover(
                 node.recovery.hardState, after: node.engine.replica.log.base.index, node.engine.replica.log.summaries, node: id)
+        }
+        if let format, node.recovery.entries.reduce(node.engine.state.machine.format, { max($0, $1.kind.format) }) > format {
+            throw Violation("the log of node \(id) has a newer format than its superblock")
         }
         engine = node.engine
         log = node.log

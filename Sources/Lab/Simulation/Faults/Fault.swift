@@ -22,11 +22,12 @@ enum Fault: String, CaseIterable {
     case clockJump = "clock jump"
     case oldCopy = "old copy"
     case transferRequest = "transfer request"
+    case upgrade
 
     var strikesNode: Bool {
         switch self {
         case .powerLoss, .kill, .pause, .diskStall, .diskError, .fullDisk, .scarcity, .corruption, .emptying, .oldCopy,
-            .clockJump:
+            .clockJump, .upgrade:
             true
         case .blackout, .cut, .datagramCut, .streamCut, .deadStream, .replay, .clientDeath, .sharedCorruption,
             .transferRequest:
@@ -56,6 +57,7 @@ enum Fault: String, CaseIterable {
         case .clientDeath: plan.deathEvery
         case .clockJump: plan.clockJumpEvery
         case .transferRequest: plan.transferEvery
+        case .upgrade: plan.upgradeEvery
         }
     }
 }

@@ -63,6 +63,8 @@ package struct FaultPlan: Sendable, Equatable {
 
     /// An operator asks for a leadership transfer.
     package var transferEvery: UInt64 = 0
+    /// An operator upgrades a node, downgrades one, or finalizes the upgrade. Without this, all nodes know only format 1.
+    package var upgradeEvery: UInt64 = 0
 
     /// The time between actions of hostile clients, which ask for much and read nothing, in milliseconds.
     package var hostility: UInt64 = 0
@@ -147,6 +149,7 @@ package struct FaultPlan: Sendable, Equatable {
             ("hostile clients", \.hostility), ("small budgets", \.smallBudgets),
             ("client deaths", \.deathEvery), ("clock jumps", \.clockJumpEvery), ("clock skew", \.clockSkew),
             ("clock drift", \.clockDrift), ("clocks ahead", \.clocksAhead), ("transfer requests", \.transferEvery),
+            ("upgrades", \.upgradeEvery),
         ]
     }
 

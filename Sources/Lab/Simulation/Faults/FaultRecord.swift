@@ -10,6 +10,8 @@ struct FaultRecord {
     var sharedCorruption: [Digest: [UInt8]] = [:]
     /// The time at which all wall clocks, which were ahead, were corrected.
     var correctedAt: UInt64?
+    /// In runs with upgrades: the newest format that a node was offered by a peer in their last handshake, by link.
+    var offers: [Int: DataFormat] = [:]
 
     /// Adds a fault to the schedule. Returns false if it is to be left out.
     mutating func add(_ fault: ScheduledFault) -> Bool {

@@ -39,6 +39,7 @@ struct ReferenceBoard {
         let calls: [SessionCommand]
         do {
             calls = try AppliedState.commands(in: entry, blockDecoder: Self.blockDecoder)
+            if let format = try AppliedState.format(in: entry, blockDecoder: Self.blockDecoder) { state.raise(to: format) }
         } catch {
             throw Violation("committed entry \(entry.index) can't be applied: \(error)")
         }

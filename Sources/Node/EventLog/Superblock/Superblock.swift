@@ -17,7 +17,6 @@ struct Superblock: Equatable {
     static let lastIncarnation = UInt32(Int32.max)
     private static let lastSequence = UInt64(Int64.max)
     private static let magic: UInt32 = 0x7270_7573
-    private static let format: UInt32 = 2
     private static let nameOffset = 48
     private static let notesOffset = 304
     private static let metOffset = 2032
@@ -40,6 +39,8 @@ struct Superblock: Equatable {
     var history: OpeningHistory?
     /// The known openings of the other members' folders.
     var met = MetOpenings()
+    /// The newest format of anything in the log. The superblock's own format is one higher, so older versions refuse the folder.
+    var dataFormat = DataFormat.one
 
     var slot: Int { Int(sequence % 2) }
 
@@ -50,7 +51,7 @@ struct Superblock: Equatable {
             let name = Array(identity.cluster.utf8)
             invariant(name.count <= Self.maxNameBytes, "a cluster name of \(name.count) bytes")
             bytes.put(Self.magic, at: 0)
-            bytes.put(Self.format, at: 4)
+            bytes.put(UInt32(dataFormat.rawValue) + 1, at: 4)
             bytes.put(sequence, at: 8)
             bytes.put(BlockCodec.clusterTag(identity.cluster), at: 16)
             bytes.put(identity.node, at: 24)
@@ -84,9 +85,12 @@ struct Superblock: Equatable {
         guard bytes.count == slotBytes, bytes.integer(at: 0) == magic else { return .damaged }
         guard Hashing.digest(bytes.part(0..<digestOffset)) == bytes.digest(at: digestOffset) else { return .damaged }
         let format: UInt32 = bytes.integer(at: 4)
-        guard format <= Self.format else { return .newer("a superblock of format \(format)") }
+        guard format <= UInt32(DataFormat.newest.rawValue) + 1 else { return .newer("a superblock of format \(format)") }
         guard format != 1 else { return .older }
-        guard format == Self.format, let copy = decode(bytes) else { return .damaged }
+        guard format > 1, let dataFormat = DataFormat(rawValue: UInt16(format - 1)), var copy = decode(bytes) else {
+            return .damaged
+        }
+        copy.dataFormat = dataFormat
         // Every byte must be as this version writes it, so that newer versions can use the bytes that are zero now.
         let isExact = copy.encoded().withUnsafeBytes { $0.elementsEqual(bytes) }
         return isExact ? .whole(copy) : .newer("a superblock with unknown fields")

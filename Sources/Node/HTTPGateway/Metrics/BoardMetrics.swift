@@ -4,7 +4,7 @@ import BoardRules
 enum BoardMetrics {
     /// A line for each of any number of boards would be more than Prometheus can bear.
     private static let most = 200
-    /// No board can have this name.
+    /// A board of this name is counted with the others.
     private static let others = "_other"
 
     /// - Parameter now: for the ages, in milliseconds since 1970.
@@ -41,7 +41,9 @@ enum BoardMetrics {
     /// By name. Those with the most jobs have a row of their own.
     static func rows(_ boards: [BoardsPage.Board]) -> [BoardsPage.Board] {
         guard boards.count > most else { return boards }
-        let sorted = boards.sorted { ($0.size, $1.name) > ($1.size, $0.name) }
+        let sorted =
+            boards.filter { $0.name != others }.sorted { ($0.size, $1.name) > ($1.size, $0.name) }
+            + boards.filter { $0.name == others }
         var rest = BoardsPage.Board(name: others)
         for board in sorted[most...] {
             rest.unclaimed += board.unclaimed

@@ -88,6 +88,7 @@ package enum ClusterMetrics {
         .gauge("snapshots_unreadable", "Consecutive snapshots that the node could not read back; its log keeps growing.") {
             $0.repair.unreadableSnapshots
         },
+        .gauge("format", "The cluster's format; it rises with 'jobboard upgrade finalize'.") { UInt64($0.formats.cluster) },
         .gauge("last_backup_timestamp_seconds", "When the last backup was stored, in seconds since 1970; 0 for never.") {
             $0.lastBackup
         },

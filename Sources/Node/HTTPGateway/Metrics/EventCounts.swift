@@ -4,7 +4,7 @@ import BoardRules
 struct EventCounts: Sendable {
     /// Boards with lines of their own; a line for each of any number of boards would be more than Prometheus can bear.
     private static let boards = 200
-    /// No board can have this name.
+    /// A board of this name is counted with the others.
     private static let others = "_other"
 
     /// By the number of the kind, which may be one that only newer nodes know.

@@ -22,10 +22,10 @@ enum Schemas {
 
     // MARK: Words
 
-    static let board = Schema.pattern("^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$", example: "default") { _ in
-        "1 to 128 ASCII letters, digits, '.', '_' or '-', starting with a letter or digit"
+    static let board = Schema.pattern("^[A-Za-z0-9._-]{1,128}$", example: "default") { _ in
+        "1 to 128 ASCII letters, digits, '.', '_' or '-'"
     } check: { name in
-        guard (1...128).contains(name.utf8.count), let first = name.utf8.first, isLetterOrDigit(first) else { return false }
+        guard (1...128).contains(name.utf8.count) else { return false }
         return name.utf8.allSatisfy { isLetterOrDigit($0) || $0 == 0x2e || $0 == 0x5f || $0 == 0x2d }
     }
 

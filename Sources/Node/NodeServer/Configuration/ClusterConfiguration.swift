@@ -111,6 +111,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
             cluster: cluster,
             clientAddresses: Dictionary(uniqueKeysWithValues: nodes.map { (NodeID($0.id), $0.clientAddress) }))
         settings.snapshotBytes = snapshotBytes
+        settings.newestFormat = .newest
         let machine = MemoryLimit.detected()
         settings.replica.memoryBytes = memoryBytes ?? machine.map(MemoryLimit.part) ?? 0
         // A state larger than the machine's memory can't be loaded.

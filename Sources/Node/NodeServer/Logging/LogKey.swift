@@ -18,6 +18,7 @@ enum LogKey {
     static let datagramsTo = "datagrams.to"
     static let node = "node"
     static let cluster = "cluster.name"
+    static let format = "cluster.format"
     static let entries = "log.entries"
     static let index = "log.index"
     static let base = "log.base"

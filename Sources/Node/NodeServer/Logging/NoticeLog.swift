@@ -13,6 +13,7 @@ struct NoticeLog {
                 "leader known", metadata: [LogKey.leader: "\(leader)", LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .leader(nil, let term, let reason):
             logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
+        case .format(let format): logger.info("the cluster has a new format", metadata: [LogKey.format: "\(format)"])
         case .fetchesSnapshot(let index, let peer):
             logger.info("fetching a snapshot", metadata: [LogKey.snapshot: "\(index)", LogKey.peer: "\(peer)"])
         case .blocksMissing(0): logger.info("all corrupt log blocks are repaired")

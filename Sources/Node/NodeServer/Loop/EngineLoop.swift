@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import Glibc
 import Logging
 import NIOCore
@@ -62,6 +62,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         clientTurns = ClientTurns(limit: connections.budgets[.requestBytesPerTurn])
         strangers = StrangerLog(logger: logger, budgets: connections.budgets)
         peers = PeerPorts(own: engine.replica.id, openings: openings)
+        peers.formats.clusterHas(engine.state.machine.format)
+        for offer in peers.formats.offers { turns.add(offer) }
     }
 
     /// The monotonic time includes the time in which the machine was suspended (CLOCK_BOOTTIME): leases and delays continue
@@ -148,6 +150,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
+        receive(peers.formats.offered(facts.formats, by: peer))
         guard let opening = peers.meetings.meet(peer, facts, then: go) else { return go() }
         storage.disk.add([.meet(peer, opening)])
     }
@@ -284,7 +287,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             guard case .halt(let reason) = effects[offset] else { continue }
             // Neither send nor write anything of this turn: it was computed from an invalid state.
             phase.insert(.isStopped)
-            return ended(.broken(NodeError(.failed, haltText(reason))))
+            return ended(.broken(NodeError(halt: reason, of: turns.engine.replica.id, isAlone: peers.links.isEmpty)))
         }
         for offset in effects.indices {
             switch effects[offset] {
@@ -292,9 +295,12 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             case .reply(let client, let response): clients.reply(client, response)
             case .send(let peer, let frame, let channel): peers.send(frame, to: peer, via: channel)
             case .transfer(let peer, let transfer): peers.send(transfer, to: peer)
-            case .notice(let notice): NoticeLog(logger: logger).write(notice)
+            case .notice(let notice):
+                // The format changes only with an entry or a snapshot, and both cause a notice.
+                peers.formats.clusterHas(turns.engine.state.machine.format)
+                NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .meet, .backup:
+                .repair, .combine, .release, .meet, .backup, .raiseFolder:
                 storage.carryOut(effects[offset])
             case .halt: fatalError("handled above")
             }
@@ -306,17 +312,6 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         // A sync on this thread leads to the next turn without a look at the sockets. So writes that follow from each other, such
         // as the steps of a bulk operation on a single node, must go through the disk's thread.
         if storage.hasWork { storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) }
-    }
-
-    /// The message of a halt: which node is at fault, and what the operator can do.
-    private func haltText(_ reason: String) -> String {
-        let next =
-            peers.links.isEmpty
-            ? "restore a backup"
-            : "if most nodes halt and name the same node, that node is at fault: stop it and restart the others. "
-                + "Otherwise this node is at fault. Keep the faulty node's data folder for a bug report, and restart that "
-                + "node on an empty folder with --rejoin"
-        return "node \(turns.engine.replica.id) halted on an invariant violation: \(reason); \(next)"
     }
 
     /// Adds what the engine does not know: the budgets of sockets and threads, and exact times.

@@ -34,7 +34,9 @@ struct DialingHandshake {
         var facts = context.facts(for: peer)
         facts.isCheck = isCheck
         greeting = PeerCodec.encode(
-            PeerHello(cluster: context.cluster, from: context.own, to: peer, nonce: nonce, extensions: facts.extensions))
+            PeerHello(
+                formats: facts.formats, cluster: context.cluster, from: context.own, to: peer, nonce: nonce,
+                extensions: facts.extensions))
     }
 
     /// Takes the body of the next frame that the other side sent.
@@ -45,9 +47,9 @@ struct DialingHandshake {
             guard hello.cluster == context.cluster, hello.from == peer, hello.to == context.own else {
                 throw WireError("node \(hello.from) of cluster \"\(hello.cluster)\" is listening at this address")
             }
-            _ = try PeerHello.formats.newestInCommon(with: hello.formats)
+            _ = try context.openings.formats.own.newestInCommon(with: hello.formats)
             let greetings = greeting.withUnsafeBytes { PeerTranscript(dialer: bodyOf(frame: $0), acceptor: body) }
-            state = .proving(greetings, try PeerFacts(hello.extensions))
+            state = .proving(greetings, try PeerFacts(hello))
             return .send(PeerCodec.encode(PeerProof(code: context.secret.proof(by: .dialer, of: greetings))))
         case .proving(let greetings, let facts):
             let proof = try PeerCodec.decodeProof(body)
@@ -101,10 +103,11 @@ struct AcceptingHandshake {
             }
             let greeting = PeerCodec.encode(
                 PeerHello(
-                    cluster: context.cluster, from: context.own, to: hello.from, nonce: nonce,
+                    formats: context.openings.formats.own, cluster: context.cluster, from: context.own, to: hello.from,
+                    nonce: nonce,
                     extensions: context.facts(for: hello.from).extensions))
             do {
-                _ = try PeerHello.formats.newestInCommon(with: hello.formats)
+                _ = try context.openings.formats.own.newestInCommon(with: hello.formats)
             } catch {
                 state = .done
                 return .refuse(sending: greeting, reason: error.message)
@@ -112,7 +115,7 @@ struct AcceptingHandshake {
             // Compare memberships only after the proof: a peer that is not authenticated must not be able to cause that log line.
             state = .proving(
                 hello.from, greeting.withUnsafeBytes { PeerTranscript(dialer: body, acceptor: bodyOf(frame: $0)) },
-                try PeerFacts(hello.extensions))
+                try PeerFacts(hello))
             return .send(greeting)
         case .proving(let peer, let greetings, let facts):
             let proof = try PeerCodec.decodeProof(body)

@@ -16,6 +16,7 @@ final class KnownOpenings: Sendable {
     }
 
     private let state = Mutex(State())
+    let formats = KnownFormats()
 
     /// The generation of this node's folder, and whether it may still adopt a later one.
     var origin: (generation: UInt64, isEmpty: Bool) { state.withLock { $0.origin } }

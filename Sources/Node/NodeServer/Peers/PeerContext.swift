@@ -19,6 +19,8 @@ struct PeerContext: Sendable {
     let agreement = MembershipAgreement()
     let openings = KnownOpenings()
     var budgets = Budgets()
+    /// The program's, for the status and for backups.
+    var version = ""
     /// Nil without TLS.
     var security: NodeSecurity?
     private let datagramSeed = SymmetricKey(size: .bits256)
@@ -68,6 +70,7 @@ struct PeerContext: Sendable {
         let digest = Membership(voters: members, generation: origin.generation).digest(cluster: BlockCodec.clusterTag(cluster))
         var facts = PeerFacts(membership: digest, members: members, epoch: epoch)
         (facts.generation, facts.isEmpty) = origin
+        facts.formats = openings.formats.own
         return facts
     }
 

@@ -9,10 +9,12 @@ final class PeerPorts {
     var links: [NodeID: PeerLink] = [:]
     var datagrams: DatagramPort?
     var meetings: PeerMeetings
+    let formats: KnownFormats
 
     init(own: NodeID, openings: KnownOpenings) {
         self.own = own
         meetings = PeerMeetings(openings)
+        formats = openings.formats
     }
 
     /// Queues a frame for the next flush.

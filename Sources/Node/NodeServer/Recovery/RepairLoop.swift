@@ -54,6 +54,8 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
             NodeStatus.Member(node: $0.id, clientAddress: $0.clientAddress, reachable: true, datagrams: true, durable: 0)
         }
         (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
+        (latest.formats.version, latest.formats.folder) = (context.version, repair.format.rawValue)
+        latest.formats.newest = DataFormat.newest.rawValue
         latest.generation = repair.origin.generation
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)
@@ -103,6 +105,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
+        context.openings.formats.offered(facts.formats, by: peer)
         guard let opening = facts.openings?.newest, !context.openings.hasNoted(peer, opening) else { return go() }
         let go = NIOLoopBound(go, eventLoop: loop)
         advance { repair, _ in

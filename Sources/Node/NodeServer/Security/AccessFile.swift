@@ -75,8 +75,10 @@ package struct AccessFile: Sendable, Equatable {
             func wrong(_ what: String) -> ConfigurationError {
                 ConfigurationError("principal \(entry.name.debugDescription): \(what)")
             }
-            let form = "1 to 128 ASCII letters, digits, '.', '_' or '-', starting with a letter or digit"
-            guard Self.isName(entry.name) else { throw wrong("the name must be \(form)") }
+            let form = "1 to 128 ASCII letters, digits, '.', '_' or '-'"
+            guard Self.isName(entry.name), entry.name.first.map("._-".contains) == false else {
+                throw wrong("the name must be \(form), starting with a letter or digit")
+            }
             guard names.insert(entry.name).inserted else { throw wrong("the name is used twice") }
             guard !entry.grant.roles.isEmpty else { throw wrong("at least one role is required") }
             if let boards = entry.grant.boards {
@@ -124,7 +126,7 @@ package struct AccessFile: Sendable, Equatable {
 
     /// The rule for boards' names.
     private static func isName(_ text: String) -> Bool {
-        text.utf8.count <= 128 && text.first.map { !"._-".contains($0) } == true
+        (1...128).contains(text.utf8.count)
             && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
     }
 

@@ -32,7 +32,7 @@ final class BackupServer: @unchecked Sendable {
     private let loop: any EventLoop
     private let queue = DispatchQueue(label: "jobboard.backup", qos: .utility)
     private let folder: String
-    private let version: String
+    let version: String
     private let reserveBytes: UInt64
     private let logger: Logger
     private let reply: @Sendable (ClientReference, Response) -> Void

@@ -34,6 +34,7 @@ final class DiskWorker: @unchecked Sendable {
         case meet(NodeID, OpeningMark)
         /// The same for a peer's folder that has grown older while it was open.
         case meetGrown(NodeID, OpeningMark)
+        case raise(to: DataFormat)
         /// Periodic work: scrubs, checks the free space, marks an idle log as durable, and reports the disk's figures.
         case runIdleChecks
         /// A write on another thread has failed.
@@ -176,6 +177,7 @@ final class DiskWorker: @unchecked Sendable {
             listener.noted(peer, opening)
         case .meetGrown(let peer, let opening):
             if try log.meet(peer.rawValue, grownTo: opening) { listener.noted(peer, opening) }
+        case .raise(let format): try log.raise(to: format)
         case .runIdleChecks: try runIdleChecks()
         case .fail(let error): throw error
         }

@@ -13,6 +13,8 @@ struct StorageWorkers {
     let journal: JournalWorker?
     private let backups: BackupServer
     private let generation: UInt64
+    /// The folder's format once the work so far is done.
+    private var format: DataFormat
     /// The log is no longer needed up to here, except by a backup.
     private var releasable: LogIndex?
     /// Work for the log's thread that is handed over together, since a write costs one sync however many there are.
@@ -27,7 +29,7 @@ struct StorageWorkers {
         self.snapshots = snapshots
         self.journal = journal
         self.backups = backups
-        generation = disk.log.generation
+        (generation, format) = (disk.log.generation, disk.log.format)
         combinedCandidates = settings.combinedCandidates
     }
 
@@ -36,7 +38,12 @@ struct StorageWorkers {
     mutating func carryOut(_ effect: EngineEffect) {
         let queues = disk.queues
         switch effect {
-        case .persist(let write): work.append(.write(write))
+        case .persist(let write):
+            for offset in write.entries.indices { format = max(format, write.entries[offset].kind.format) }
+            work.append(.write(write))
+        case .raiseFolder(let new):
+            format = max(format, new)
+            work.append(.raise(to: new))
         case .load(let peer, let from, let bytes): work.append(.load(peer, from: from, maxBytes: bytes))
         case .answer(let peer, let question) where question.isAboutBlock:
             if queues.questions.take() { work.append(.answer(peer, question)) }
@@ -73,6 +80,7 @@ struct StorageWorkers {
     func complete(_ status: inout NodeStatus) {
         status.budgets += disk.queues.readings + (journal?.readings ?? []) + [backups.reading]
         (status.generation, status.lastBackup) = (generation, backups.lastStored)
+        (status.formats.version, status.formats.folder) = (backups.version, format.rawValue)
     }
 
     var hasWork: Bool { !work.isEmpty }

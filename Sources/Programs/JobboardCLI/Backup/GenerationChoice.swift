@@ -34,14 +34,14 @@ struct GenerationChoice {
     private static var now: UInt64 { UInt64(max(0, JobTimestamp.now.milliseconds)) }
 
     func generation(for backup: BackupReplay.Contents) async throws -> Generation {
-        let mark = RestoredCluster.mark(of: backup, cluster: configuration.cluster, voters: configuration.nodes.map(\.id))
+        let mark = backup.mark(cluster: configuration.cluster, voters: configuration.nodes.map(\.id))
         let generation = given ?? Generation(now: Self.now, mark: mark)
         guard generation.mark == mark else {
             throw CommandFailure.usage(
                 "generation \(generation.number) belongs to another restore; use the same backup, --until and cluster file "
                     + "for all nodes")
         }
-        try await checkNodes(generation, restoredIndex: RestoredCluster.baseIndex(after: backup))
+        try await checkNodes(generation, restoredIndex: backup.restoredIndex)
         // See `Generation`.
         if given == nil, case let now = Self.now, now < generation.time {
             try await Task.sleep(for: .milliseconds(generation.time - now))

@@ -84,13 +84,13 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         let (settings, voters) = (configuration.engineSettings(), configuration.nodes.map(\.id))
         let backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings)
         let chosen = try await choice.generation(for: backup)
-        if let used = folder.sibling(serving: chosen, after: RestoredCluster.baseIndex(after: backup)) {
+        if let used = folder.sibling(serving: chosen, after: backup.restoredIndex) {
             throw CommandFailure.usage(
                 "generation \(chosen.number) has already served from \(used); restore all nodes again, with a new one")
         }
         let (entry, position, jobs) = (backup.state.index, backup.state.machine.lastPosition, BackupText.jobs(in: backup.state))
         let cancelled = backup.state.machine.bulkOperations.filter { $0.state == .running }.map(\.id)
-        guard let cluster = RestoredCluster(backup, settings: settings, voters: voters, generation: chosen) else {
+        guard let cluster = NewFolder(restoring: backup, settings: settings, voters: voters, generation: chosen) else {
             throw CommandFailure.usage(
                 "generation \(chosen.number) is not above the backup's fences and positions; check this machine's clock")
         }

@@ -35,7 +35,7 @@ struct RestoreFolder {
         }
     }
 
-    func write(_ cluster: RestoredCluster, node: UInt64, segmentBytes: UInt64) throws {
+    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64) throws {
         var (created, existing, owner) = ([String](), path, stat())
         while stat(existing, &owner) != 0, existing != Self.parent(of: existing) {
             created.append(existing)

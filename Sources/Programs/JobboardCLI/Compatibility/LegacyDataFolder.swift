@@ -20,8 +20,7 @@ enum LegacyDataFolder {
     static func refuse(_ path: String) throws(CommandFailure) {
         guard let disk = try? PosixDisk(path: path, access: .reader), isLegacy(disk) else { return }
         throw .usage(
-            "data folder \(path) was written by jobboard 8e58e42 and needs 'jobboard upgrade data', which this version does "
-                + "not have yet; nothing was changed, so keep running 8e58e42 on it")
+            "data folder \(path) was written by jobboard 8e58e42 and needs 'jobboard upgrade data'; nothing was changed")
     }
 
     /// The newest readable snapshot decides; without one, the first commands in the log.

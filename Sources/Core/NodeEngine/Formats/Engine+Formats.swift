@@ -1,0 +1,66 @@
+import BoardState
+import Consensus
+import WireFormat
+
+/// Raises the cluster's format, which ends the way back to older versions. See `Docs/Design/FormatGate.md`.
+extension Engine {
+    /// Answers whether the cluster has this format. If not, proposes it when every node offers it; the client asks again.
+    mutating func raiseFormat(to number: UInt16, _ client: ClientReference) {
+        guard leader.term > 0 else { return redirectToLeader(client) }
+        guard let format = DataFormat(rawValue: number), format <= settings.newestFormat else {
+            let error = JobboardError(.unsupported, "node \(replica.id), the leader, does not know format \(number); upgrade it")
+            return effects.append(.reply(client, .failed(error)))
+        }
+        let isDone = state.machine.format >= format
+        if !isDone, mayProposeFormat {
+            if let refusal = refusal(ofRaisingTo: format) { return effects.append(.reply(client, .failed(refusal))) }
+            propose(format)
+        }
+        effects.append(.reply(client, .ready(isDone)))
+    }
+
+    /// A new cluster has no older version to go back to, so it starts at the newest format. To be called before commands are
+    /// proposed.
+    mutating func raiseFormatOfNewCluster() {
+        let format = settings.newestFormat
+        guard state.machine.lastPosition == 0, state.machine.format < format, routes.gate.startedEmpty,
+            replica.log.nextCommand == 0, mayProposeFormat, lagging(behind: format).isEmpty
+        else { return }
+        propose(format)
+    }
+
+    /// Once the term's first entry is committed, the state includes any configuration entry of an earlier leader.
+    private var mayProposeFormat: Bool {
+        replica.isTermStartCommitted && !replica.isTransferringLeadership && routes.gate.proposedIn != replica.term
+    }
+
+    private func lagging(behind format: DataFormat) -> [NodeID] {
+        replica.peers.filter { routes.gate.offers[$0] ?? .one < format }
+    }
+
+    private func refusal(ofRaisingTo format: DataFormat) -> JobboardError? {
+        func words(_ nodes: [NodeID]) -> String {
+            (nodes.count == 1 ? "node " : "nodes ") + nodes.map { "\($0)" }.joined(separator: ", ")
+        }
+        // One that is down may have been downgraded since its last handshake.
+        let silent = replica.peers.filter { !routes.isReachable($0, now: turn.now.monotonic) }
+        guard silent.isEmpty else { return JobboardError(.unavailable, "the leader can't reach \(words(silent))") }
+        let old = lagging(behind: format)
+        return old.isEmpty
+            ? nil : JobboardError(.unsupported, "upgrade \(words(old)) first: format \(format) needs a newer version")
+    }
+
+    private mutating func propose(_ format: DataFormat) {
+        routes.gate.proposedIn = replica.term
+        drive(.propose(kind: .configuration, payload: AppliedState.payload(raisingTo: format), commandCount: 0))
+    }
+
+    /// Adds the remedy to a refusal that only the cluster's format causes. The rule's own error is part of that format.
+    func withRemedy(_ error: JobboardError) -> JobboardError {
+        guard error == BoardMachine.nameNeedsFormatTwo, settings.newestFormat >= .two else { return error }
+        return JobboardError(
+            .unsupported,
+            "a board's name must start with a letter or digit until the cluster has format 2; "
+                + "upgrade all nodes and run 'jobboard upgrade finalize'")
+    }
+}

@@ -1,0 +1,31 @@
+import BoardState
+import Consensus
+package import EventLog
+package import NodeEngine
+
+extension NewFolder {
+    /// The folder of a cluster that is restored from a backup, in the newest format. Nil if the generation is not above the
+    /// backup's own generation, positions and fences.
+    package init?(
+        restoring backup: consuming BackupReplay.Contents, settings: EngineSettings, voters: [UInt64], generation: Generation
+    ) {
+        guard generation.number > max(backup.header.generation, backup.state.machine.highestCounter) else { return nil }
+        let (term, index) = (backup.header.last.term + 1, backup.restoredIndex)
+        var state = backup.state
+        state.beginGeneration(generation.number, at: index)
+        state.raise(to: settings.newestFormat)
+        self.init(
+            state, term: term, origin: Digest(high: generation.number, low: 0),
+            membership: Membership(voters: voters, generation: generation.number), settings: settings)
+    }
+}
+
+extension BackupReplay.Contents {
+    /// The index of the last entry in a folder that was restored from this backup and has not served yet.
+    package var restoredIndex: UInt64 { state.index + 1 }
+
+    /// The `Generation.mark` for restoring this backup, as far as it was replayed, into this cluster.
+    package func mark(cluster: String, voters: [UInt64]) -> UInt64 {
+        Generation.mark(of: digest + "\(state.index) \(state.machine.lastPosition) \(voters.sorted()) \(cluster)".utf8)
+    }
+}

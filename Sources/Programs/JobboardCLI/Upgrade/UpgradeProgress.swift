@@ -1,0 +1,77 @@
+import Jobboard
+import CommandSupport
+import WireFormat
+
+/// How far the upgrade of a cluster has come, according to its nodes.
+struct UpgradeProgress {
+    let reports: [ClusterStatus.Report]
+
+    private var formats: [FormatStatus] { reports.compactMap(\.status?.formats) }
+
+    /// The cluster's format.
+    var format: UInt16 { formats.map(\.cluster).max() ?? 1 }
+    /// The newest format that any node offers.
+    var newest: UInt16 { formats.map(\.newest).max() ?? 1 }
+    /// Whether a version that knows only format 1 can open every folder that is known.
+    var canGoBack: Bool { format == 1 && formats.allSatisfy { $0.folder == 1 } }
+
+    /// Why the format can't be raised to `wanted` now; nil if it can.
+    func obstacle(to wanted: UInt16) -> CommandFailure? {
+        let absent = reports.filter { $0.status == nil || $0.status?.role == .repairing }
+        let old = reports.filter { $0.status.map { $0.formats.newest < wanted } ?? false }
+        if !old.isEmpty {
+            return CommandFailure(
+                .failed, code: "unsupported", "upgrade \(Self.names(old)) first: format \(wanted) needs a newer version")
+        }
+        guard absent.isEmpty else {
+            return CommandFailure(
+                .unavailable, code: "unavailable", "all nodes must be serving; waiting for \(Self.names(absent))")
+        }
+        return nil
+    }
+
+    private static func names(_ reports: [ClusterStatus.Report]) -> String { reports.map(\.name).joined(separator: ", ") }
+
+    /// Versions before 0.2.0 don't report theirs.
+    private static func version(_ formats: FormatStatus) -> String { formats.version.isEmpty ? "0.1.0" : formats.version }
+
+    private static func offers(_ formats: FormatStatus) -> String {
+        formats.cluster < formats.newest ? "formats \(formats.cluster) to \(formats.newest)" : "format \(formats.newest)"
+    }
+
+    /// `wanted`: the newest format of this program.
+    func lines(wanted: UInt16) -> [String] {
+        var table = TextTable([.init("NODE", .right), .init("ADDRESS"), .init("VERSION"), .init("OFFERS"), .init("FOLDER")])
+        for report in reports {
+            let cells = (report.status?.formats).map { [Self.version($0), Self.offers($0), "format \($0.folder)"] }
+            table.add(
+                [report.node.map { "\($0)" } ?? "-", report.address] + (cells ?? [report.trouble?.rawValue ?? "-", "-", "-"]))
+        }
+        let target = max(wanted, newest)
+        let next =
+            format >= target ? "nothing to finalize" : obstacle(to: target)?.message ?? "ready for 'jobboard upgrade finalize'"
+        return table.text.split(separator: "\n").map(String.init) + [
+            "the cluster has format \(format); going back to 0.1.0 is \(canGoBack ? "possible" : "not possible")", next,
+        ]
+    }
+
+    func write(wanted: UInt16, to json: inout JSONWriter) {
+        let target = max(wanted, newest)
+        json.field("format", UInt64(format))
+        json.field("can_go_back", canGoBack)
+        json.field("can_finalize", format < target && obstacle(to: target) == nil)
+        json.key("nodes")
+        json.beginArray()
+        for report in reports {
+            let formats = report.status?.formats
+            json.beginObject()
+            json.field("node", report.node)
+            json.field("address", report.address)
+            json.field("version", formats.map(Self.version))
+            json.field("newest_format", formats.map { UInt64($0.newest) })
+            json.field("folder_format", formats.map { UInt64($0.folder) })
+            json.endObject()
+        }
+        json.endArray()
+    }
+}

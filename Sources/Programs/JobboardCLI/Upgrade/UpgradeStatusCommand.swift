@@ -1,0 +1,26 @@
+import ArgumentParser
+import CommandSupport
+import Consensus
+
+/// `jobboard upgrade status`.
+struct UpgradeStatusCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status",
+        abstract: "Show each node's version and formats, and whether going back is possible.",
+        discussion: """
+            A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'.
+
+            Example:
+              jobboard upgrade status --config cluster.json
+            """)
+
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let reports = try await ClusterStatus.ask(cluster)
+        if reports.allSatisfy({ $0.status == nil }), let failure = ClusterStatus.failure(reports) { throw failure }
+        let (progress, wanted) = (UpgradeProgress(reports: reports), DataFormat.newest.rawValue)
+        try output.print(progress.lines(wanted: wanted), ids: ["\(progress.format)"]) { progress.write(wanted: wanted, to: &$0) }
+    }
+}
