@@ -33,6 +33,7 @@ class FormatGate(unittest.TestCase):
             self.assertEqual(cluster.run(["upgrade", "finalize", "--dry-run"]).returncode, 0)
             cluster.stop(3)
             self.refuse(cluster, ["upgrade", "finalize", "--yes"], "all nodes must be serving")
+            self.assertIsNone(progress(cluster)["can_go_back"])
             cluster.start(3)
             self.assertEqual([progress(cluster)[key] for key in ("format", "can_go_back", "can_finalize")], [1, True, True])
             self.assertEqual(superblock_formats(cluster), {2})

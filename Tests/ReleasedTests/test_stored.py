@@ -77,6 +77,27 @@ class StoredClusters(unittest.TestCase):
             expected = expected_of(archive)
             self.check_answers(cluster.start(), expected["reads"], expected["writes"])
 
+    def test_a_late_folder_with_a_longer_log_is_not_converted_differently(self):
+        with Cluster.stored(program(), UNNUMBERED / "three-nodes.tar.xz") as cluster:
+            done = cluster.run([*conversion(cluster, 1, 2), "--allow-missing"])
+            self.assertEqual(done.returncode, 0, done)
+            # The same cluster and node, with another history.
+            with Cluster.stored(program(), UNNUMBERED / "three-nodes-snapshot.tar.xz") as longer:
+                shutil.rmtree(cluster.folder / "n3")
+                shutil.move(longer.folder / "n3", cluster.folder)
+            before = contents(cluster.folder)
+            done = cluster.run(conversion(cluster))
+            self.assertTrue(done.returncode > 0 and "start node 3 with an empty folder" in done.stderr, done)
+            self.assertEqual(contents(cluster.folder), before)
+
+    def test_a_conversion_continues_behind_a_link_that_leads_nowhere(self):
+        with Cluster.stored(program(), UNNUMBERED / "one-node.tar.xz") as cluster:
+            (cluster.folder / "n1").rename(cluster.folder / "real.8e58e42")
+            (cluster.folder / "n1").symlink_to("real")
+            done = cluster.run(conversion(cluster))
+            self.assertEqual(done.returncode, 0, done)
+            self.assertTrue((cluster.folder / "n1/superblock").exists())
+
     def test_folders_of_8e58e42_are_refused_unchanged(self):
         archives = sorted(UNNUMBERED.glob("*.tar.xz"))
         self.assertGreaterEqual(len(archives), 4)

@@ -1,5 +1,6 @@
 import BoardState
 import Jobboard
+import Primitives
 
 /// The state of an `InMemoryJobBoard`: the boards, the calls that wait for a job, and the watchers.
 struct InMemoryState: Sendable {
@@ -34,7 +35,11 @@ struct InMemoryState: Sendable {
         var continuation: AsyncThrowingStream<JobEvent, any Error>.Continuation
     }
 
-    private var machine = BoardMachine()
+    private var machine = {
+        var machine = BoardMachine()
+        machine.raise(to: .newest)
+        return machine
+    }()
     private var now: Duration
     private var session: UInt64 = 0
     private var sequence: UInt64 = 0

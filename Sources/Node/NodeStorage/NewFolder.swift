@@ -10,7 +10,7 @@ package struct NewFolder {
     private let settings: EngineSettings
     private let membership: Membership
     /// The entry before the first one in the log.
-    private let base: EntrySummary
+    package let base: EntrySummary
 
     /// `term`: above every term that the state's source has seen. `origin` identifies that source, so that no entry of the new
     /// log has the digest of an entry of any other.

@@ -10,7 +10,7 @@ const checkTime = (text) => milliseconds(text) === null && 'Give a duration such
 const checkNumber = (text) => !wholeNumber(text) && 'Give a whole number from 1 on, such as 5 or 1500.';
 const checkName = (text) => (/\p{Cc}/u.test(text) ? 'Tabs and other control characters are not allowed.'
   : new Blob([text]).size > 255 && 'At most 255 bytes are allowed.');
-const checkBoard = (text) => !/^[\w.-]{1,128}$/.test(text) && 'Use up to 128 of A-Z a-z 0-9 . _ - only.';
+const checkBoard = (text) => !/^(?!\.\.?$)[\w.-]{1,128}$/.test(text) && 'Use up to 128 of A-Z a-z 0-9 . _ - but not . or .. alone.';
 const tagsOf = (text) => text?.match(/[^\s,]+/g) ?? undefined;
 const checkTags = (text) => (tagsOf(text)?.length > 8 ? 'A job has at most 8 tags.'
   : tagsOf(text)?.some((tag) => !/^[\w.:=/-]{1,64}$/.test(tag)) && 'A tag has up to 64 of A-Z a-z 0-9 . _ : = / -');

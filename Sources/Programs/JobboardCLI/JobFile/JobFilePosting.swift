@@ -177,6 +177,6 @@ struct JobFilePosting {
 
     /// The jobs themselves are refused, so it is useless to try again.
     private static func isRefusal(_ error: JobboardError) -> Bool {
-        [.invalidArgument, .tooLarge, .duplicate].contains(error.code)
+        [.invalidArgument, .tooLarge, .duplicate, .unsupported].contains(error.code)
     }
 }

@@ -17,6 +17,8 @@ struct FolderSwap {
     /// Whether the old folder has the commands or snapshots of 8e58e42.
     let isOld: Bool
     private let stage: Stage
+    /// The entry before the log of the converted folder, if an earlier run has put that in place.
+    private(set) var convertedBase: EntrySummary?
     /// Keeps nodes out of the old folder until the process ends.
     private let lock: PosixDisk
 
@@ -44,16 +46,17 @@ struct FolderSwap {
         } catch {
             throw CommandFailure.usage("data folder \(given): \(error)")
         }
-        if stage == .done { try checkIsConverted() }
+        if stage == .done { convertedBase = try baseOfConversion() }
     }
 
     /// A node that was started between the two renames has made a folder of its own.
-    private func checkIsConverted() throws {
+    private func baseOfConversion() throws -> EntrySummary {
         let report = try? EventLog.scan(try PosixDisk(path: path, access: .reader)) { _ in false }
         guard let report, report.identity == old.report.identity, report.base.index > 0, report.base.term > old.report.last.term
         else {
             throw CommandFailure.usage("\(keptPath) exists, but \(path) is not its conversion; move one of them away")
         }
+        return report.base
     }
 
     func prepare(_ new: NewFolder, segmentBytes: UInt64) throws {
@@ -95,8 +98,15 @@ struct FolderSwap {
 
     /// Without symbolic links or a slash at the end, so that the folder itself is renamed.
     private static func resolved(_ path: String) -> String {
-        guard let real = realpath(path, nil) else { return String(path.reversed().drop { $0 == "/" }.reversed()) }
-        defer { free(real) }
-        return String(cString: real)
+        if let real = realpath(path, nil) {
+            defer { free(real) }
+            return String(cString: real)
+        }
+        // Between the two renames, a link to the folder leads nowhere.
+        let (isMissing, name) = (errno == ENOENT, String(path.reversed().drop { $0 == "/" }.reversed()))
+        var target = [UInt8](repeating: 0, count: Int(PATH_MAX))
+        guard isMissing, case let count = readlink(name, &target, target.count), count > 0 else { return name }
+        let text = String(decoding: target[..<count], as: UTF8.self)
+        return resolved(text.hasPrefix("/") ? text : String(name.reversed().drop { $0 != "/" }.reversed()) + text)
     }
 }

@@ -57,6 +57,13 @@ struct UpgradeDataCommand: AsyncParsableCommand {
             throw CommandFailure(
                 .failed, code: "damaged", "\(source.path): \(error); let 8e58e42 repair it first, nothing was changed")
         }
+        if let late = all.first(where: { $0.convertedBase == nil }),
+            let other = all.first(where: { $0.convertedBase.map { $0 != new.base } ?? false })
+        {
+            throw CommandFailure.usage(
+                "\(other.path) was converted from other folders or has served since; start node \(late.node) with an empty folder"
+            )
+        }
         // No folder is replaced before all new ones are durable.
         for folder in all { try folder.prepare(new, segmentBytes: configuration.segmentBytes) }
         for folder in all { try folder.swap() }

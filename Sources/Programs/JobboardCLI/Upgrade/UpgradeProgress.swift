@@ -12,8 +12,11 @@ struct UpgradeProgress {
     var format: UInt16 { formats.map(\.cluster).max() ?? 1 }
     /// The newest format that any node offers.
     var newest: UInt16 { formats.map(\.newest).max() ?? 1 }
-    /// Whether a version that knows only format 1 can open every folder that is known.
-    var canGoBack: Bool { format == 1 && formats.allSatisfy { $0.folder == 1 } }
+    /// Whether a version that knows only format 1 can open every folder; nil if that depends on a node that did not answer.
+    var canGoBack: Bool? {
+        guard format == 1, formats.allSatisfy({ $0.folder == 1 }) else { return false }
+        return formats.count == reports.count ? true : nil
+    }
 
     /// Why the format can't be raised to `wanted` now; nil if it can.
     func obstacle(to wanted: UInt16) -> CommandFailure? {
@@ -50,15 +53,16 @@ struct UpgradeProgress {
         let target = max(wanted, newest)
         let next =
             format >= target ? "nothing to finalize" : obstacle(to: target)?.message ?? "ready for 'jobboard upgrade finalize'"
+        let wayBack = canGoBack.map { $0 ? "is possible" : "is not possible" } ?? "depends on the nodes that did not answer"
         return table.text.split(separator: "\n").map(String.init) + [
-            "the cluster has format \(format); going back to 0.1.0 is \(canGoBack ? "possible" : "not possible")", next,
+            "the cluster has format \(format); going back to 0.1.0 \(wayBack)", next,
         ]
     }
 
     func write(wanted: UInt16, to json: inout JSONWriter) {
         let target = max(wanted, newest)
         json.field("format", UInt64(format))
-        json.field("can_go_back", canGoBack)
+        if let canGoBack { json.field("can_go_back", canGoBack) } else { json.field("can_go_back", nil as String?) }
         json.field("can_finalize", format < target && obstacle(to: target) == nil)
         json.key("nodes")
         json.beginArray()
