@@ -52,10 +52,11 @@ class DyingNodes(unittest.TestCase):
     def test_a_stream_fails_with_its_source_or_its_reader(self):
         with Board() as board:
             board.start().post(30, details=noise)
-            for end, cause in [(lambda: backup.stdout.close(), "Broken pipe"), (board.kill, "from node 1 failed")]:
+            ends = {"Broken pipe": lambda backup: backup.stdout.close(), "from node 1 failed": lambda _: board.kill()}
+            for cause, end in ends.items():
                 backup = board.begin("backup", "-", "--rate", "10KB", "--timeout", "1s")
                 self.assertEqual(backup.stdout.read(4), "jbak")
-                end()
+                end(backup)
                 self.assertGreater(backup.wait(PATIENCE), 0)
                 self.assertIn(cause, backup.stderr.read())
 
@@ -184,7 +185,8 @@ class EachStep(unittest.TestCase):
 
     def test_mistakes_are_refused_and_change_nothing(self):
         board, good = self.board, (self.board.folder / "old.backup").read_bytes()
-        files = {"empty": b"", "not a jobboard backup": b"{}", "truncated": good[:-1], "digest": good[:600] + b"\xff" + good[601:]}
+        flipped = good[:600] + b"\xff" + good[601:]
+        files = {"empty": b"", "not a jobboard backup": b"{}", "truncated": good[:-1], "digest": flipped}
         with Board(3) as new:
             for cause, content in files.items():
                 (new.folder / "bad").write_bytes(content)

@@ -55,7 +55,7 @@ class Runbooks(unittest.TestCase):
             old.kill()
             with ThreadPoolExecutor(3) as pool:
                 generations = list(pool.map(lambda new: new.restore(file), [one, three, five]))
-            for new, generation in zip([one, three, five], generations):
+            for new, generation in zip([one, three, five], generations, strict=True):
                 self.assertEqual(new.start().jobs(), jobs)
                 self.assertGreater(min(new.counters()), max(*given, generation))
                 statuses = new.statuses().values()
@@ -129,7 +129,8 @@ class Runbooks(unittest.TestCase):
             generation = board.restore("jobs.backup", nodes=[1, 2])
             board.launch(3)
             self.assertEqual(board.start(1, 2).jobs(), jobs)
-            wait_for("the refusal", lambda: "node 3 has older data" in board.log(1) and "this node has older data" in board.log(3))
+            wait_for("the refusal", lambda: "node 3 has older data" in board.log(1))
+            wait_for("the old node's line", lambda: "this node has older data" in board.log(3))
             self.assertIsNone(board.statuses()[3]["leader"])
             board.refuse(5, "no node can serve", "backup", "new.backup", "--from", 3)
             self.assertIn("node 3: other generation", board.run(["check", "lag"]).stdout)

@@ -38,7 +38,8 @@ class StoredClusters(unittest.TestCase):
         for archive in [archive for release in NUMBERED for archive in sorted(release.glob("*.tar.xz"))]:
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:
                 before, file = contents(old.folder), new.folder / "stored.backup"
-                for command in [["backup", file, "--data", old.folder / "n1"], ["restore-backup", file, *new.serve_arguments(1)[1:]]]:
+                node = new.serve_arguments(1)[1:]
+                for command in [["backup", file, "--data", old.folder / "n1"], ["restore-backup", file, *node]]:
                     done = new.run(command)
                     self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
@@ -66,6 +67,7 @@ class StoredClusters(unittest.TestCase):
             for command, cause in [
                 (conversion(cluster, 1, 2), "--allow-missing"),
                 ([*conversion(cluster, 1), "--allow-missing"], "folders of 2 nodes"),
+                (conversion(cluster, 1, 2, 1), "twice"),
                 (conversion(cluster), "no such folder"),
                 (["upgrade", "data", "n1"], "--config"),
             ]:
@@ -76,18 +78,24 @@ class StoredClusters(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done)
             expected = expected_of(archive)
             self.check_answers(cluster.start(), expected["reads"], expected["writes"])
-
-    def test_a_late_folder_with_a_longer_log_is_not_converted_differently(self):
-        with Cluster.stored(program(), UNNUMBERED / "three-nodes.tar.xz") as cluster:
+            cluster.stop(2)
+            shutil.rmtree(cluster.folder / "n2")
             done = cluster.run([*conversion(cluster, 1, 2), "--allow-missing"])
-            self.assertEqual(done.returncode, 0, done)
-            # The same cluster and node, with another history.
-            with Cluster.stored(program(), UNNUMBERED / "three-nodes-snapshot.tar.xz") as longer:
-                shutil.rmtree(cluster.folder / "n3")
-                shutil.move(longer.folder / "n3", cluster.folder)
+            self.assertIn("start node 2 with an empty folder", done.stderr)
+
+    def test_folders_of_different_histories_are_not_converted_together(self):
+        with (
+            Cluster.stored(program(), UNNUMBERED / "three-nodes-snapshot.tar.xz") as cluster,
+            Cluster.stored(program(), UNNUMBERED / "three-nodes.tar.xz") as other,
+        ):
+            mixed = cluster.run([*conversion(cluster, 1, 2), other.folder / "n3"])
+            self.assertTrue(mixed.returncode > 0 and "different histories" in mixed.stderr, mixed)
+            self.assertEqual(other.run(conversion(other)).returncode, 0)
+            (cluster.folder / "n1").rename(cluster.folder / "n1.8e58e42")
+            shutil.move(other.folder / "n1", cluster.folder)
             before = contents(cluster.folder)
             done = cluster.run(conversion(cluster))
-            self.assertTrue(done.returncode > 0 and "start node 3 with an empty folder" in done.stderr, done)
+            self.assertTrue(done.returncode > 0 and "converted with other folders" in done.stderr, done)
             self.assertEqual(contents(cluster.folder), before)
 
     def test_a_conversion_continues_behind_a_link_that_leads_nowhere(self):

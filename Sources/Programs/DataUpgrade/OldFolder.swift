@@ -27,6 +27,18 @@ package struct OldFolder {
         return folders.filter(\.knowsItsEnd).max { rank($0.report) < rank($1.report) }
     }
 
+    /// Whether the other folder has committed something that this, the best one, lacks. Then they are not of one cluster.
+    package func contradicts(_ other: OldFolder) -> Bool {
+        guard other.report.commit <= report.last.index else { return true }
+        guard let own = digest(at: other.report.commit), let theirs = other.digest(at: other.report.commit) else { return false }
+        return own != theirs
+    }
+
+    private func digest(at index: LogIndex) -> Digest? {
+        if index == report.base.index { return report.base.digest }
+        return report.summaries.last { $0?.index == index }??.digest
+    }
+
     /// Replays the whole log under the old rules, and converts the result. Entries that were not committed yet are applied too,
     /// as they would have been under the next leader.
     package func converted(settings: EngineSettings, voters: [UInt64]) throws(EventLogError) -> NewFolder {

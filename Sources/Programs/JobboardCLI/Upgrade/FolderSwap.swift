@@ -17,13 +17,14 @@ struct FolderSwap {
     /// Whether the old folder has the commands or snapshots of 8e58e42.
     let isOld: Bool
     private let stage: Stage
-    /// The entry before the log of the converted folder, if an earlier run has put that in place.
-    private(set) var convertedBase: EntrySummary?
+    /// The log of the converted folder, if an earlier run has put that in place.
+    private var converted: LogReport?
     /// Keeps nodes out of the old folder until the process ends.
     private let lock: PosixDisk
 
     var keptPath: String { path + Self.keptSuffix }
     var node: UInt64 { old.report.identity.node }
+    var isDone: Bool { stage == .done }
     private var newPath: String { path + ".upgrading" }
     private static let keptSuffix = ".8e58e42"
 
@@ -46,17 +47,26 @@ struct FolderSwap {
         } catch {
             throw CommandFailure.usage("data folder \(given): \(error)")
         }
-        if stage == .done { convertedBase = try baseOfConversion() }
+        if stage == .done { converted = try scanConversion() }
     }
 
     /// A node that was started between the two renames has made a folder of its own.
-    private func baseOfConversion() throws -> EntrySummary {
+    private func scanConversion() throws -> LogReport {
         let report = try? EventLog.scan(try PosixDisk(path: path, access: .reader)) { _ in false }
         guard let report, report.identity == old.report.identity, report.base.index > 0, report.base.term > old.report.last.term
         else {
             throw CommandFailure.usage("\(keptPath) exists, but \(path) is not its conversion; move one of them away")
         }
-        return report.base
+        return report
+    }
+
+    /// Throws if an earlier run has put a folder in place that does not go with the one for node `late`.
+    func checkFits(_ new: NewFolder, for late: UInt64) throws(CommandFailure) {
+        guard let converted, converted.last != new.base else { return }
+        guard converted.last.index > converted.base.index || converted.hardState.term > converted.base.term else {
+            throw .usage("\(path) was converted with other folders; replace it by \(keptPath) and run the command again")
+        }
+        throw .usage("\(path) has served since its conversion; start node \(late) with an empty folder")
     }
 
     func prepare(_ new: NewFolder, segmentBytes: UInt64) throws {
@@ -97,7 +107,7 @@ struct FolderSwap {
     }
 
     /// Without symbolic links or a slash at the end, so that the folder itself is renamed.
-    private static func resolved(_ path: String) -> String {
+    static func resolved(_ path: String) -> String {
         if let real = realpath(path, nil) {
             defer { free(real) }
             return String(cString: real)

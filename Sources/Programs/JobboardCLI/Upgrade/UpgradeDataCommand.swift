@@ -42,14 +42,23 @@ struct UpgradeDataCommand: AsyncParsableCommand {
 
     func run() async throws {
         let configuration = try config.map { try ClusterConfiguration.load(file: $0) } ?? .singleNode()
+        guard Set(folders.map(FolderSwap.resolved)).count == folders.count else {
+            throw CommandFailure.usage("a folder is named twice")
+        }
         let all = try folders.map { try FolderSwap(path: $0) }
         guard all.contains(where: \.isOld) else {
             return try output.print(["nothing to convert: no folder was written by 8e58e42"]) { $0.field("converted", false) }
         }
         try check(all, configuration)
+        guard let late = all.first(where: { !$0.isDone }) else {
+            return try output.print(["already converted; nothing was changed"]) { $0.field("converted", false) }
+        }
         guard let best = OldFolder.best(of: all.map(\.old)),
             let source = all.first(where: { $0.node == best.report.identity.node })
         else { throw CommandFailure.failed("no folder is intact") }
+        if let other = all.first(where: { best.contradicts($0.old) }) {
+            throw CommandFailure.usage("\(source.path) and \(other.path) have different histories; they are not of one cluster")
+        }
         let new: NewFolder
         do {
             new = try best.converted(settings: configuration.engineSettings(), voters: configuration.nodes.map(\.id))
@@ -57,13 +66,7 @@ struct UpgradeDataCommand: AsyncParsableCommand {
             throw CommandFailure(
                 .failed, code: "damaged", "\(source.path): \(error); let 8e58e42 repair it first, nothing was changed")
         }
-        if let late = all.first(where: { $0.convertedBase == nil }),
-            let other = all.first(where: { $0.convertedBase.map { $0 != new.base } ?? false })
-        {
-            throw CommandFailure.usage(
-                "\(other.path) was converted from other folders or has served since; start node \(late.node) with an empty folder"
-            )
-        }
+        for folder in all { try folder.checkFits(new, for: late.node) }
         // No folder is replaced before all new ones are durable.
         for folder in all { try folder.prepare(new, segmentBytes: configuration.segmentBytes) }
         for folder in all { try folder.swap() }
@@ -81,7 +84,9 @@ struct UpgradeDataCommand: AsyncParsableCommand {
         for folder in all {
             let identity = folder.old.report.identity
             guard identity.cluster == configuration.cluster, ids.contains(identity.node) else {
-                let hint = config == nil ? "pass its cluster file with --config" : "it is not in the cluster file"
+                let hint =
+                    config == nil
+                    ? "pass its cluster file with --config" : "it is not in the file of cluster \"\(configuration.cluster)\""
                 throw .usage("\(folder.path) belongs to \(identity); \(hint)")
             }
             guard all.count(where: { $0.node == folder.node }) == 1 else {
@@ -92,11 +97,11 @@ struct UpgradeDataCommand: AsyncParsableCommand {
                 throw .usage("\(folder.path) was not written by 8e58e42, but other folders were")
             }
         }
-        if !allowMissing, let missing = ids.first(where: { id in !all.contains { $0.node == id } }) {
-            throw .usage("the folder of node \(missing) is not given; pass --allow-missing if it is lost")
-        }
         guard all.count(where: \.old.knowsItsEnd) > ids.count / 2 else {
             throw .usage("intact folders of \(ids.count / 2 + 1) nodes are needed to tell what was acknowledged")
+        }
+        if !allowMissing, let missing = ids.first(where: { id in !all.contains { $0.node == id } }) {
+            throw .usage("the folder of node \(missing) is not given; pass --allow-missing if it is lost")
         }
     }
 }
