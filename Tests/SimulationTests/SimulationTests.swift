@@ -26,7 +26,9 @@ import Testing
         // Points that need peers. A lone node refuses writes before its spares run out, so it hardly ever waits for space.
         let social: Set<CoveragePoint> =
             nodes == 1 ? [.snapshotInstalls, .emptyLogs, .beginnings, .repairs, .blocksRepaired, .fullDiskWaits] : []
-        let missing = sweep.neverMet.filter { !rare.contains($0) && !social.contains($0) }
+        // Only every tenth seed has upgrades.
+        let upgrades: Set<CoveragePoint> = nodes == 3 ? [] : [.downgrades, .formatsRaised]
+        let missing = sweep.neverMet.filter { !rare.union(social).union(upgrades).contains($0) }
         #expect(missing.isEmpty, "no run of \(nodes) nodes met \(missing.map(\.rawValue))")
     }
 
