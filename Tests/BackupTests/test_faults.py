@@ -102,8 +102,8 @@ class EachStep(unittest.TestCase):
         cls.library = cls.board.folder / "faults.so"
         subprocess.run(["clang", "-shared", "-fPIC", "-o", cls.library, Path(__file__).with_name("faults.c")], check=True)
 
-    def each_step(self, attempt):
-        """Calls `attempt` with a folder and the variables for a fault, for both kinds at each step, until the steps run out."""
+    def each_step(self, attempt, kinds=("kill", "full")):
+        """Calls `attempt` with a folder and the variables for a fault, for each kind at each step, until the steps run out."""
 
         def run(kind, step):
             folder = self.board.folder / f"{attempt.__name__}-{kind}-{step}"
@@ -115,7 +115,7 @@ class EachStep(unittest.TestCase):
                 self.assertIn("No space left", done.stderr)
             return done.returncode == 0
 
-        for kind in ("kill", "full"):
+        for kind in kinds:
             with ThreadPoolExecutor(8) as pool:
                 for first in itertools.count(1, 8):
                     results = list(pool.map(run, [kind] * 8, range(first, first + 8)))
@@ -172,7 +172,8 @@ class EachStep(unittest.TestCase):
                 self.board.succeed("log", "verify", folder / "n1")
                 return done
 
-            self.each_step(convert)
+            # A full disk meets the same code as in a restore.
+            self.each_step(convert, kinds=["kill"])
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_root_restores_for_the_owner_of_the_parent_folder(self):
