@@ -1,7 +1,7 @@
 /// The format of a cluster's log, snapshots and rules. It only ever rises, by a configuration entry, so every entry is applied
 /// under the rules of its own time.
 package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
-    /// That of 0.1.0.
+    /// Written by 0.1.0.
     case one = 1
     /// Allows board names that start with `_`, `.` or `-`, and complete jobs without an owner.
     case two = 2

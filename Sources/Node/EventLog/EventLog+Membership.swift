@@ -4,7 +4,7 @@ extension EventLog {
     /// 0 unless the folder belongs to a cluster that was restored from a backup.
     package var generation: UInt64 { record.superblock.membership?.generation ?? 0 }
 
-    /// Makes an empty log that of a node which has lost its data in a restored cluster. Durable on return. Then the log must be
+    /// Marks an empty log as belonging to a restored cluster's node that lost its data. Durable on return. Then the log must be
     /// closed and opened again. Throws `disk`.
     package func adopt(generation: UInt64) throws(EventLogError) {
         invariant(generation > self.generation, "generation \(generation) follows \(self.generation)")
