@@ -7,6 +7,8 @@ package struct AppliedState: Sendable {
     package private(set) var machine: BoardMachine
     package private(set) var history: EventHistory
     package private(set) var index: LogIndex = 0
+    /// The last configuration applied; nil in format 1.
+    package private(set) var configuration: Configuration?
     private var events: [JobEvent] = []
 
     package init(limits: BoardLimits = BoardLimits(), rememberedEvents: Int = 1) {
@@ -15,7 +17,8 @@ package struct AppliedState: Sendable {
     }
 
     /// A state from a snapshot, or from a conversion.
-    package init(machine: BoardMachine, history: EventHistory, index: LogIndex) {
+    package init(machine: BoardMachine, history: EventHistory, index: LogIndex, configuration: Configuration? = nil) {
+        self.configuration = configuration
         self.machine = machine
         self.history = history
         self.index = index
@@ -36,23 +39,19 @@ package struct AppliedState: Sendable {
         }
     }
 
-    /// The payload of a configuration entry.
-    static func payload(raisingTo format: DataFormat) -> [UInt8] {
-        var writer = ByteWriter()
-        writer.u16(format.rawValue)
-        return writer.bytes
-    }
-
-    /// The format in a configuration entry; nil for other kinds.
-    package static func format(in entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> DataFormat? {
+    /// The configuration in an entry; nil for other kinds.
+    package static func configuration(in entry: Entry) throws(ApplyError) -> Configuration? {
         guard entry.kind == .configuration else { return nil }
-        guard let bytes = blockDecoder.payload(entry), bytes.count == 2,
-            let format = DataFormat(rawValue: UInt16(bytes[0]) | UInt16(bytes[1]) << 8)
-        else { throw ApplyError(description: "entry \(entry.index) holds a configuration that this version does not know") }
-        return format
+        guard let configuration = entry.configuration else {
+            throw ApplyError(description: "entry \(entry.index) holds a configuration that this version does not know")
+        }
+        return configuration
     }
 
-    package mutating func raise(to format: DataFormat) { machine.raise(to: format) }
+    package mutating func configure(_ configuration: Configuration) {
+        machine.raise(to: configuration.format)
+        self.configuration = configuration
+    }
 
     /// Applies the next entry with its `count` commands and returns its events. Passes each outcome to `outcome`, with the
     /// command's offset in the entry. `isChecked`: see `BoardMachine.apply`.
@@ -121,9 +120,9 @@ package struct AppliedState: Sendable {
     /// Applies an entry whose outcomes are not needed.
     package mutating func replay(_ entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [JobEvent] {
         let calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
-        let format = try Self.format(in: entry, blockDecoder: blockDecoder)
+        let configuration = try Self.configuration(in: entry)
         begin(entry)
-        if let format { raise(to: format) }
+        if let configuration { configure(configuration) }
         for offset in calls.indices { machine.replay(calls[offset], events: &events) }
         return end(entry)
     }

@@ -21,6 +21,7 @@ extension Engine {
 
     private mutating func apply(_ entry: Entry) -> Bool {
         let proposal = leader.writes.committed(entry)
+        let format = state.machine.format
         let events: [JobEvent]
         if let proposal {
             events = apply(entry, proposal)
@@ -34,7 +35,7 @@ extension Engine {
                 return false
             }
         }
-        if entry.kind == .configuration { effects.append(.notice(.format(state.machine.format))) }
+        if entry.kind == .configuration { reportConfiguration(formerFormat: format) }
         countForSnapshots(entry)
         notifyWaiters(events)
         return true

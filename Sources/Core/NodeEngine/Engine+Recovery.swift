@@ -62,6 +62,8 @@ extension Engine {
     /// `read` returns at least one entry, beginning with `from`. Throws the errors of `read`, and `ApplyError` if an entry
     /// can't be applied.
     ///
+    /// `voters`: the cluster's founders, which count until the log holds a configuration.
+    ///
     /// `journal`: receives the events that it lacks, so a damaged journal is rebuilt as far as the log reaches.
     package static func recover(
         id: NodeID, voters: [NodeID], settings: EngineSettings, log: RecoveredLog, snapshot found: RecoveredSnapshot? = nil,
@@ -86,9 +88,11 @@ extension Engine {
         let last = log.base.index + LogIndex(summaries.count)
         var tail: [Entry] = []
         while commit + LogIndex(tail.count) < last { tail += try read(commit + LogIndex(tail.count) + 1, last) }
+        for entry in tail { _ = try AppliedState.configuration(in: entry) }
         let replica = Replica(
-            id: id, configuration: Configuration(voters: voters), settings: settings.replica, blockEncoder: blockEncoder,
-            hardState: log.hardState, log: ReplicaLog(base: log.base, summaries: summaries, tail: tail), commit: commit,
+            id: id, configuration: state.configuration ?? Configuration(voters: voters), settings: settings.replica,
+            blockEncoder: blockEncoder, hardState: log.hardState,
+            log: ReplicaLog(base: log.base, summaries: summaries, tail: tail), commit: commit,
             snapshot: found?.snapshot, seed: seed, now: now)
         var engine = Engine(replica: replica, state: state, settings: settings, blockDecoder: blockDecoder, now: now)
         engine.snapshots.schedule = SnapshotSchedule(bytesSinceMark: bytesSinceMark, newestBytes: found?.storedBytes ?? 0)

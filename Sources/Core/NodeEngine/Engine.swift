@@ -47,6 +47,7 @@ package struct Engine: Sendable {
         repair = BlockRepair(peers: replica.peers)
         routes = PeerRoutes(
             peers: replica.peers, openFor: 3 * settings.replica.heartbeat, startedEmpty: replica.log.lastIndex == 0)
+        routes.directory.addresses = settings.clientAddresses
     }
 
     /// Runs one turn.
@@ -97,6 +98,7 @@ package struct Engine: Sendable {
             routes.heard(frame, via: channel, now: turn.now.monotonic)
             drive(.message(from: frame.from, frame.message))
         case .peerOffers(let peer, let format): routes.gate.offers[peer] = format
+        case .addresses(let addresses): routes.directory.addresses = addresses
         case .peerStreamLost(let peer): drive(.connectionLost(peer))
         case .persisted(let number): drive(.persisted(upTo: number))
         case .loaded(let peer, let entries): drive(.loaded(for: peer, entries: entries))
@@ -163,12 +165,14 @@ package struct Engine: Sendable {
         case .heartbeat(let token): takeHeartbeat(token, client)
         case .transferLeadership(let term, let node): transferLeadership(of: term, to: node.map { NodeID($0) }, client)
         case .raiseFormat(let number): raiseFormat(to: number, client)
+        case .changeMembers(let change): changeMembers(change, client)
         case .cancel(let request):
             cancel(ClientReference(connection: client.connection, request: request))
         }
     }
 
     private mutating func tick() {
+        tendMembers()
         drive(.tick)
         expireSilentSessions()
         proposeTickWhenDue()
@@ -216,6 +220,7 @@ package struct Engine: Sendable {
         case .leader(let leader, let term, let reason): leaderChanged(leader, term, reason)
         case .fetchSnapshot(let snapshot, let peer): startFetch(snapshot, from: peer)
         case .install(let snapshot): install(snapshot)
+        case .reconfigured: repair.setPeers(replica.peers)
         case .halt(let reason): effects.append(.halt(reason))
         }
     }
@@ -239,11 +244,11 @@ package struct Engine: Sendable {
 
     /// The leader's address for clients; nil if the leader is unknown.
     package var leaderAddress: String? {
-        replica.leader.flatMap { settings.clientAddresses[$0] }
+        replica.leader.flatMap { routes.directory.addresses[$0] }
     }
 
-    /// The addresses of all nodes for clients.
+    /// The addresses of the voters for clients.
     package var memberAddresses: [String] {
-        replica.configuration.voters.compactMap { settings.clientAddresses[$0] }
+        replica.configuration.voters.compactMap { routes.directory.addresses[$0] }
     }
 }

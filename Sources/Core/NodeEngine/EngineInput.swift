@@ -21,6 +21,8 @@ package enum EngineInput: Sendable {
     indirect case peer(PeerFrame, via: PeerChannel)
     /// The newest format that the peer has offered in a handshake. Comes before any message of the peer's current run.
     case peerOffers(NodeID, DataFormat)
+    /// The cluster file was read again: "host:port" for clients, by node.
+    case addresses([NodeID: String])
     /// A stream to or from this peer broke.
     case peerStreamLost(NodeID)
     /// Every write up to this number is on stable storage.

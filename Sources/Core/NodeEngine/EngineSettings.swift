@@ -64,7 +64,7 @@ package struct EngineSettings: Sendable {
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
     package var newestFormat = DataFormat.one
     package var cluster: String
-    /// "host:port" for clients, by node.
+    /// "host:port" for clients, by node, when the node starts.
     package var clientAddresses: [NodeID: String]
 
     package init(cluster: String, clientAddresses: [NodeID: String]) {

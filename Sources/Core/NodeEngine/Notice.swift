@@ -10,6 +10,10 @@ package enum Notice: Sendable, Equatable {
     case datagrams(NodeID, from: Bool, to: Bool)
     /// The cluster's format has risen.
     case format(DataFormat)
+    /// A step of a change of members is committed.
+    case members(Configuration)
+    /// The cluster file lacks these members, so they can't be reached.
+    case unlisted([NodeID])
     case fetchesSnapshot(index: LogIndex, from: NodeID)
     case installedSnapshot(index: LogIndex)
     /// This node has written a snapshot that it can't read.

@@ -4,8 +4,7 @@ package import WireFormat
 /// What a node says about itself in the extensions of its hello. The receiver trusts it only after the sender has proved that
 /// it knows the cluster's secret.
 package struct PeerFacts: Sendable, Equatable {
-    /// The digest of the voters of shard 0, as in `Membership`, and their ids. The ids are for the error message if the digests
-    /// differ.
+    /// The digest of the founders of shard 0, as in `Membership`, and their ids.
     package var membership: Digest
     package var members: [UInt64]
     /// A random number, chosen each time the process starts. Datagrams are accepted only with the epoch of the sender's present
@@ -21,8 +20,10 @@ package struct PeerFacts: Sendable, Equatable {
     package var datagramKey: [UInt8]?
     /// The restore that the sender's data comes from; 0 for none. It is part of `membership`, too.
     package var generation: UInt64 = 0
-    /// The sender's log is empty, so it will adopt a later generation.
+    /// The sender's log is empty, so it will adopt a later generation or other founders.
     package var isEmpty = false
+    /// A committed configuration lists the receiver as removed.
+    package var isReceiverRemoved = false
 
     /// From the hello itself, not from an extension.
     package var formats = PeerHello.formats
@@ -62,6 +63,8 @@ package struct PeerFacts: Sendable, Equatable {
         case generation = 8
         /// Empty.
         case emptyLog = 9
+        /// Empty.
+        case removed = 10
     }
 
     package var extensions: [GreetingExtension] {
@@ -96,6 +99,7 @@ package struct PeerFacts: Sendable, Equatable {
         if let datagramKey { all.append(GreetingExtension(type: Kind.datagramKey.rawValue, value: datagramKey)) }
         if generation != 0 { all.append(Self.made(.generation) { $0.u64(generation) }) }
         if isEmpty { all.append(GreetingExtension(type: Kind.emptyLog.rawValue, value: [])) }
+        if isReceiverRemoved { all.append(GreetingExtension(type: Kind.removed.rawValue, value: [])) }
         return all
     }
 
@@ -131,6 +135,7 @@ package struct PeerFacts: Sendable, Equatable {
         epoch = try Self.read(.epoch, of: extensions) { reader throws(WireError) in try reader.u64() }
         isCheck = extensions.contains { $0.type == Kind.check.rawValue }
         isEmpty = extensions.contains { $0.type == Kind.emptyLog.rawValue }
+        isReceiverRemoved = extensions.contains { $0.type == Kind.removed.rawValue }
         generation = try Self.readIfThere(.generation, of: extensions) { reader throws(WireError) in try reader.u64() } ?? 0
         datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
             try reader.raw(Self.datagramKeyBytes)

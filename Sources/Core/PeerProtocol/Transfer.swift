@@ -1,5 +1,16 @@
 package import Consensus
 
+/// What a node's log says about the cluster's members.
+package enum MembersInLog: Sendable, Equatable {
+    /// It has no configuration.
+    case founders
+    case logged(LoggedConfigurations)
+    /// A missing block may hold a configuration.
+    case unknown
+
+    package init(_ logged: LoggedConfigurations) { self = logged.latest.index == 0 ? .founders : .logged(logged) }
+}
+
 /// The messages by which nodes fetch snapshots, in pieces, and single blocks from each other. The receiver checks all data
 /// against the digest that it requested, so it does not have to trust the sender.
 package enum Transfer: Sendable, Equatable {
@@ -34,7 +45,7 @@ package enum Transfer: Sendable, Equatable {
     case askLogEnd(nonce: UInt32)
     /// The node's term and last entry. Neither is older than anything that the node has ever sent or granted. `last` is nil if
     /// the node has lost the end of its log itself.
-    case logEnd(nonce: UInt32, term: Term, last: EntrySummary?)
+    case logEnd(nonce: UInt32, term: Term, last: EntrySummary?, members: MembersInLog = .founders)
 
     /// The sender's data folder has changed since it was opened, or since the last such message. The receiver remembers that, so
     /// that it recognises a copy of the folder that was made before.

@@ -82,12 +82,13 @@ package enum TransferCodec {
         case .askLogEnd(let nonce):
             head(.askLogEnd)
             writer.varint(UInt64(nonce))
-        case .logEnd(let nonce, let term, let last):
+        case .logEnd(let nonce, let term, let last, let members):
             head(.logEnd)
             writer.varint(UInt64(nonce))
             writer.varint(term)
             writer.bool(last != nil)
             if let last { SnapshotReferenceCodec.append(last, to: &writer) }
+            append(members, to: &writer)
         case .grewOlder(let opening):
             head(.grewOlder)
             writer.varint(UInt64(opening.number))
@@ -125,7 +126,7 @@ package enum TransferCodec {
         case .logEnd:
             let (nonce, term) = (try reader.varint32(), try reader.varint())
             let last = try reader.bool() ? try SnapshotReferenceCodec.summary(&reader) : nil
-            transfer = .logEnd(nonce: nonce, term: term, last: last)
+            transfer = .logEnd(nonce: nonce, term: term, last: last, members: try members(&reader))
         case .grewOlder: transfer = .grewOlder(OpeningMark(number: try reader.varint32(), stamp: try reader.u32()))
         }
         try reader.finish()
@@ -135,6 +136,28 @@ package enum TransferCodec {
     private static func append(_ index: LogIndex, _ digest: Digest, to writer: inout ByteWriter) {
         writer.varint(index)
         writer.pair(high: digest.high, low: digest.low)
+    }
+
+    /// Nothing without a configuration, as in 0.1.0. Otherwise the number of configurations, 0 if unknown, and each of them.
+    private static func append(_ members: MembersInLog, to writer: inout ByteWriter) {
+        switch members {
+        case .founders: break
+        case .unknown: writer.u8(0)
+        case .logged(let logged):
+            let all = [logged.committed, logged.pending].compactMap(\.self)
+            writer.u8(UInt8(all.count))
+            for configuration in all { writer.longByteString(configuration.bytes) }
+        }
+    }
+
+    private static func members(_ reader: inout ByteReader) throws(WireError) -> MembersInLog {
+        guard reader.remaining > 0 else { return .founders }
+        let count = try reader.u8()
+        guard count > 0 else { return .unknown }
+        var all: [Configuration] = []
+        for _ in 0..<min(count, 2) { all += Configuration(bytes: ArraySlice(try reader.longView())).map { [$0] } ?? [] }
+        guard all.count == count else { throw WireError("an invalid configuration") }
+        return .logged(LoggedConfigurations(committed: all[0], pending: all.dropFirst().first))
     }
 
     /// Each unreadable range is written as its length and its distance from the end of the previous one. A length of 0 ends the

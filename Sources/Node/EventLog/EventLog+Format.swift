@@ -17,6 +17,15 @@ extension EventLog {
         record.superblock.dataFormat = format
         // In both copies, since one may become corrupt.
         try poisoning { () throws(DiskError) in for _ in 0..<2 { try storeSuperblock() } }
+        try poisoning { () throws(DiskError) in
+            do throws(DiskError) {
+                try nameFounders(replacing: [])
+                try disk.syncFolder()
+            } catch {
+                // The next opening creates the file.
+                if error.reason != .transient, error.reason != .noSpace { throw error }
+            }
+        }
     }
 
     func raise(for entries: [Entry]) throws(EventLogError) {

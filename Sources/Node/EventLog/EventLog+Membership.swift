@@ -1,18 +1,54 @@
 package import Consensus
 
+/// The cluster that a data folder belongs to.
+package struct FolderOrigin: Sendable {
+    /// Nil if the folder does not name one yet.
+    package var membership: Membership?
+    package var format: DataFormat
+    /// The folder may still adopt another cluster.
+    package var isEmpty: Bool
+
+    package var generation: UInt64 { membership?.generation ?? 0 }
+
+    package init(membership: Membership? = nil, format: DataFormat = .one, isEmpty: Bool = false) {
+        self.membership = membership
+        self.format = format
+        self.isEmpty = isEmpty
+    }
+}
+
 extension EventLog {
     /// 0 unless the folder belongs to a cluster that was restored from a backup.
     package var generation: UInt64 { record.superblock.membership?.generation ?? 0 }
 
-    /// Marks an empty log as belonging to a restored cluster's node that lost its data. Durable on return. Then the log must be
-    /// closed and opened again. Throws `disk`.
-    package func adopt(generation: UInt64) throws(EventLogError) {
-        invariant(generation > self.generation, "generation \(generation) follows \(self.generation)")
-        record.superblock.membership?.generation = generation
+    /// The cluster's founders and generation; nil if the log was opened without them.
+    package var membership: Membership? { record.superblock.membership }
+
+    /// Makes an empty log part of a cluster that was restored or has changed its members. It counts as lost until `join`. Durable
+    /// on return. Then the log must be closed and opened again. Throws `disk`.
+    package func adopt(_ cluster: Membership) throws(EventLogError) {
+        invariant(cluster.generation >= generation, "generation \(cluster.generation) follows \(generation)")
+        (record.superblock.membership, record.superblock.dataFormat) = (cluster, max(format, .two))
         // The peers' restored folders count their openings from the start, and would look like old copies.
         record.superblock.met = MetOpenings()
         (record.isMember, record.isClusterNew) = (false, false)
         try declareLost()
+    }
+
+    /// Records that the node was added to the cluster with this empty log, so it has lost nothing. Durable on return. Then the
+    /// log must be closed and opened again. Throws `disk`.
+    package func join() throws(EventLogError) {
+        try refuseIfPoisoned()
+        invariant(isEmpty, "a node with entry \(state.last.index) is not new")
+        (record.isMember, record.isEndLost, record.isHardStateLost) = (true, false, false)
+        try poisoning { () throws(DiskError) in for _ in 0..<2 { try storeSuperblock() } }
+    }
+
+    /// Creates the file whose name repeats the founders. `old`: those that the folder names now.
+    func nameFounders(replacing old: [[UInt64]]) throws(DiskError) {
+        guard let founders = record.superblock.founders else { return }
+        for other in old where other != founders { try disk.remove(FileNames.founders(other)) }
+        if !old.contains(founders) { disk.close(try disk.open(FileNames.founders(founders), create: true)) }
     }
 
     /// The owner and the membership in the folder's superblock; nil if the folder has no superblock. Throws `damaged` if both
@@ -42,10 +78,11 @@ extension EventLog {
         (try? SuperblockFile(on: disk))?.newest?.notes?.last.index ?? 0
     }
 
-    /// The folder's generation, and whether its log is empty, as far as the superblock tells.
-    package static func origin(on disk: any Disk) -> (generation: UInt64, isEmpty: Bool) {
+    /// As far as the superblock tells.
+    package static func origin(on disk: any Disk) -> FolderOrigin {
         let found = (try? SuperblockFile(on: disk))?.newest
-        return (found?.membership?.generation ?? 0, (found?.notes?.hardState.term ?? 0) == 0)
+        return FolderOrigin(
+            membership: found?.membership, format: found?.dataFormat ?? .one, isEmpty: (found?.notes?.hardState.term ?? 0) == 0)
     }
 
     /// The membership in the folder's superblock; nil if the superblock is unreadable or has none.

@@ -29,6 +29,8 @@ extension EventLog {
         package var isClusterNew: Bool
         /// Describes the damage; nil if no acknowledged data is missing.
         package var damage: LogDamage?
+        /// The cluster's first voters; empty if no membership was given or recorded.
+        package var founders: [UInt64]
         /// The torn tail that was cut off; nil if there was none.
         package var torn: TornTail?
         /// The number of times that the folder was opened, including this one.
@@ -49,7 +51,7 @@ extension EventLog {
     /// `chance`: a random number that distinguishes this opening from another one with the same number.
     /// `lacking`: an opening of this folder that another node remembers and the folder does not. The folder is then an old copy:
     /// the end of its log and its hard state count as lost.
-    /// `membership`: the members of the cluster in the node's configuration. The folder records them; if it has recorded others,
+    /// `membership`: the nodes in the cluster file. A folder of format 1 records them as the founders; if it has recorded others,
     /// `wrongMembership` is thrown. The folder keeps a later generation.
     package static func open(
         on disk: any Disk, identity: LogIdentity, membership: Membership? = nil, options: EventLogOptions = EventLogOptions(),
@@ -76,10 +78,11 @@ extension EventLog {
         }
         let log = EventLog(reading, on: disk, options: options)
         log.record.superblock.incarnation += 1
-        if var membership {
-            membership.generation = max(membership.generation, reading.generation)
-            log.record.superblock.membership = membership
+        if let founders = reading.founders ?? membership?.ids {
+            let generation = max(membership?.generation ?? 0, reading.generation)
+            log.record.superblock.membership = Membership(voters: founders, generation: generation)
         }
+        if reading.founders != nil { log.record.superblock.dataFormat = max(log.format, .two) }
         if begins { (log.record.isMember, log.record.isClusterNew) = (true, false) }
         if let lacking { log.record.superblock.history?.yield(to: lacking) }
         log.record.superblock.history?.open(chance: chance)
@@ -116,6 +119,7 @@ extension EventLog {
         let folder = try LogFolder(on: disk)
         for name in folder.leftovers { try disk.remove(name) }
         if folder.generation < generation { disk.close(try disk.open(FileNames.generation(generation), create: true)) }
+        try nameFounders(replacing: folder.founders)
         try disk.syncFolder()
         try findSpares()
         guard reading.scan.isEndCorrupt || segments.files.isEmpty else { return }
@@ -131,7 +135,7 @@ extension EventLog {
             hardState: scan.state.hardState, commit: scan.state.commit, base: scan.state.base,
             entries: scan.summaries[..<whole].compactMap(\.self), afterFirstHole: Array(scan.summaries[whole...]),
             last: scan.state.last, missing: scan.missing, isEndLost: isEndLost, isHardStateLost: isHardStateLost,
-            isMember: record.isMember, isClusterNew: record.isClusterNew, damage: scan.damage, torn: scan.torn,
-            incarnation: record.superblock.incarnation)
+            isMember: record.isMember, isClusterNew: record.isClusterNew, damage: scan.damage,
+            founders: record.superblock.membership?.ids ?? [], torn: scan.torn, incarnation: record.superblock.incarnation)
     }
 }

@@ -34,7 +34,7 @@ extension EventLog {
     package func meet(_ node: UInt64, _ opening: OpeningMark) throws(EventLogError) {
         guard record.superblock.met.all[node] != opening else { return }
         try refuseIfPoisoned()
-        record.superblock.met.all[node] = opening
+        record.superblock.met.note(opening, of: node, record.superblock.membership)
         // In both copies, since one may become corrupt.
         try poisoning { () throws(DiskError) in for _ in 0..<2 { try storeSuperblock() } }
     }

@@ -19,7 +19,7 @@ package struct GatewaySettings: Sendable {
     /// Origins of web pages that may use it, such as `https://tools.example.com`.
     package var origins: [String] = []
     /// Where the other nodes serve HTTP, by their numbers, as "host:port". The console goes there when this node is gone.
-    package var others: [UInt64: String] = [:]
+    package var others: @Sendable () -> [UInt64: String] = { [:] }
     /// The HTTP address of the node that the gateway is part of.
     package var ownHTTP: String?
     package var version = ""

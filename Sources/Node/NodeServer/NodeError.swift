@@ -10,6 +10,10 @@ package struct NodeError: Error, Sendable, CustomStringConvertible {
     package var code: Code
     package var description: String
 
+    static func removed(_ node: some CustomStringConvertible) -> NodeError {
+        NodeError(.usage, "node \(node) was removed from the cluster; its data folder is no longer needed")
+    }
+
     package init(_ code: Code, _ description: String) {
         self.code = code
         self.description = description

@@ -3,31 +3,41 @@ import Glibc
 import Logging
 import NIOCore
 import NIOPosix
+import NodeEngine
 import Transport
 import TransportTLS
 
 /// Listening for clients and peers, and the links to the peers.
 extension NodeServer {
-    func listen(
-        _ node: EngineLoop, _ group: MultiThreadedEventLoopGroup
-    ) async throws {
-        try await listenForClients(node, group)
-        guard configuration.nodes.count > 1 else { return }
+    /// Connects the node to those that the cluster file lists now, and returns them. A node opens its peer port only when it
+    /// first has a peer.
+    @discardableResult
+    func connect(_ node: EngineLoop, _ group: MultiThreadedEventLoopGroup) async throws -> [ClusterConfiguration.Node] {
+        let file = configuration
         // Create the links before any peer can dial: an accepted stream is handed to its peer's link.
-        try await node.loop.submit { [self] in node.peers.links = peerLinks(node) }.get()
-        try await listenForPeers(node, node.connections, group, context)
-        try await openDatagrams(node, group)
+        let ports = try await node.loop.submit { [self] in
+            node.peers.links = peerLinks(node, to: file.nodes)
+            node.receive(.addresses(file.clientAddressesByNode))
+            return node.connections.ports.count
+        }.get()
+        guard file.nodes.count > 1 else { return file.nodes }
+        if ports < 2 { try await listenForPeers(node, node.connections, group, context) }
+        if ports < 3 { try await openDatagrams(node, group) }
+        return file.nodes
     }
 
-    func peerLinks(_ node: any PeerListener) -> [NodeID: PeerLink] {
+    /// Keeps the node's links to peers whose address is the same, and stops its others.
+    func peerLinks(_ node: any PeerListener, to nodes: [ClusterConfiguration.Node]) -> [NodeID: PeerLink] {
         if let reason = network.unreachable {
             logger.warning("other nodes may be unable to connect", metadata: [LogKey.reason: "\(reason)"])
         }
         var links: [NodeID: PeerLink] = [:]
-        for peer in configuration.nodes where peer.id != own.id {
-            links[NodeID(peer.id)] = PeerLink(
-                peer: NodeID(peer.id), host: peer.host, port: peer.peerPort, context: context, node: node)
+        for peer in nodes where peer.id != own.id {
+            let id = NodeID(peer.id)
+            let old = node.links[id].flatMap { $0.host == peer.host && $0.port == peer.peerPort ? $0 : nil }
+            links[id] = old ?? PeerLink(peer: id, host: peer.host, port: peer.peerPort, context: context, node: node)
         }
+        for (id, old) in node.links where links[id] !== old { old.stop() }
         return links
     }
 

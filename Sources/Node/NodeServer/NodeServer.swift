@@ -17,9 +17,8 @@ package final class NodeServer: Service {
     /// How long a node that stops waits for its disk.
     static let stopSeconds = 60
 
-    let configuration: ClusterConfiguration
+    let file: LiveClusterFile
     let own: ClusterConfiguration.Node
-    let network: NodeNetwork
     let context: PeerContext
     private let dataFolder: String
     private let emptyLog: EmptyLog
@@ -42,11 +41,10 @@ package final class NodeServer: Service {
         guard emptyLog != .lost || configuration.nodes.count > 1 else {
             throw ConfigurationError("node \(node) can't rejoin: it is the only node of cluster \"\(configuration.cluster)\"")
         }
-        network = try NodeNetwork(configuration, own: own)
+        file = try LiveClusterFile(configuration, own: own)
         var context = try PeerContext(configuration, own: own, security: security)
         context.version = version
         self.context = context
-        self.configuration = configuration
         self.own = own
         self.emptyLog = emptyLog
         self.logs = logs
@@ -57,6 +55,17 @@ package final class NodeServer: Service {
         var logger = logger
         logger[metadataKey: LogKey.node] = "\(node)"
         self.logger = logger
+    }
+
+    var configuration: ClusterConfiguration { file.configuration }
+    var network: NodeNetwork { file.network }
+
+    /// Takes the nodes of the cluster file as it is now. Returns false if they are the same. Throws `ConfigurationError` if that
+    /// needs a restart; nothing changes then.
+    package func reloadNodes(from new: ClusterConfiguration) async throws -> Bool {
+        guard try await BlockingWork.run({ [self] in try file.replaceNodes(by: new, folder: dataFolder) }) else { return false }
+        context.security?.trust(nodes: new.nodes)
+        return true
     }
 
     /// Runs the node. Returns after a graceful shutdown; throws `NodeError` when it can't start or has to stop.
@@ -104,13 +113,14 @@ package final class NodeServer: Service {
         let node = EngineLoop(
             loop: loop, engine: recovered.takeEngine(), storage: storage,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
-            logger: logger, logs: logs, openings: context.openings, ended: { ending.yield($0) })
+            logger: logger, logs: logs, context: context, ended: { ending.yield($0) })
         relay.connect(node)
         disk.start()
         journal?.start()
         let result: NodeEnding?
         do {
-            try await listen(node, group)
+            try await listenForClients(node, group)
+            file.observe(since: try await connect(node, group)) { ending.yield(.nodesChanged) }
             try await loop.submit { [observer] in
                 node.connections.countDescriptors()
                 node.start(observer: observer)
@@ -119,7 +129,15 @@ package final class NodeServer: Service {
             logger.info(
                 "node ready", metadata: [LogKey.cluster: "\(configuration.cluster)", LogKey.address: "\(own.clientAddress)"])
             result = await withGracefulShutdownHandler {
-                await endings.first { _ in true }
+                for await ending in endings {
+                    guard case .nodesChanged = ending else { return ending }
+                    do {
+                        try await connect(node, group)
+                    } catch {
+                        logger.error("can't connect to the new nodes", metadata: [LogKey.reason: "\(error)"])
+                    }
+                }
+                return nil
             } onGracefulShutdown: {
                 ending.yield(.asked)
             }
@@ -141,7 +159,7 @@ package final class NodeServer: Service {
                 throw NodeError(.failed, "the disk is not responding, so this node can't reopen its data folder")
             }
             return opening
-        case .asked?, nil: return nil
+        case .asked?, .nodesChanged?, nil: return nil
         }
     }
 
@@ -165,7 +183,7 @@ package final class NodeServer: Service {
         var (emptyLog, lacking) = (emptyLog, lacking)
         var attempts = 0
         while true {
-            let (now, lacked) = (emptyLog, lacking)
+            let (now, lacked, configuration) = (emptyLog, lacking, configuration)
             let found = try await BlockingWork.run { [self] () throws -> NodeRecovery.Found? in
                 try NodeOpening.lock(dataFolder, &disk)
                 guard let disk else { return nil }
@@ -184,14 +202,14 @@ package final class NodeServer: Service {
                 // The next attempt closes the files of this one.
                 disk = nil
             case .whole(let recovery):
-                context.openings.opened(
-                    recovery.log.history, met: recovery.log.metOpenings, origin: (recovery.log.generation, false))
+                let origin = FolderOrigin(membership: recovery.log.membership, format: recovery.log.format)
+                context.openings.opened(recovery.log.history, met: recovery.log.metOpenings, origin: origin)
                 return RecoveredNode(recovery, repairs)
             case .damaged(let repair):
                 context.openings.opened(repair.openings.own, met: repair.openings.met, origin: repair.origin)
-                guard try await carryOut(repair, descriptors) else { return nil }
-                logger.info("\(repair.state.outcome)")
-                if repair.state.isBeginning { emptyLog = .beginning }
+                guard try await carryOut(repair, descriptors, nodes: configuration.nodes) else { return nil }
+                if repair.state.isDone { logger.info("\(repair.state.outcome)") }
+                if repair.state.isBeginning || repair.state.hasJoined { emptyLog = .beginning }
                 lacking = repair.state.lacking
                 repairs.repairedBlocks += repair.state.status.repairedBlocks
                 repairs.repairedSnapshots += repair.state.status.repairedSnapshots
@@ -199,23 +217,26 @@ package final class NodeServer: Service {
         }
     }
 
-    /// Repairs the data folder. Returns false if the node was asked to stop before that was done.
-    private func carryOut(_ repair: FolderRepair, _ descriptors: Int) async throws -> Bool {
+    /// Repairs the data folder, until that is done or the cluster file lists other nodes. Returns false if the node was asked to
+    /// stop before.
+    private func carryOut(_ repair: FolderRepair, _ descriptors: Int, nodes: [ClusterConfiguration.Node]) async throws -> Bool {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let loop = group.next()
         let node = RepairLoop(
-            loop: loop, own: NodeID(own.id), cluster: configuration.cluster, members: configuration.nodes,
-            repair: repair,
+            loop: loop, own: NodeID(own.id), cluster: configuration.cluster, members: nodes, repair: repair,
             connections: ConnectionRegistry(loop: loop, descriptorLimit: descriptors, others: others, logger: logger),
-            logger: logger,
-            logs: logs, context: context)
+            logger: logger, logs: logs, context: context)
         let result: Result<Void, any Error>
         do {
             try await listenForClients(node, group)
             // Create the links before any peer can dial: an accepted stream is handed to its peer's link.
-            try await node.loop.submit { [self] in node.start(peerLinks(node), report: entered) }.get()
+            try await node.loop.submit { [self] in node.start(peerLinks(node, to: nodes), report: entered) }.get()
             try await listenForPeers(node, node.connections, group, context)
             try await node.loop.submit { node.connections.countDescriptors() }.get()
+            let (changes, change) = AsyncStream.makeStream(of: Void.self)
+            file.observe(since: nodes) { change.yield() }
+            let watching = Task { for await _ in changes { node.loop.execute { node.startOver() } } }
+            defer { watching.cancel() }
             result = await withGracefulShutdownHandler {
                 do {
                     return .success(try await node.whenDone.get())
@@ -236,6 +257,7 @@ package final class NodeServer: Service {
         case .success: return true
         case .failure(is CancellationError): return false
         case .failure(let error as NodeError): throw error
+        case .failure(let error as EventLogError) where error.code == .wrongIdentity: throw NodeError(.usage, error.description)
         case .failure(let error): throw NodeError(.failed, "this node can't be repaired: \(error)")
         }
     }

@@ -1,5 +1,6 @@
 package import Consensus
 import EventLog
+package import PeerProtocol
 
 /// What the decisions of a repair depend on in the damaged log.
 package struct DamagedLog: Sendable, Equatable {
@@ -13,6 +14,9 @@ package struct DamagedLog: Sendable, Equatable {
     /// See `EventLog.Recovery`.
     package var isEndLost = false
     package var isHardStateLost = false
+    package var format = DataFormat.one
+    /// As found when the folder was opened. Whatever changes the log's end also ends the repair.
+    package var members = MembersInLog.founders
 
     package init(base: EntrySummary, last: EntrySummary, hardState: HardState, missing: MissingBlocks? = nil) {
         self.base = base
@@ -21,10 +25,12 @@ package struct DamagedLog: Sendable, Equatable {
         self.missing = missing
     }
 
-    init(_ log: EventLog) {
+    init(_ log: EventLog, members: MembersInLog) {
         self.init(base: log.base, last: log.last, hardState: log.hardState, missing: log.missing)
-        (isEndLost, isHardStateLost) = (log.isEndLost, log.isHardStateLost)
+        (isEndLost, isHardStateLost, format, self.members) = (log.isEndLost, log.isHardStateLost, log.format, members)
     }
+
+    var isEmpty: Bool { last.index == 0 && hardState == HardState(term: 0, vote: nil) }
 
     /// Whether the snapshot belongs to this log's history and contains everything that is missing up to its index.
     ///

@@ -41,15 +41,16 @@ package final class FolderRepair {
     /// The format that a version must know to open the folder.
     package var format: DataFormat { log.format }
 
-    /// The generation of the folder, and whether its log is empty.
-    package var origin: (generation: UInt64, isEmpty: Bool) { (log.generation, log.isEmpty) }
+    package var origin: FolderOrigin { FolderOrigin(membership: log.membership, format: log.format, isEmpty: log.isEmpty) }
 
-    /// Called when a peer belongs to this generation. An empty log adopts a later one. That is safe whatever the other peers
-    /// have, since a node that has lost its log waits until each of them answers in the same generation. Throws disk errors.
-    package func heard(ofGeneration generation: UInt64) throws {
-        guard log.isEmpty, generation > log.generation else { return }
-        try log.adopt(generation: generation)
-        state.adoptedGeneration = generation
+    /// Called when a peer belongs to this cluster, which has format 2. An empty log adopts a later generation, and once other
+    /// founders than its cluster file lists. That is safe whatever the other peers have, since a node that has lost its log waits
+    /// until each member answers as part of the same cluster. Throws disk errors.
+    package func heard(of cluster: Membership) throws {
+        let isFirst = cluster.generation == log.generation && cluster != log.membership && log.format == .one
+        guard log.isEmpty, isFirst || cluster.generation > log.generation else { return }
+        try log.adopt(cluster)
+        state.reopening = .adoptedCluster
     }
 
     /// Records the current opening of a peer's folder. Throws disk errors.
@@ -70,6 +71,10 @@ package final class FolderRepair {
             case .contents(let snapshot, _):
                 let isInLog = log.holds(snapshot.last)
                 try perform(state.received(transfer, from: peer, isInLog: isInLog, now: now), now, send)
+            case .logEnd(_, _, _, let members) where members != .founders:
+                // The log may come to end behind a configuration whose block it lacks.
+                try log.raise(to: .two)
+                fallthrough
             default: try perform(state.received(transfer, from: peer, now: now), now, send)
             }
         }
@@ -95,7 +100,7 @@ package final class FolderRepair {
     /// repeated.
     private func retryingWithoutSpace(_ now: UInt64, _ work: () throws -> Void) throws {
         // The log may have changed without an action: a block that a peer asked for may have turned out to be corrupt.
-        defer { state.log = DamagedLog(log) }
+        defer { state.log = DamagedLog(log, members: state.log.members) }
         do {
             try work()
             scarcity = nil
@@ -108,7 +113,7 @@ package final class FolderRepair {
     /// Performs the actions in order, and those that follow from their results.
     private func perform(_ actions: [NodeRepair.Action], _ now: UInt64, _ send: (NodeID, Transfer) -> Void) throws {
         func goOn(_ next: (inout NodeRepair) -> [NodeRepair.Action]) throws {
-            state.log = DamagedLog(log)
+            state.log = DamagedLog(log, members: state.log.members)
             try perform(next(&state), now, send)
         }
         for action in actions {
@@ -140,6 +145,10 @@ package final class FolderRepair {
             case .noteNewCluster:
                 try log.noteNewCluster()
                 try goOn { $0.notedNewCluster() }
+            case .join:
+                try log.join()
+                state.joined()
+            case .refuseToFound: throw NodeRecovery.cannotFound(nodes: state.peers.count + 1)
             case .declareLost:
                 try log.declareLost()
                 try goOn { $0.declaredLost() }

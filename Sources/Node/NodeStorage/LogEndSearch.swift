@@ -16,10 +16,10 @@ struct LogEndSearch: Sendable {
     /// that an earlier, unheard repair already used.
     private let termSkip: Term
 
-    init(peers: [NodeID], isVoteLost: Bool, random: inout SplitMix64) {
+    init(of node: NodeID, founders: Configuration, isVoteLost: Bool, random: inout SplitMix64) {
         termSkip = 1000 + random.below(1 << 32)
         // Not the number of the opening: an emptied folder counts from the start again.
-        self.peers = PeerLogEnds(of: peers, nonce: UInt32(truncatingIfNeeded: random.next()))
+        peers = PeerLogEnds(of: node, founders: founders, nonce: UInt32(truncatingIfNeeded: random.next()))
         self.isVoteLost = isVoteLost
     }
 

@@ -13,8 +13,11 @@ package struct NewFolder {
     package let base: EntrySummary
 
     /// `term`: above every term that the state's source has seen. `origin` identifies that source, so that no entry of the new
-    /// log has the digest of an entry of any other.
+    /// log has the digest of an entry of any other. The state gets the newest format, and the founders as its members.
     package init(_ state: consuming AppliedState, term: Term, origin: Digest, membership: Membership, settings: EngineSettings) {
+        var configuration = Configuration(voters: membership.ids.map { NodeID($0) })
+        (configuration.index, configuration.format) = (state.index, max(state.machine.format, settings.newestFormat))
+        if configuration.format > .one { state.configure(configuration) }
         let draft = EntryDraft(
             kind: .snapshotMark, term: term, index: state.index, time: UInt64(state.machine.now.milliseconds), firstCommand: 0,
             commandCount: 0, parent: origin, payload: [])

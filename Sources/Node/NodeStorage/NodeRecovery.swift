@@ -2,6 +2,7 @@ import BoardState
 package import Consensus
 package import EventLog
 package import NodeEngine
+import PeerProtocol
 import WireFormat
 
 /// Restores a node from its data folder: the log, the newest usable snapshot, and the boards as of the last entry that is known
@@ -25,6 +26,8 @@ package struct NodeRecovery {
 
     private static let readBytes = 4 << 20
 
+    /// `voters`: the nodes in the cluster file. They are the members only in a new cluster and in format 1.
+    ///
     /// `emptyLog`: why the log is empty, if it is. If it is `lost` and the folder has no log yet, the folder records that.
     ///
     /// `lacking`: an opening of the folder that another node has recorded and that the folder does not know.
@@ -48,22 +51,27 @@ package struct NodeRecovery {
             chance: UInt16(truncatingIfNeeded: luck.next()), lacking: lacking
         ) { found throws(EventLogError) in
             start = try Start(found, snapshotService, isAlone: voters.count == 1)
-            if start.isEmpty, emptyLog == .unexplained, voters.count > 1 {
+            if emptyLog == .beginning, start.log?.hardState.term == 0, !Configuration.allows(voters: found.founders.count) {
+                throw cannotFound(nodes: found.founders.count)
+            }
+            if start.isEmpty, emptyLog == .unexplained, found.founders.count > 1 {
                 start.log = nil
                 start.reason = RepairStatus.emptyLog
             }
         }
         do {
+            let founders = recovery.founders.map { NodeID($0) }
             guard let suffix = start.log else {
                 let peers = voters.filter { $0 != node }
                 let repair = NodeRepair(
-                    DamagedLog(log), peers: peers, reason: start.reason, lacksState: start.lacksState,
-                    isUnexplained: start.isEmpty, isClusterNew: recovery.isClusterNew, seed: seed)
+                    DamagedLog(log, members: start.members(in: log, recovery, founders)), of: node, founders: founders,
+                    peers: peers, reason: start.reason, lacksState: start.lacksState, isUnexplained: start.isEmpty,
+                    isClusterNew: recovery.isClusterNew, seed: seed)
                 return .damaged(
                     FolderRepair(repair, log: log, snapshots: snapshotService, candidates: settings.combinedCandidates))
             }
             let engine = try recover(
-                suffix, start.snapshot, log, node: node, voters: voters, settings: settings, journal: journal, seed: seed,
+                suffix, start.snapshot, log, node: node, voters: founders, settings: settings, journal: journal, seed: seed,
                 now: now)
             // A superblock that was rebuilt has forgotten the format.
             try log.raise(to: recovery.entries.reduce(engine.state.machine.format) { max($0, $1.kind.format) })
@@ -75,6 +83,11 @@ package struct NodeRecovery {
             log.close()
             throw error
         }
+    }
+
+    /// The error for a cluster file whose nodes are all new, if their number does not allow a cluster.
+    package static func cannotFound(nodes count: Int) -> EventLogError {
+        EventLogError(.wrongIdentity, "a new cluster must have 1, 3, 5 or 7 nodes, but the cluster file lists \(count)")
     }
 
     /// What a node can start from.
@@ -122,6 +135,23 @@ package struct NodeRecovery {
                 reason = "the log begins after entry \(recovery.base.index), and \(why)"
             }
             if isAlone { throw EventLogError(.damaged, reason) }
+        }
+
+        /// The configurations of a damaged log, for peers that have lost theirs.
+        func members(in log: EventLog, _ recovery: EventLog.Recovery, _ founders: [NodeID]) -> MembersInLog {
+            guard log.format > .one else { return .founders }
+            let (found, first) = (RecoveredLog(recovery), (snapshot?.snapshot.index ?? 0) + 1)
+            guard !lacksState, recovery.missing?.certainFrom ?? 0 <= first else { return .unknown }
+            var logged = LoggedConfigurations(committed: snapshot?.state.configuration ?? Configuration(voters: founders))
+            for index in stride(from: first, through: recovery.last.index, by: 1) {
+                guard let kind = found.summary(at: index)?.kind else { return .unknown }
+                guard kind == .configuration else { continue }
+                guard let next = (try? log.read(from: index, through: index, maxBytes: 0))?.first?.configuration else {
+                    return .unknown
+                }
+                logged = logged.appending(next)
+            }
+            return MembersInLog(logged.committing(through: recovery.commit))
         }
     }
 

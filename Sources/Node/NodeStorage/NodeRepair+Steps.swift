@@ -26,7 +26,9 @@ extension NodeRepair {
     /// Returns what is due at this time, in milliseconds.
     package mutating func tick(now: UInt64) -> [Action] {
         var due = actions(blocks.tick(now: now))
-        if isLost || isUnexplained || isUnobtainable, let question = logEnd.peers.question(now: now, isBeginning: isClusterNew) {
+        // From format 2 on, only the answers tell which nodes in the cluster file are members.
+        let needsAnswers = isLost || isUnexplained || isUnobtainable || log.format > .one
+        if needsAnswers, let question = logEnd.peers.question(now: now, isBeginning: isClusterNew) {
             due += peers.map { .send($0, question) }
         }
         return due + snapshots.tick(now: now, isNeeded: needsSnapshot(now: now))
@@ -76,14 +78,21 @@ extension NodeRepair {
             // least 1 if a snapshot was already fetched, since that proves that the cluster has a history.
             let term = max(log.hardState.term, log.last.index > 0 ? 1 : 0)
             let isKnown = !isLost && (!isUnexplained || isClusterNew)
-            return [.send(peer, .logEnd(nonce: nonce, term: term, last: isKnown ? log.last : nil))]
-        case .logEnd(let nonce, let term, let last):
-            logEnd.peers.answered(peer, nonce: nonce, term: term, last: last)
+            guard isKnown else { return [.send(peer, .logEnd(nonce: nonce, term: term, last: nil))] }
+            return [.send(peer, .logEnd(nonce: nonce, term: term, last: log.last, members: log.members))]
+        case .logEnd(let nonce, let term, let last, let members):
+            logEnd.peers.answered(peer, nonce: nonce, term: term, last: last, members: members)
+            if logEnd.peers.knowsMembers {
+                // A node that is no member may never answer, and must not hold up "refused by all".
+                blocks.setPeers(logEnd.peers.peers)
+                snapshots.setPeers(logEnd.peers.peers)
+            }
+            if log.isEmpty, logEnd.peers.isNewLearner { return [.join] }
             guard isUnexplained, !isClusterNew else { return adoptEndIfNeeded() }
             switch logEnd.peers.hasHistory {
             // This node has missed that history or lost it.
             case true?: return [.declareLost]
-            case false?: return [.noteNewCluster]
+            case false?: return [logEnd.peers.mayFoundCluster ? .noteNewCluster : .refuseToFound]
             case nil: return []
             }
         case .askBlock, .askCorruptBlock, .askContents, .askContentsAt, .askChunk, .tookSnapshot, .grewOlder: return []
@@ -195,5 +204,8 @@ extension NodeRepair {
     package mutating func endAdopted() { logEnd.finish() }
 
     /// `isPossible`: the log's files could have held all entries from the first one on.
-    package mutating func rebased(isPossible: Bool) { isRebased = isPossible }
+    package mutating func rebased(isPossible: Bool) { if isPossible { reopening = .rebased } }
+
+    /// The log has recorded that the node was added.
+    package mutating func joined() { reopening = .joined }
 }

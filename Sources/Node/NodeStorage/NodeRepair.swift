@@ -50,12 +50,26 @@ package struct NodeRepair: Sendable {
         case noteNewCluster
         /// The log is empty because its content was lost: record that. `declaredLost` answers.
         case declareLost
+        /// The log is empty because the node was just added to the cluster: record that. `joined` answers.
+        case join
+        /// All nodes in the cluster file are new, but their number does not allow a cluster. The node must end.
+        case refuseToFound
         /// Make this the last entry of the log; `endAdopted` answers.
         case adopt(end: EntrySummary, HardState)
         /// Let the log begin with the first entry; `rebased` answers.
         case rebaseToFirstEntry
     }
 
+    /// Why the folder must be opened again, if not because of a new log end or an old copy.
+    enum Reopening: Sendable {
+        /// The empty folder has become part of a cluster that was restored or has changed its members.
+        case adoptedCluster
+        case joined
+        /// No peer has a snapshot of the log's compacted beginning, so the log now begins with the first entry.
+        case rebased
+    }
+
+    /// The other nodes in the cluster file.
     let peers: [NodeID]
     /// The log as it is now. `FolderRepair` replaces this after each change of the log.
     package var log: DamagedLog
@@ -70,11 +84,7 @@ package struct NodeRepair: Sendable {
     /// An opening of the folder that a peer has recorded and the folder does not know. The log must then be opened again, as an
     /// old copy.
     package var lacking: OpeningMark?
-    /// The empty folder has become part of a restored cluster. The log must be opened again.
-    var adoptedGeneration: UInt64?
-    /// No peer has a snapshot of the log's compacted beginning, so the log now begins with the first entry. It must be opened
-    /// again.
-    var isRebased = false
+    var reopening: Reopening?
     var blocks: BlockRepair
     var snapshots: SnapshotSearch
     /// The last snapshot that was fetched.
@@ -84,8 +94,8 @@ package struct NodeRepair: Sendable {
 
     /// `seed`: for random numbers that no other repair has used.
     package init(
-        _ log: DamagedLog, peers: [NodeID], reason: String, lacksState: Bool = false, isUnexplained: Bool = false,
-        isClusterNew: Bool = false, seed: UInt64
+        _ log: DamagedLog, of node: NodeID, founders: [NodeID], peers: [NodeID], reason: String, lacksState: Bool = false,
+        isUnexplained: Bool = false, isClusterNew: Bool = false, seed: UInt64
     ) {
         var random = SplitMix64(seed: seed)
         self.log = log
@@ -98,7 +108,7 @@ package struct NodeRepair: Sendable {
         snapshots = SnapshotSearch(peers: peers)
         // A term is always written before its first entry, so a later term in the log means that the hard state was lost.
         let isVoteLost = log.isHardStateLost || log.hardState.term < log.last.term
-        logEnd = LogEndSearch(peers: peers, isVoteLost: isVoteLost, random: &random)
+        logEnd = LogEndSearch(of: node, founders: Configuration(voters: founders), isVoteLost: isVoteLost, random: &random)
         listMissing()
     }
 
@@ -107,15 +117,21 @@ package struct NodeRepair: Sendable {
     /// Nothing is missing any more, or more is known about what is missing. The log must then be closed, and the folder opened
     /// again.
     package var isDone: Bool {
-        if lacking != nil || adoptedGeneration != nil { return true }
+        if lacking != nil || reopening != nil { return true }
         guard !isUnexplained else { return isBeginning }
-        return adoptedEnd != nil || isRebased || ((log.missing == nil || isCovered) && !lacksState && !isLost)
+        return adoptedEnd != nil || ((log.missing == nil || isCovered) && !lacksState && !isLost)
     }
 
     /// The cluster is new, and no node is left that could take this for a loss.
     package var isBeginning: Bool {
-        lacking == nil && adoptedGeneration == nil && isClusterNew && logEnd.peers.peersToLearnOfBeginning.isEmpty
+        lacking == nil && reopening == nil && isClusterNew && logEnd.peers.peersToLearnOfBeginning.isEmpty
     }
+
+    /// The node was added to the cluster, and starts with its empty log.
+    package var hasJoined: Bool { reopening == .joined }
+
+    /// The node has found a running cluster, and has to wait until an operator adds it.
+    package var isOutside: Bool { log.isEmpty && !logEnd.peers.isMember }
 
     /// The log end that follows from the peers' answers, while it is being written.
     package var adoptingEnd: EntrySummary? { logEnd.adopting }
@@ -137,14 +153,15 @@ package struct NodeRepair: Sendable {
 
     /// The result of the repair, once `isDone`.
     package var outcome: String {
-        if adoptedGeneration != nil { return "the cluster was restored from a backup: adopting its generation" }
+        if reopening == .adoptedCluster { return "the cluster was restored or has changed its members: adopting its identity" }
+        if hasJoined { return "this node was added to the cluster: catching up" }
         if lacking != nil {
             return (isUnexplained ? "this node has lost its log" : "its data folder is an old copy")
                 + ": a peer has seen a newer state"
         }
         if isBeginning { return "all nodes are present: bootstrapping the cluster" }
         if adoptedEnd != nil { return "peers have reported where this log ends" }
-        if isRebased { return "no peer has a snapshot for the start of the log: fetching the whole log" }
+        if reopening == .rebased { return "no peer has a snapshot for the start of the log: fetching the whole log" }
         return "repair complete; starting"
     }
 
@@ -176,7 +193,7 @@ package struct NodeRepair: Sendable {
         status.repairedBlocks = UInt64(repaired.blocks)
         status.repairedSnapshots = UInt64(repaired.snapshots)
         status.waitsFor = awaitedPeers.map(\.rawValue)
-        status.reason = wayOut ?? reason
+        status.reason = isOutside ? RepairStatus.notMember : wayOut ?? reason
         return status
     }
 }

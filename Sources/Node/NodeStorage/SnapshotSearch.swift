@@ -5,7 +5,7 @@ import WireFormat
 
 /// The part of a repair that finds a peer with a useful snapshot and fetches it.
 struct SnapshotSearch: Sendable {
-    private let peers: [NodeID]
+    private var peers: [NodeID]
     private var fetch: SnapshotFetch?
     /// Requests that are sent after the chunk before them is stored.
     private var held: [NodeRepair.Action] = []
@@ -19,10 +19,13 @@ struct SnapshotSearch: Sendable {
         self.peers = peers
     }
 
+    /// The nodes to ask from now on.
+    mutating func setPeers(_ new: [NodeID]) { if !new.isEmpty { peers = new } }
+
     var isFetching: Bool { fetch != nil }
 
     /// No peer has a useful snapshot.
-    var isHopeless: Bool { helpless.count == peers.count }
+    var isHopeless: Bool { peers.allSatisfy(helpless.contains) }
 
     mutating func cannotHelp(_ peer: NodeID) { helpless.insert(peer) }
 

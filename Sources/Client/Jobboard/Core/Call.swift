@@ -84,6 +84,7 @@ package enum Work: Sendable {
     /// Safe to repeat, since only the leader of this term acts on it.
     case transferLeadership(term: UInt64, to: UInt64?)
     case raiseFormat(UInt16)
+    indirect case changeMembers(MemberChange)
     indirect case waitForClaimable(board: String, wait: Int64)
     indirect case waitForEnd(board: String, job: JobID, wait: Int64)
     /// The state machine's own request: opens a session for a lane.
@@ -92,7 +93,7 @@ package enum Work: Sendable {
     /// How long the node may park the request.
     var wait: Int64 {
         switch self {
-        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .openSession: 0
+        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
         case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait): wait
         }
     }
@@ -103,7 +104,7 @@ package enum Work: Sendable {
         switch self {
         case .write(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
-        case .read, .heartbeat, .transferLeadership, .raiseFormat, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession: nil
         }
     }
 
@@ -112,7 +113,7 @@ package enum Work: Sendable {
         switch self {
         case .write, .claimNext, .heartbeat, .openSession: true
         case .read(_, let fresh): fresh
-        case .transferLeadership, .raiseFormat, .waitForClaimable, .waitForEnd: false
+        case .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
     }
 
@@ -121,7 +122,7 @@ package enum Work: Sendable {
         switch self {
         case .claimNext(let claim, _): claim.who
         case .write(.claim(_, _, let who, _, _)): who
-        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession: nil
         }
     }
 
@@ -129,7 +130,7 @@ package enum Work: Sendable {
     var changes: Bool {
         switch self {
         case .write, .claimNext, .openSession: true
-        case .read, .heartbeat, .transferLeadership, .raiseFormat, .waitForClaimable, .waitForEnd: false
+        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
     }
 }

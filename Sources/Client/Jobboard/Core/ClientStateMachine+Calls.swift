@@ -180,6 +180,7 @@ extension ClientStateMachine {
         case .heartbeat(let token): return .heartbeat(token)
         case .transferLeadership(let term, let node): return .transferLeadership(term: term, to: node)
         case .raiseFormat(let format): return .raiseFormat(format)
+        case .changeMembers(let change): return .changeMembers(change)
         case .waitForClaimable(let board, _): return .waitForClaimable(board: board, milliseconds: milliseconds)
         case .waitForEnd(let board, let job, _): return .waitForEnd(board: board, job: job, milliseconds: milliseconds)
         }

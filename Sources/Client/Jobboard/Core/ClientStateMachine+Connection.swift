@@ -15,7 +15,7 @@ extension ClientStateMachine {
         guard configuration.cluster.isEmpty || hello.cluster == configuration.cluster else {
             return leave(node, because: "\(node) belongs to cluster '\(hello.cluster)'", now: now, actions: &actions)
         }
-        if configuration.learnsNodes { directory.learned(members: hello.members) }
+        if configuration.learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
         state = .ready(node, Health(term: hello.term))
         directory.handshakeSucceeded(at: node, naming: hello.leader)
         directory.reached(node, naming: hello.leader, now: now)

@@ -11,6 +11,8 @@ package struct NodeDirectory: Sendable {
     private static let most = 32
 
     private var known: [String]
+    /// The first this many were named by the user.
+    private let given: Int
     private var next: Int
     private let start: Int
     private var leader: String?
@@ -28,6 +30,7 @@ package struct NodeDirectory: Sendable {
     package init(nodes: [String], start: Int) {
         precondition(!nodes.isEmpty, "a directory of no nodes")
         known = nodes
+        given = nodes.count
         next = start % nodes.count
         self.start = start
     }
@@ -57,9 +60,14 @@ package struct NodeDirectory: Sendable {
         if !known.contains(address), known.count < Self.most { known.append(address) }
     }
 
-    /// A node has named all nodes of its cluster. Clients add them in different orders, so that they don't all go to the same one
-    /// when their node is gone.
-    package mutating func learned(members: [String]) {
+    /// A node has named the voters. Clients add them in different orders, so that they don't all go to the same one when their
+    /// node is gone. Only the leader's list is certainly current, so only that makes the client forget learned addresses.
+    package mutating func learned(members: [String], fromLeader: Bool = false) {
+        if fromLeader, !members.isEmpty {
+            let upcoming = known[next]
+            known = known.prefix(given) + known.dropFirst(given).filter { members.contains($0) || $0 == leader }
+            next = known.firstIndex(of: upcoming) ?? 0
+        }
         for offset in members.indices where known.count < Self.most {
             let member = members[(start + offset) % members.count]
             if !known.contains(member) { known.append(member) }

@@ -96,7 +96,7 @@ package struct WatchStateMachine: Sendable {
     package mutating func greeted(_ hello: ClientHello, on which: UInt64, now: Moment) -> [Action] {
         guard which == connection, case .greeting(let node, _) = state else { return [] }
         guard cluster.isEmpty || hello.cluster == cluster else { return leave(now: now) }
-        if learnsNodes { directory.learned(members: hello.members) }
+        if learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
         directory.handshakeSucceeded(at: node, naming: hello.leader)
         state = .asking(node, until: now.adding(handshakeTimeout))
         return [.send(.watch(board: board, after: cursor, filter: filter))]

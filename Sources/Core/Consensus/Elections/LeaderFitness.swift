@@ -4,6 +4,8 @@ package struct LeaderFitness: Sendable {
     package internal(set) var headroom = DiskHeadroom.ample
     /// The process is shutting down.
     var isShuttingDown = false
+    /// The lowest memory limit with which a learner may become a voter.
+    var neededMemory: UInt64 = 0
 
     /// Another node should lead if one can.
     var isLow: Bool { headroom.isShort || isShuttingDown }

@@ -50,7 +50,7 @@ package enum EntryKind: UInt8, Sendable, CaseIterable {
     case tick = 3
     /// No content. Every node takes a snapshot of its state here, so that all snapshots have the same bytes.
     case snapshotMark = 4
-    /// Raises the cluster's format. A kind of its own, so that 0.1.0 can neither store nor acknowledge it.
+    /// A `Configuration`: the cluster's members and format. 0.1.0 can neither store nor acknowledge this kind.
     case configuration = 5
 
     /// The oldest format that has this kind.

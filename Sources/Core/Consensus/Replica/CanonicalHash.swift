@@ -42,7 +42,7 @@ package struct CanonicalHash: Hashable, Sendable, Comparable {
 /// The canonical numbers for nodes, ReadIndex nonces and reads. States that differ only in how these are numbered get equal
 /// hashes.
 package struct CanonicalNames: Sendable {
-    /// The label of each node, by its index in the configuration. If all are 0, nodes are distinguished by their state alone.
+    /// The label of each node, from node 1 on. If all are 0, nodes are distinguished by their state alone.
     package var nodeLabels: [UInt64]
     /// The names of nonces for which a follower still awaits a reply; any other nonce counts as 0.
     package var nonces: [(nonce: UInt64, name: UInt64)] = []
@@ -52,6 +52,8 @@ package struct CanonicalNames: Sendable {
     package init(nodeLabels: [UInt64]) {
         self.nodeLabels = nodeLabels
     }
+
+    func label(_ node: NodeID) -> UInt64 { nodeLabels[Int(node.rawValue - 1)] }
 
     func name(nonce: UInt64) -> UInt64 {
         nonces.first { $0.nonce == nonce }?.name ?? 0

@@ -25,7 +25,7 @@ extension Replica {
     }
 
     private func name(_ node: NodeID?, _ names: CanonicalNames) -> UInt64 {
-        node.flatMap(configuration.voterIndex(of:)).map { names.nodeLabels[$0] + 1 } ?? 0
+        node.map { names.label($0) + 1 } ?? 0
     }
 
     package func encodeCanonically(_ names: CanonicalNames, into hash: inout CanonicalHash) {
@@ -40,6 +40,7 @@ extension Replica {
         hash.add(snapshots.fetching?.snapshot.index ?? 0)
         hash.add(now.monotonic >= snapshots.nextFetch)
         hash.add(commit)
+        hash.add(members.pendingIndex)
         hash.add(applied)
         hash.add(matchedThrough)
         hash.add(name(leader, names))
@@ -51,20 +52,16 @@ extension Replica {
         switch role {
         case .follower: hash.add(1)
         case .preCandidate(let granted):
-            encode(granted.set, tag: 2, names, into: &hash)
+            encode(granted.nodes, tag: 2, names, into: &hash)
             hash.add(granted.term)
         case .candidate(let candidacy): encode(candidacy.granted, tag: 3, names, into: &hash)
         case .leader(let leadership): encode(leadership, names, into: &hash)
         }
     }
 
-    private func encode(_ set: VoterSet, tag: UInt64, _ names: CanonicalNames, into hash: inout CanonicalHash) {
+    private func encode(_ nodes: Set<NodeID>, tag: UInt64, _ names: CanonicalNames, into hash: inout CanonicalHash) {
         hash.add(tag)
-        var sum: UInt64 = 0
-        for voterIndex in configuration.voters.indices where set.bits & (1 << UInt64(voterIndex)) != 0 {
-            sum += 1 << (8 * names.nodeLabels[voterIndex])
-        }
-        hash.add(sum)
+        hash.add(nodes.reduce(UInt64(0)) { $0 + 1 << (8 * names.label($1)) })
     }
 
     private func encodeDisk(_ names: CanonicalNames, into hash: inout CanonicalHash) {
@@ -87,6 +84,7 @@ extension Replica {
     private func encode(_ leadership: Leadership, _ names: CanonicalNames, into hash: inout CanonicalHash) {
         hash.add(4)
         hash.add(leadership.termStart)
+        hash.add(leadership.recentCommit.index)
         hash.add(name(leadership.leadershipTransfer?.transferee, names))
         hash.add(leadership.leadershipTransfer?.isAsked ?? false)
         hash.add(leadership.leadershipTransfer.map { ageClass(since: $0.since) } ?? 0)
@@ -102,10 +100,10 @@ extension Replica {
             hash.add(read.round <= leadership.round)
         }
         var followers = CanonicalHash()
-        for (voterIndex, voter) in configuration.voters.enumerated() where voter != id {
+        for (slot, member) in members.all.enumerated() where member != id {
             var follower = CanonicalHash()
-            follower.add(names.nodeLabels[voterIndex])
-            encode(leadership.followers[voterIndex], into: &follower)
+            follower.add(names.label(member))
+            encode(leadership.followers[slot], into: &follower)
             followers.merge(follower)
         }
         hash.add(followers)

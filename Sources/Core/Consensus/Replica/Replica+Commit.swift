@@ -4,15 +4,11 @@ extension Replica {
     /// before it. Entries of earlier terms are never committed by counting replicas (figure 8).
     mutating func advanceCommit(_ outputs: inout [ReplicaOutput]) {
         guard case .leader(let leadership) = role else { return }
-        let reached = quorumValue(own: disk.durableIndex) { leadership.followers[$0].match }
+        let reached = members.quorumValue(own: disk.durableIndex) { leadership.followers[$0].match }
         guard reached > commit, log.term(at: reached) == term else { return }
         commit = reached
+        noteCommittedConfiguration()
         outputs.append(.committed(commit))
         startParkedReads(&outputs)
-    }
-
-    /// The highest value that a majority of the voters has reached. `follower`: the value of the voter with this index.
-    func quorumValue(own: UInt64, follower: (Int) -> UInt64) -> UInt64 {
-        configuration.quorumValue(configuration.voters.enumerated().map { $1 == id ? own : follower($0) })
     }
 }

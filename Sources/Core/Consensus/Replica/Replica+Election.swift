@@ -14,11 +14,11 @@ extension Replica {
     /// The leader's process has most likely ended. The followers start their pre-votes one after another, in the order of the
     /// configuration, so that they don't split the vote.
     mutating func leaderConnectionLost() {
-        guard knownLeader.lastContact != nil, let own = configuration.voterIndex(of: id) else { return }
+        guard knownLeader.lastContact != nil, let own = members.offset(of: id) else { return knownLeader.connectionLost() }
         knownLeader.connectionLost()
-        let rank = own - (leader.flatMap(configuration.voterIndex(of:)).map { $0 < own ? 1 : 0 } ?? 0)
+        let rank = members.voterOffsets.count { $0 < own && members.all[$0] != leader }
         // Nodes with enough disk headroom try first.
-        let turn = rank + (headroom.isShort ? configuration.voters.count : 0)
+        let turn = rank + (headroom.isShort ? members.voterOffsets.count : 0)
         election.hurry(turn: turn, now: now.monotonic, settings)
     }
 
@@ -26,11 +26,10 @@ extension Replica {
     mutating func startPreVote(_ outputs: inout [ReplicaOutput]) {
         follow(nil, term: term, &outputs)
         election.retry(now: now.monotonic, settings)
-        var granted = VoterSet()
-        granted.insert(voterIndex: configuration.voterIndex(of: id)!)
+        guard members.mayStand else { return }
         let wanted = hardState.nextFreeTerm
-        role = .preCandidate(granted: VoterBits(set: granted, term: wanted))
-        if granted.count >= configuration.majority { return startElection(in: wanted, &outputs) }
+        role = .preCandidate(granted: PreVotes(nodes: [id], term: wanted))
+        if members.isOnlyVoter { return startElection(in: wanted, &outputs) }
         broadcast(.preVote(PreVote(term: wanted, lastIndex: log.lastIndex, lastTerm: log.lastTerm)), &outputs)
     }
 
@@ -44,13 +43,12 @@ extension Replica {
 
     mutating func count(_ reply: PreVoteReply, from: NodeID, _ outputs: inout [ReplicaOutput]) {
         if reply.term > term { return follow(nil, term: reply.term, &outputs) }
-        guard case .preCandidate(var granted) = role, reply.granted, reply.askedTerm > term,
-            let voterIndex = configuration.voterIndex(of: from)
+        guard case .preCandidate(var granted) = role, reply.granted, reply.askedTerm > term, configuration.isVoter(from)
         else { return }
-        granted.set.insert(voterIndex: voterIndex)
+        granted.nodes.insert(from)
         granted.term = max(granted.term, reply.askedTerm)
         role = .preCandidate(granted: granted)
-        if granted.set.count >= configuration.majority { startElection(in: granted.term, &outputs) }
+        if configuration.isQuorum(granted.nodes.contains) { startElection(in: granted.term, &outputs) }
     }
 
     /// `isLeadershipTransfer`: the leader asked for this election.
@@ -72,7 +70,7 @@ extension Replica {
     mutating func countOwnVote(_ candidacy: Candidacy, _ outputs: inout [ReplicaOutput]) {
         guard disk.isIdle else { return }
         var candidacy = candidacy
-        candidacy.granted.insert(voterIndex: configuration.voterIndex(of: id)!)
+        candidacy.granted.insert(id)
         decide(candidacy, &outputs)
     }
 
@@ -101,18 +99,15 @@ extension Replica {
 
     mutating func count(_ reply: RequestVoteReply, from: NodeID, _ outputs: inout [ReplicaOutput]) {
         if reply.term > term { return follow(nil, term: reply.term, &outputs) }
-        guard case .candidate(var candidacy) = role, reply.term == term, reply.granted,
-            let voterIndex = configuration.voterIndex(of: from)
+        guard case .candidate(var candidacy) = role, reply.term == term, reply.granted, configuration.isVoter(from)
         else { return }
-        let counted = candidacy.granted.count
-        candidacy.granted.insert(voterIndex: voterIndex)
-        if candidacy.granted.count > counted { candidacy.clockOffsets.append(clockOffset(of: reply.wall)) }
+        if candidacy.granted.insert(from).inserted { candidacy.clockOffsets.append(clockOffset(of: reply.wall)) }
         decide(candidacy, &outputs)
     }
 
     private mutating func decide(_ candidacy: Candidacy, _ outputs: inout [ReplicaOutput]) {
         role = .candidate(candidacy)
-        if candidacy.granted.count >= configuration.majority { lead(after: candidacy, &outputs) }
+        if configuration.isQuorum(candidacy.granted.contains) { lead(after: candidacy, &outputs) }
     }
 
     /// Raft paper, section 5.4.1: the log with the later last term, or else the longer one, is more up to date.

@@ -126,17 +126,25 @@ extension Replica {
     /// Appends the entries and truncates conflicting ones. Returns false if that would remove a committed entry.
     private mutating func store(_ new: ArraySlice<Entry>, _ outputs: inout [ReplicaOutput]) -> Bool {
         guard let first = new.first else { return true }
+        if let unknown = new.first(where: { $0.kind == .configuration && $0.configuration == nil }) {
+            outputs.append(.halt("entry \(unknown.index) holds a configuration that this version does not know"))
+            return false
+        }
         var truncateFrom: LogIndex?
         if first.index <= log.lastIndex {
-            guard first.index > commit else {
+            guard first.index > max(commit, members.logged.committed.index) else {
                 outputs.append(contradiction("committed entry \(first.index)"))
                 return false
             }
             truncateFrom = first.index
             log.truncate(from: first.index)
             disk.truncate(from: first.index)
+            if members.pendingIndex >= first.index { use(LoggedConfigurations(committed: members.logged.committed), &outputs) }
         }
-        for entry in new { log.append(entry) }
+        for entry in new {
+            log.append(entry)
+            if entry.kind == .configuration, let next = entry.configuration { use(members.logged.appending(next), &outputs) }
+        }
         clock.stored(at: now.monotonic)
         persist(truncateFrom: truncateFrom, entries: Array(new), &outputs)
         return true
@@ -151,6 +159,7 @@ extension Replica {
         let limit = commitLimit(leaderCommit)
         guard limit > commit else { return }
         commit = limit
+        noteCommittedConfiguration()
         outputs.append(.committed(commit))
     }
 }

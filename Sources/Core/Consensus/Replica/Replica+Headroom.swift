@@ -3,7 +3,7 @@ extension Replica {
     /// reached. A follower that has not reported yet counts as ample. `ample` if this node does not lead.
     package var clusterHeadroom: DiskHeadroom {
         guard case .leader(let leadership) = role else { return .ample }
-        let reached = quorumValue(own: UInt64(headroom.rawValue)) {
+        let reached = members.quorumValue(own: UInt64(headroom.rawValue)) {
             UInt64((leadership.followers[$0].headroom ?? .ample).rawValue)
         }
         return min(headroom, DiskHeadroom(rawValue: UInt8(reached))!)
@@ -15,8 +15,8 @@ extension Replica {
     package var clusterMemory: UInt64? {
         guard case .leader(let leadership) = role else { return nil }
         var least = settings.memoryBytes
-        for follower in leadership.followers where follower.memory > 0 {
-            least = least == 0 ? follower.memory : min(least, follower.memory)
+        for slot in members.voterOffsets where leadership.followers[slot].memory > 0 {
+            least = min(least == 0 ? .max : least, leadership.followers[slot].memory)
         }
         return least == 0 ? nil : least
     }

@@ -13,7 +13,8 @@ extension Replica {
         switch role {
         case .leader(let leadership):
             invariant(leader == id, "a leader knows that it leads")
-            invariant(leadership.followers.count == configuration.voters.count, "one follower state per voter")
+            invariant(leadership.followers.count == members.all.count, "one follower state per member")
+            invariant(members.offset(of: id) != nil, "a leader is a member")
             for follower in leadership.followers {
                 invariant(follower.match < follower.next && follower.next <= log.lastIndex + 1, "match, next, end in order")
                 invariant(follower.inFlight.count <= settings.inFlightBlocks, "too many appends in flight")

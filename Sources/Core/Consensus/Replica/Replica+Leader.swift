@@ -1,6 +1,11 @@
 /// The state that only a leader has.
 package struct Leadership: Sendable, Equatable {
-    /// By voter index. The leader's own element is not used.
+    struct RecentCommit: Sendable, Equatable {
+        var index: LogIndex = 0
+        var since: UInt64 = 0
+    }
+
+    /// In the order of `Members.all`. The leader's own element is not used.
     package var followers: [Progress]
     /// The index of the first entry of this leader's term. Reads wait until it is committed.
     package let termStart: LogIndex
@@ -9,11 +14,13 @@ package struct Leadership: Sendable, Equatable {
     var lastHeartbeat: UInt64
     /// Reads waiting for a round, in the order of their rounds.
     var reads: [LeaderRead] = []
-    /// The median of the offsets of all known wall clocks to the leader's, in milliseconds.
+    /// The median of the offsets of the voters' known wall clocks to the leader's, in milliseconds.
     var medianClockOffset: Int64
     var leadershipTransfer: LeadershipTransfer?
     /// No leadership transfer begins before this time.
     var nextLeadershipTransfer: UInt64 = 0
+    /// While learners catch up: the commit index up to an election timeout ago. A learner that has it is keeping up.
+    var recentCommit = RecentCommit()
 }
 
 extension Replica {
@@ -33,10 +40,10 @@ extension Replica {
     mutating func lead(after candidacy: Candidacy, _ outputs: inout [ReplicaOutput]) {
         invariant(leader == nil, "a leader of term \(term) is known already")
         let progress = Progress(next: log.lastIndex + 1, now: now.monotonic)
-        let offset = Self.median(candidacy.clockOffsets + [0])
+        let offset = Self.median(candidacy.clockOffsets + (configuration.isVoter(id) ? [0] : []))
         role = .leader(
             Leadership(
-                followers: configuration.voters.map { _ in progress }, termStart: log.lastIndex + 1,
+                followers: members.all.map { _ in progress }, termStart: log.lastIndex + 1,
                 lastHeartbeat: now.monotonic, medianClockOffset: offset))
         setLeader(id, because: .newerTerm, &outputs)
         matchedThrough = log.lastIndex
@@ -97,11 +104,12 @@ extension Replica {
         retryStuckFollowers()
         sendAppends(&outputs)
         considerLeadershipTransfer(&outputs)
+        continueChange(&outputs)
     }
 
     /// The oldest write has been pending for so long that another node should lead.
     private var diskHangs: Bool {
-        oldestWriteAge > 2 * settings.electionTimeout && configuration.voters.count > 1
+        oldestWriteAge > 2 * settings.electionTimeout && !members.isOnlyVoter
     }
 
     private var oldestWriteAge: UInt64 {
@@ -110,7 +118,7 @@ extension Replica {
 
     /// The latest time such that a majority, this node included, was heard then or later.
     private func lastQuorum(_ leadership: Leadership) -> UInt64 {
-        quorumValue(own: now.monotonic) { leadership.followers[$0].lastContact }
+        members.quorumValue(own: now.monotonic) { leadership.followers[$0].lastContact }
     }
 
     mutating func sendHeartbeats(_ outputs: inout [ReplicaOutput]) {
@@ -127,17 +135,17 @@ extension Replica {
     /// Prepares another attempt for each follower that has not answered in time.
     private mutating func retryStuckFollowers() {
         guard case .leader(var leadership) = role else { return }
-        for voterIndex in leadership.followers.indices {
-            let follower = leadership.followers[voterIndex]
+        for slot in leadership.followers.indices {
+            let follower = leadership.followers[slot]
             switch follower.mode {
             case .streaming where follower.inFlight.first.map { now.monotonic - $0.sentAt > settings.electionTimeout } ?? false:
-                leadership.followers[voterIndex].startProbing(from: follower.match + 1)
+                leadership.followers[slot].startProbing(from: follower.match + 1)
             case .probing(let sentAt?) where now.monotonic - sentAt > 2 * settings.heartbeat:
-                leadership.followers[voterIndex].mode = .probing(sentAt: nil)
-                leadership.followers[voterIndex].isRepeating = true
+                leadership.followers[slot].mode = .probing(sentAt: nil)
+                leadership.followers[slot].isRepeating = true
             case .installing(let offeredAt) where now.monotonic - offeredAt > 2 * settings.heartbeat:
                 // Offer the snapshot again: the reply tells how much of it the follower has.
-                leadership.followers[voterIndex].mode = .probing(sentAt: nil)
+                leadership.followers[slot].mode = .probing(sentAt: nil)
             case .streaming, .probing, .loading, .installing: break
             }
         }
@@ -146,14 +154,14 @@ extension Replica {
 
     /// Sends every follower as much as it can take now.
     mutating func sendAppends(_ outputs: inout [ReplicaOutput]) {
-        for (voterIndex, peer) in configuration.voters.enumerated() where peer != id { send(to: peer, voterIndex, &outputs) }
+        for (slot, peer) in members.all.enumerated() where peer != id { send(to: peer, slot, &outputs) }
     }
 
-    private mutating func send(to peer: NodeID, _ voterIndex: Int, _ outputs: inout [ReplicaOutput]) {
+    private mutating func send(to peer: NodeID, _ slot: Int, _ outputs: inout [ReplicaOutput]) {
         guard case .leader(var leadership) = role else { return }
         // Drop the copy in `role`, so that `leadership` is changed in place and not copied.
         role = .follower
-        var follower = leadership.followers[voterIndex]
+        var follower = leadership.followers[slot]
         while true {
             guard follower.next > log.base.index else {
                 offerSnapshot(to: peer, &follower, &outputs)
@@ -169,7 +177,7 @@ extension Replica {
             follower.sent(
                 last: previous + LogIndex(entries.count), bytes: entries.reduce(0) { $0 + $1.block.count }, now: now.monotonic)
         }
-        leadership.followers[voterIndex] = follower
+        leadership.followers[slot] = follower
         role = .leader(leadership)
     }
 
@@ -216,10 +224,10 @@ extension Replica {
     }
 
     mutating func loaded(_ entries: [Entry], for peer: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard case .leader(var leadership) = role, let voterIndex = configuration.voterIndex(of: peer),
-            case .loading = leadership.followers[voterIndex].mode
+        guard case .leader(var leadership) = role, let slot = members.offset(of: peer),
+            case .loading = leadership.followers[slot].mode
         else { return }
-        var follower = leadership.followers[voterIndex]
+        var follower = leadership.followers[slot]
         follower.mode = .streaming
         let previous = follower.next - 1
         // Send the loaded entries only if they are still those of the log, which may have been truncated meanwhile.
@@ -237,7 +245,7 @@ extension Replica {
             follower.startProbing(from: follower.match + 1)
             follower.mode = .probing(sentAt: now.monotonic)
         }
-        leadership.followers[voterIndex] = follower
+        leadership.followers[slot] = follower
         role = .leader(leadership)
     }
 
@@ -248,44 +256,44 @@ extension Replica {
             follow(nil, term: replyTerm, &outputs)
             return nil
         }
-        guard replyTerm == term, case .leader(let leadership) = role, let voterIndex = configuration.voterIndex(of: from) else {
+        guard replyTerm == term, case .leader(let leadership) = role, let slot = members.offset(of: from) else {
             return nil
         }
-        return (leadership, voterIndex)
+        return (leadership, slot)
     }
 
     mutating func receive(_ reply: AppendEntriesReply, from: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard case (var leadership, let voterIndex)? = follower(from, term: reply.term, &outputs) else { return }
-        if case .durable = reply.result { leadership.followers[voterIndex].lastContact = now.monotonic }
+        guard case (var leadership, let slot)? = follower(from, term: reply.term, &outputs) else { return }
+        if case .durable = reply.result { leadership.followers[slot].lastContact = now.monotonic }
         switch reply.result {
         case .durable(let index):
-            guard acknowledge(index, &leadership.followers[voterIndex], from, &outputs) else { return }
-            switch leadership.followers[voterIndex].mode {
-            case .probing, .installing: leadership.followers[voterIndex].mode = .streaming
+            guard acknowledge(index, &leadership.followers[slot], from, &outputs) else { return }
+            switch leadership.followers[slot].mode {
+            case .probing, .installing: leadership.followers[slot].mode = .streaming
             case .streaming, .loading: break
             }
         case .installing(let pieces):
-            if pieces > leadership.followers[voterIndex].pieces || pieces == 0 {
-                leadership.followers[voterIndex].lastProgress = now.monotonic
-                leadership.followers[voterIndex].lastContact = now.monotonic
+            if pieces > leadership.followers[slot].pieces || pieces == 0 {
+                leadership.followers[slot].lastProgress = now.monotonic
+                leadership.followers[slot].lastContact = now.monotonic
             }
-            leadership.followers[voterIndex].pieces = pieces
+            leadership.followers[slot].pieces = pieces
         case .conflict(let at, let hintIndex, let hintTerm):
-            let follower = leadership.followers[voterIndex]
+            let follower = leadership.followers[slot]
             // Ignore late replies to earlier probes: they don't tell where the logs agree now.
             guard at > follower.match, at < follower.next, hintIndex >= 1, hintIndex <= at + 1 else { break }
             let guess = hintTerm == 0 ? hintIndex : max(hintIndex, log.lastIndex(ofTermAtMost: hintTerm) + 1)
-            leadership.followers[voterIndex].startProbing(from: max(follower.match + 1, min(guess, at)))
+            leadership.followers[slot].startProbing(from: max(follower.match + 1, min(guess, at)))
         }
         role = .leader(leadership)
         advanceCommit(&outputs)
-        if let voterIndex = configuration.voterIndex(of: from) { send(to: from, voterIndex, &outputs) }
+        send(to: from, slot, &outputs)
         finishLeadershipTransfer(&outputs)
     }
 
     mutating func receive(_ reply: HeartbeatReply, from: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard case (var leadership, let voterIndex)? = follower(from, term: reply.term, &outputs) else { return }
-        var follower = leadership.followers[voterIndex]
+        guard case (var leadership, let slot)? = follower(from, term: reply.term, &outputs) else { return }
+        var follower = leadership.followers[slot]
         follower.round = max(follower.round, min(reply.round, leadership.round))
         follower.clockOffset = clockOffset(of: reply.wall)
         follower.headroom = reply.headroom
@@ -299,17 +307,17 @@ extension Replica {
         if reply.durable < follower.match, follower.inFlight.isEmpty, follower.match >= log.base.index {
             outputs.append(.send(to: from, append(after: follower.match, [])))
         }
-        leadership.followers[voterIndex] = follower
+        leadership.followers[slot] = follower
         leadership.medianClockOffset = medianClockOffset(leadership)
         role = .leader(leadership)
         advanceCommit(&outputs)
         finishReads(&outputs)
-        send(to: from, voterIndex, &outputs)
+        send(to: from, slot, &outputs)
     }
 
-    private func medianClockOffset(_ leadership: Leadership) -> Int64 {
-        Self.median(
-            configuration.voters.enumerated().compactMap { $1 == id ? 0 : leadership.followers[$0].clockOffset })
+    func medianClockOffset(_ leadership: Leadership) -> Int64 {
+        let offsets = members.voterOffsets.compactMap { members.all[$0] == id ? 0 : leadership.followers[$0].clockOffset }
+        return offsets.isEmpty ? leadership.medianClockOffset : Self.median(offsets)
     }
 
     private func acknowledge(
@@ -329,7 +337,7 @@ extension Replica {
 extension Replica {
     /// The index up to which a peer's log is known to be durable and equal to ours; 0 if this node does not lead.
     package func knownDurable(at peer: NodeID) -> LogIndex {
-        guard case .leader(let leadership) = role, let voterIndex = configuration.voterIndex(of: peer) else { return 0 }
-        return leadership.followers[voterIndex].match
+        guard case .leader(let leadership) = role, let slot = members.offset(of: peer) else { return 0 }
+        return leadership.followers[slot].match
     }
 }

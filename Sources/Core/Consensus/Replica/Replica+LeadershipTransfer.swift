@@ -11,7 +11,7 @@ package enum TransferRefusal: Error, Equatable {
     /// The node is not an established leader, or a transfer is in progress or has just failed.
     case notNow
     case noFollower
-    /// The wanted node is the leader, or not in the cluster.
+    /// The wanted node is the leader, or not a voter.
     case notFollower
     case silent
     case shortOfDisk
@@ -19,7 +19,7 @@ package enum TransferRefusal: Error, Equatable {
 }
 
 /// Leadership transfer (dissertation, section 3.10). It begins when the leader's disk is short of headroom and another node's
-/// is not, when the leader's process is shutting down, or when an operator asks for it.
+/// is not, when the leader's process is shutting down or the leader is leaving the cluster, or when an operator asks for it.
 ///
 /// The leader proposes nothing more until the transferee's log equals its own on disk, and then sends it TimeoutNow. The
 /// transferee's RequestVote says that the leader asked for the election, so voters answer although they still hear the leader.
@@ -58,14 +58,22 @@ extension Replica {
         finishLeadershipTransfer(&outputs)
     }
 
+    /// This leader is no longer a voter. It tries one transfer, and otherwise steps down.
+    mutating func resign(_ outputs: inout [ReplicaOutput]) {
+        guard case .leader(let leadership) = role, now.monotonic >= leadership.nextLeadershipTransfer,
+            let transferee = transferee(leadership)
+        else { return follow(nil, term: term, because: .transfer, &outputs) }
+        beginLeadershipTransfer(to: transferee, &outputs)
+    }
+
     /// The follower that an operator's transfer would go to now. `wanted`: nil for the best one.
     package func transferee(wanted: NodeID?) throws(TransferRefusal) -> NodeID {
         guard case .leader(let leadership) = role, isTermStartCommitted, leadership.leadershipTransfer == nil,
             now.monotonic >= leadership.nextLeadershipTransfer
         else { throw .notNow }
         guard let node = wanted ?? transferee(leadership) else { throw .noFollower }
-        guard node != id, let voterIndex = configuration.voterIndex(of: node) else { throw .notFollower }
-        let follower = leadership.followers[voterIndex]
+        guard node != id, configuration.voters.contains(node), let slot = members.offset(of: node) else { throw .notFollower }
+        let follower = leadership.followers[slot]
         // Stricter than for other transfers: writes would wait a whole election timeout for a node that has just died.
         guard now.monotonic - follower.lastContact <= 3 * settings.heartbeat else { throw .silent }
         guard isEligibleTransferee(follower) else { throw follower.headroom == nil ? .silent : .shortOfDisk }
@@ -76,16 +84,16 @@ extension Replica {
     /// The follower that should lead next: one with disk headroom if possible, and of these the one with the longest matching
     /// log.
     private func transferee(_ leadership: Leadership) -> NodeID? {
-        let fit = configuration.voters.indices.filter { voterIndex in
-            let follower = leadership.followers[voterIndex]
-            return configuration.voters[voterIndex] != id && isEligibleTransferee(follower)
-                && follower.match >= leadership.termStart
+        let fit = members.voterOffsets.filter { slot in
+            let follower = leadership.followers[slot]
+            return members.all[slot] != id && configuration.voters.contains(members.all[slot])
+                && isEligibleTransferee(follower) && follower.match >= leadership.termStart
         }
-        func preference(_ voterIndex: Int) -> (UInt64, LogIndex) {
-            let follower = leadership.followers[voterIndex]
+        func preference(_ slot: Int) -> (UInt64, LogIndex) {
+            let follower = leadership.followers[slot]
             return (follower.headroom?.isShort == false ? 1 : 0, follower.match)
         }
-        return fit.max { preference($0) < preference($1) }.map { configuration.voters[$0] }
+        return fit.max { preference($0) < preference($1) }.map { members.all[$0] }
     }
 
     /// The follower has disk headroom and answered recently. When this node is shutting down, any recently heard follower will
@@ -100,11 +108,11 @@ extension Replica {
     mutating func finishLeadershipTransfer(_ outputs: inout [ReplicaOutput]) {
         guard case .leader(var leadership) = role, let leadershipTransfer = leadership.leadershipTransfer,
             !leadershipTransfer.isAsked,
-            let voterIndex = configuration.voterIndex(of: leadershipTransfer.transferee)
+            let slot = members.offset(of: leadershipTransfer.transferee)
         else { return }
-        if !isEligibleTransferee(leadership.followers[voterIndex]) {
+        if !isEligibleTransferee(leadership.followers[slot]) {
             leadership.leadershipTransfer = nil
-        } else if leadership.followers[voterIndex].match == log.lastIndex {
+        } else if leadership.followers[slot].match == log.lastIndex {
             leadership.leadershipTransfer?.isAsked = true
             outputs.append(
                 .send(to: leadershipTransfer.transferee, .timeoutNow(TimeoutNow(term: term, lastIndex: log.lastIndex))))
@@ -114,7 +122,9 @@ extension Replica {
 
     /// Starts an election because the leader asked for it. A request that comes late, or not from the leader, is ignored.
     mutating func receive(_ wish: TimeoutNow, from: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard wish.term == term, leader == from, role == .follower, log.lastIndex >= wish.lastIndex else { return }
+        guard wish.term == term, leader == from, role == .follower, log.lastIndex >= wish.lastIndex, members.mayStand else {
+            return
+        }
         election.retry(now: now.monotonic, settings)
         startElection(in: hardState.nextFreeTerm, isLeadershipTransfer: true, &outputs)
     }

@@ -53,7 +53,7 @@ extension Replica {
 
     mutating func finishReads(_ outputs: inout [ReplicaOutput]) {
         guard case .leader(var leadership) = role, !leadership.reads.isEmpty else { return }
-        let answered = quorumValue(own: leadership.round) { leadership.followers[$0].round }
+        let answered = members.quorumValue(own: leadership.round) { leadership.followers[$0].round }
         var waiting: [LeaderRead] = []
         for read in leadership.reads {
             guard read.round <= answered, let index = read.index else {

@@ -57,7 +57,7 @@ extension Replica {
         sendWhenDurable(.appendEntriesReply(AppendEntriesReply(term: term, result: .durable(index))), to: leader, &outputs)
     }
 
-    mutating func install(_ fetched: SnapshotReference, _ outputs: inout [ReplicaOutput]) {
+    mutating func install(_ fetched: SnapshotReference, _ configuration: Configuration?, _ outputs: inout [ReplicaOutput]) {
         guard snapshots.endFetch(of: fetched) else { return }
         guard !holds(fetched.last) else { return }
         invariant(fetched.index > commit, "a snapshot that contradicts committed entry \(fetched.index)")
@@ -69,6 +69,7 @@ extension Replica {
         clock.stored(at: now.monotonic)
         commit = fetched.index
         applied = fetched.index
+        use(LoggedConfigurations(committed: configuration ?? members.logged.committed), &outputs)
         persist(reset: fetched.last, &outputs)
         snapshots.newest = fetched
         // Committed entries are in the log of every later leader (leader completeness).

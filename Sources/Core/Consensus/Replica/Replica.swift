@@ -6,7 +6,7 @@
 /// Votes and acknowledgements wait for the disk inside the replica: each is held with the number of the write that it depends
 /// on, and sent when `persisted(upTo:)` reports that write.
 package struct Replica: Sendable {
-    package let voter: Voter
+    package internal(set) var members: Members
     package let settings: ReplicaSettings
     let blockEncoder: BlockEncoder
 
@@ -29,25 +29,26 @@ package struct Replica: Sendable {
     package enum Role: Sendable, Equatable {
         case follower
         /// Asking whether an election would succeed.
-        case preCandidate(granted: VoterBits)
+        case preCandidate(granted: PreVotes)
         case candidate(Candidacy)
         case leader(Leadership)
     }
 
-    package struct VoterBits: Sendable, Equatable {
-        var set = VoterSet()
+    package struct PreVotes: Sendable, Equatable {
+        var nodes: Set<NodeID>
         /// The term for the election: the first in which all nodes that have granted the pre-vote may vote.
         var term: Term
     }
 
     /// An election in which this node is the candidate.
     package struct Candidacy: Sendable, Equatable {
-        var granted = VoterSet()
-        /// The clock offsets of the nodes that granted their vote, in milliseconds.
+        var granted: Set<NodeID> = []
+        /// The clock offsets of the voters that granted their vote, in milliseconds.
         var clockOffsets: [Int64] = []
     }
 
     /// Starts from what recovery found. `commit`: the log is known to be committed at least up to here.
+    /// `configuration`: the one in force at that entry. Later ones are read from the log.
     package init(
         id: NodeID, configuration: Configuration, settings: ReplicaSettings = ReplicaSettings(), blockEncoder: BlockEncoder,
         hardState: HardState = HardState(term: 0, vote: nil), log: ReplicaLog = ReplicaLog(), commit: LogIndex = 0,
@@ -56,7 +57,8 @@ package struct Replica: Sendable {
         invariant(commit <= log.lastIndex, "the log ends at \(log.lastIndex), before its commit index \(commit)")
         invariant(commit >= log.base.index, "the log begins after its commit index \(commit)")
         invariant(hardState.term >= log.lastTerm, "term \(hardState.term) is older than the log's \(log.lastTerm)")
-        voter = Voter(id, in: configuration)
+        let later = (commit..<log.lastIndex).compactMap { log.entry(at: $0 + 1)?.configuration }
+        members = Members(id, later.reduce(LoggedConfigurations(committed: configuration)) { $0.appending($1) })
         self.settings = settings
         self.blockEncoder = blockEncoder
         self.hardState = hardState
@@ -71,12 +73,14 @@ package struct Replica: Sendable {
         followerReads = FollowerReads(firstNonce: random.next() >> 1)
         election = ElectionTimer(random, deadline: now.monotonic)
         resetElectionDeadline()
-        if peers.isEmpty { election.end(now: now.monotonic) }
+        if members.isOnlyVoter { election.end(now: now.monotonic) }
     }
 
-    @inlinable package var id: NodeID { voter.id }
-    @inlinable package var configuration: Configuration { voter.configuration }
-    @inlinable package var peers: [NodeID] { voter.peers }
+    @inlinable package var id: NodeID { members.id }
+    /// The configuration in force.
+    @inlinable package var configuration: Configuration { members.logged.latest }
+    /// All other members.
+    @inlinable package var peers: [NodeID] { members.peers }
     /// The leader of this term, if it is known.
     @inlinable package var leader: NodeID? { knownLeader.node }
     /// The newest snapshot that this node has.
@@ -111,12 +115,14 @@ package struct Replica: Sendable {
         case .applied(let index): applied(through: index)
         case .snapshotTaken(let taken): tookSnapshot(taken)
         case .snapshotPieces(let pieces): snapshots.arrived(pieces: pieces)
-        case .snapshotFetched(let fetched): install(fetched, &outputs)
+        case .snapshotFetched(let fetched, let configuration): install(fetched, configuration, &outputs)
         case .snapshotFetchFailed(let failed): fetchFailed(failed)
         case .released(let index): log.compact(through: min(index, applied))
         case .headroom(let new):
             fitness.headroom = new
             considerLeadershipTransfer(&outputs)
+        case .reconfigure(let next): reconfigure(next, &outputs)
+        case .neededMemory(let bytes): fitness.neededMemory = bytes
         case .shutdown:
             fitness.isShuttingDown = true
             considerLeadershipTransfer(&outputs)
@@ -126,7 +132,8 @@ package struct Replica: Sendable {
     }
 
     private mutating func receive(_ message: Message, from: NodeID, _ outputs: inout [ReplicaOutput]) {
-        guard from != id, configuration.contains(from) else { return }
+        // The sender need not be a member: this node's configuration may be out of date.
+        guard from != id else { return }
         switch message {
         case .preVote(let question): answer(question, from: from, &outputs)
         case .preVoteReply(let reply): count(reply, from: from, &outputs)
@@ -154,8 +161,8 @@ package struct Replica: Sendable {
     }
 
     private mutating func connectionLost(to peer: NodeID, _ outputs: inout [ReplicaOutput]) {
-        if case .leader(var leadership) = role, let voterIndex = configuration.voterIndex(of: peer) {
-            leadership.followers[voterIndex].startProbing(from: leadership.followers[voterIndex].match + 1)
+        if case .leader(var leadership) = role, let slot = members.offset(of: peer) {
+            leadership.followers[slot].startProbing(from: leadership.followers[slot].match + 1)
             role = .leader(leadership)
         } else if leader == peer {
             leaderConnectionLost()

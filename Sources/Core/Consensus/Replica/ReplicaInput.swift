@@ -5,6 +5,10 @@ package enum ReplicaInput: Sendable {
     case message(from: NodeID, Message)
     /// Append an entry. The replica must lead, and must not be transferring the leadership.
     case propose(kind: EntryKind, payload: [UInt8], commandCount: UInt32)
+    /// Append this configuration. `mayReconfigure` must be true.
+    indirect case reconfigure(Configuration)
+    /// The lowest memory limit with which a learner may become a voter.
+    case neededMemory(UInt64)
     /// Every write up to this number is durable.
     case persisted(upTo: UInt64)
     /// The answer to `.load`: entries from disk, or none if they could not be read.
@@ -19,8 +23,8 @@ package enum ReplicaInput: Sendable {
     case snapshotTaken(SnapshotReference)
     /// This many pieces of the snapshot that is being fetched have arrived.
     case snapshotPieces(UInt64)
-    /// The snapshot that was being fetched is complete and durable.
-    case snapshotFetched(SnapshotReference)
+    /// The snapshot that was being fetched is complete and durable. Snapshots of format 1 hold no configuration.
+    indirect case snapshotFetched(SnapshotReference, Configuration? = nil)
     /// The snapshot could not be fetched.
     case snapshotFetchFailed(SnapshotReference)
     /// The entries up to this one were removed from the disk.
@@ -52,6 +56,8 @@ package enum ReplicaOutput: Sendable, Equatable {
     case readFailed(UInt64)
     /// The leader, as far as this node knows, has changed. The reason is that for which it gave up the last one, if it had one.
     case leader(NodeID?, term: Term, because: LeaderChangeReason)
+    /// Another configuration is in force.
+    case reconfigured
     /// An invariant is broken. The node must stop until an operator has found out why.
     case halt(String)
 }

@@ -12,7 +12,7 @@ extension Engine {
             return effects.append(.reply(client, .failed(error)))
         }
         let isDone = state.machine.format >= format
-        if !isDone, mayProposeFormat {
+        if !isDone, replica.mayReconfigure {
             if let refusal = refusal(ofRaisingTo: format) { return effects.append(.reply(client, .failed(refusal))) }
             propose(format)
         }
@@ -24,14 +24,9 @@ extension Engine {
     mutating func raiseFormatOfNewCluster() {
         let format = settings.newestFormat
         guard state.machine.lastPosition == 0, state.machine.format < format, routes.gate.startedEmpty,
-            replica.log.nextCommand == 0, mayProposeFormat, lagging(behind: format).isEmpty
+            replica.log.nextCommand == 0, replica.mayReconfigure, lagging(behind: format).isEmpty
         else { return }
         propose(format)
-    }
-
-    /// Once the term's first entry is committed, the state includes any configuration entry of an earlier leader.
-    private var mayProposeFormat: Bool {
-        replica.isTermStartCommitted && !replica.isTransferringLeadership && routes.gate.proposedIn != replica.term
     }
 
     private func lagging(behind format: DataFormat) -> [NodeID] {
@@ -39,20 +34,18 @@ extension Engine {
     }
 
     private func refusal(ofRaisingTo format: DataFormat) -> JobboardError? {
-        func words(_ nodes: [NodeID]) -> String {
-            (nodes.count == 1 ? "node " : "nodes ") + nodes.map { "\($0)" }.joined(separator: ", ")
-        }
         // One that is down may have been downgraded since its last handshake.
         let silent = replica.peers.filter { !routes.isReachable($0, now: turn.now.monotonic) }
-        guard silent.isEmpty else { return JobboardError(.unavailable, "the leader can't reach \(words(silent))") }
+        guard silent.isEmpty else { return JobboardError(.unavailable, "the leader can't reach \(silent.asNodes)") }
         let old = lagging(behind: format)
         return old.isEmpty
-            ? nil : JobboardError(.unsupported, "upgrade \(words(old)) first: format \(format) needs a newer version")
+            ? nil : JobboardError(.unsupported, "upgrade \(old.asNodes) first: format \(format) needs a newer version")
     }
 
     private mutating func propose(_ format: DataFormat) {
-        routes.gate.proposedIn = replica.term
-        drive(.propose(kind: .configuration, payload: AppliedState.payload(raisingTo: format), commandCount: 0))
+        var next = replica.configuration
+        next.format = format
+        drive(.reconfigure(next))
     }
 
     /// Adds the remedy to a refusal that only the cluster's format causes. The rule's own error is part of that format.

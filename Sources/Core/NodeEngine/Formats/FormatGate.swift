@@ -7,6 +7,4 @@ struct FormatGate: Sendable {
     var offers: [NodeID: DataFormat] = [:]
     /// The node started with an empty log. Only then can it be the first leader of a new cluster.
     let startedEmpty: Bool
-    /// The term in which this node has proposed a configuration entry; 0 for none.
-    var proposedIn: Term = 0
 }

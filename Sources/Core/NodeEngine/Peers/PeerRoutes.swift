@@ -28,6 +28,7 @@ struct PeerRoutes: Sendable {
     private var peers: OrderedDictionary<NodeID, Peer> = [:]
     private let openFor: UInt64
     var gate: FormatGate
+    var directory = NodeListing()
 
     /// A channel counts as open for `openFor` milliseconds after the last proof.
     init(peers ids: [NodeID], openFor: UInt64, startedEmpty: Bool = false) {
@@ -37,7 +38,7 @@ struct PeerRoutes: Sendable {
     }
 
     mutating func heard(_ frame: PeerFrame, via channel: PeerChannel, now: UInt64) {
-        guard var peer = peers[frame.from] else { return }
+        var peer = peers[frame.from] ?? Peer()
         peer.heard = now
         if channel == .datagram {
             peer.heardDatagram = now

@@ -196,24 +196,13 @@ extension Engine {
         status.claimed = UInt64(state.machine.totals(state: .claimed))
         status.complete = UInt64(state.machine.totals(state: .complete))
         status.trashed = UInt64(state.machine.totals(state: .trashed))
-        status.members = members
+        (status.members, status.membership) = (voterStatus, membershipStatus)
         (status.formats.cluster, status.formats.newest) = (state.machine.format.rawValue, settings.newestFormat.rawValue)
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort
         status.budgets = budgetReadings
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }
         return status
-    }
-
-    private var members: [NodeStatus.Member] {
-        replica.configuration.voters.map { voter in
-            let here = voter == replica.id
-            return NodeStatus.Member(
-                node: voter.rawValue, clientAddress: settings.clientAddresses[voter] ?? "",
-                reachable: here || routes.isReachable(voter, now: turn.now.monotonic),
-                datagrams: here || !routes.losesDatagrams(from: voter),
-                durable: here ? replica.durableIndex : replica.knownDurable(at: voter))
-        }
     }
 }
 

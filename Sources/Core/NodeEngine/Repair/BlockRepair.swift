@@ -16,7 +16,7 @@ package struct BlockRepair: Sendable {
     /// Milliseconds until the next peer is asked.
     private static let requestTimeout: UInt64 = 300
 
-    private let peers: [NodeID]
+    private var peers: [NodeID]
     private var missing: [MissingBlock] = []
     private var askedAt: UInt64?
     private var turn = 0
@@ -27,6 +27,14 @@ package struct BlockRepair: Sendable {
         self.peers = peers
         refusals = BlockRefusals(peers: peers.count)
         combined = CombinedRepair(peers: peers)
+    }
+
+    /// The members have changed, so all of them are asked again.
+    package mutating func setPeers(_ new: [NodeID]) {
+        guard new != peers else { return }
+        let wanted = missing
+        self = BlockRepair(peers: new)
+        missing = wanted
     }
 
     package var isWanting: Bool { !missing.isEmpty }

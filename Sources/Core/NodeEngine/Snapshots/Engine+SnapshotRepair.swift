@@ -39,7 +39,8 @@ extension Engine {
         if let snapshot {
             guard snapshot.index == index, replica.log.summary(at: index) == snapshot.last else { return }
         }
-        guard let (name, giver) = snapshots.repair.answered(snapshot, by: peer, among: replica.peers) else { return }
+        guard let (name, giver) = snapshots.repair.answered(snapshot, by: peer, among: replica.peers, in: replica.configuration)
+        else { return }
         startSnapshotRepair(name, from: giver)
     }
 

@@ -70,7 +70,7 @@ extension Engine {
 
     /// If a majority agrees on another state than ours, this node is wrong and stops.
     private mutating func compareSnapshots() {
-        for difference in snapshots.comparison.differences(majority: replica.configuration.majority) {
+        for difference in snapshots.comparison.differences(in: replica.configuration) {
             switch difference {
             case .undecided(let peer, let index): effects.append(.notice(.snapshotsDiffer(peer, index: index)))
             case .outvoted(let own, let majority):
@@ -141,7 +141,7 @@ extension Engine {
         // The replica decides whether to install it, and `install` then takes the state.
         snapshots.fetchedState = fetched
         if fetched.machine.format > .one { effects.append(.raiseFolder(to: fetched.machine.format)) }
-        drive(.snapshotFetched(snapshot))
+        drive(.snapshotFetched(snapshot, fetched.configuration))
         guard snapshots.fetchedState == nil else { return snapshots.fetchedState = nil }
         keep(snapshot, storedBytes: storedBytes)
     }
@@ -155,13 +155,14 @@ extension Engine {
         }
         invariant(!leader.writes.hasProposed, "a leader holds all that is committed")
         let next = state.history.nextPosition
-        let history = state.history
+        let (history, format, configuration) = (state.history, state.machine.format, state.configuration)
         state = fetched
         state.continueRecording(of: history)
         recordEvents()
         snapshots.fetchedState = nil
         snapshots.schedule.installed()
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))
+        if state.configuration != configuration { reportConfiguration(formerFormat: format) }
         // If the events that a watch missed are no longer kept, it ends with `compacted`.
         parked.watches.markAllLagging(at: next)
         parked.waits.wakeAll()
@@ -171,7 +172,7 @@ extension Engine {
     // MARK: Transfers
 
     mutating func receive(_ transfer: Transfer, from peer: NodeID) {
-        guard peer != replica.id, replica.configuration.contains(peer) else { return }
+        guard peer != replica.id else { return }
         switch transfer {
         case .askContents, .askContentsAt, .askChunk, .askBlock:
             effects.append(.answer(to: peer, transfer))
@@ -183,12 +184,13 @@ extension Engine {
         case .contents, .chunk, .noSnapshot:
             advanceFetch { [now = turn.now] in $0.received(transfer, now: now.monotonic, &$1) }
         case .tookSnapshot(let snapshot):
-            snapshots.comparison.add(snapshot, of: peer, voters: replica.configuration.voters.count)
+            snapshots.comparison.add(snapshot, of: peer, members: replica.peers.count + 1)
             compareSnapshots()
         case .block(_, _, let bytes): if repair.isWanting { effects.append(.repair(block: bytes)) }
         case .askLogEnd(let nonce):
-            let logEnd = Transfer.logEnd(nonce: nonce, term: replica.term, last: replica.log.last)
-            effects.append(.transfer(to: peer, logEnd))
+            routes.directory.asked(by: peer, nonce: nonce, now: turn.now.monotonic)
+            let members = MembersInLog(replica.members.logged)
+            effects.append(.transfer(to: peer, .logEnd(nonce: nonce, term: replica.term, last: replica.log.last, members: members)))
         case .noBlock(let index, let digest, let neverHad):
             repair.refused(MissingBlock(index: index, digest: digest), by: peer, neverHad: neverHad, now: turn.now.monotonic)
         case .corruptBlock(let index, let digest, let copy):

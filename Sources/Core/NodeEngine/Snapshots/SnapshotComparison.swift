@@ -35,18 +35,18 @@ struct SnapshotComparison: Sendable {
         if own.count > Self.remembered { own.removeFirst() }
     }
 
-    mutating func add(_ snapshot: SnapshotReference, of node: NodeID, voters: Int) {
+    mutating func add(_ snapshot: SnapshotReference, of node: NodeID, members: Int) {
         peers.append(PeerSnapshot(node: node, snapshot: snapshot))
-        if peers.count > Self.remembered * voters { peers.removeFirst() }
+        if peers.count > Self.remembered * members { peers.removeFirst() }
     }
 
-    /// `majority`: the nodes that make one.
-    func differences(majority: Int) -> [Difference] {
+    /// Only voters can outvote this node, since a single faulty learner would otherwise halt a cluster of one voter.
+    func differences(in configuration: Configuration) -> [Difference] {
         own.compactMap { own in
             let others = peers.filter { $0.snapshot.index == own.index && $0.snapshot != own }
             guard let other = others.first else { return nil }
-            let alike = Set(others.filter { $0.snapshot == other.snapshot }.map(\.node)).count
-            return alike >= majority
+            let alike = Set(others.filter { $0.snapshot == other.snapshot }.map(\.node))
+            return configuration.isQuorum(alike.contains)
                 ? .outvoted(own: own, majority: other.snapshot) : .undecided(peer: other.node, index: own.index)
         }
     }

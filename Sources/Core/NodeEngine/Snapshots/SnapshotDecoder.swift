@@ -1,5 +1,5 @@
 package import BoardState
-package import Primitives
+package import Consensus
 import WireFormat
 
 /// Reads the bytes of a `SnapshotEncoder`, in pieces that can be cut anywhere.
@@ -34,7 +34,7 @@ package struct SnapshotDecoder: Sendable {
     /// Known after the first bytes.
     package private(set) var format = DataFormat.one
     /// From the first record.
-    private var last: (index: UInt64, position: UInt64) = (0, 0)
+    private var last: (index: UInt64, position: UInt64, configuration: Configuration?) = (0, 0, nil)
     private var restorer: BoardRestorer?
     private var history: EventHistory
     /// The received part of an incomplete record.
@@ -83,7 +83,7 @@ package struct SnapshotDecoder: Sendable {
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
             try check(machine.fingerprint())
-            return AppliedState(machine: machine, history: history, index: last.index)
+            return AppliedState(machine: machine, history: history, index: last.index, configuration: last.configuration)
         } catch {
             throw SnapshotError(error.description)
         }
@@ -157,6 +157,13 @@ package struct SnapshotDecoder: Sendable {
             let counters = try reader.savedCounters()
             last.position = counters.lastPosition
             accounted = (counters.accountedBytes, try reader.varint())
+            if reader.remaining > 0 {
+                accounted.state &+= UInt64(reader.remaining)
+                last.configuration = Configuration(bytes: ArraySlice(try reader.view(reader.remaining)))
+                guard let found = last.configuration, found.index <= last.index, found.format == format, format > .one else {
+                    throw SnapshotError("the snapshot's configuration is invalid")
+                }
+            }
             let (sum, isTooLarge) = accounted.state.addingReportingOverflow(accounted.events)
             guard !isTooLarge, sum <= largest else {
                 throw SnapshotError(

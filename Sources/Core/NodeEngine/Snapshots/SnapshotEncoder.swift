@@ -1,5 +1,5 @@
 import BoardState
-import Primitives
+import Consensus
 import WireFormat
 
 /// Encodes a copy of an applied state, piece by piece, on a separate thread while the engine continues with the original. See
@@ -22,6 +22,7 @@ package struct SnapshotEncoder: Sendable {
     private var stage = Stage.start
     private let index: UInt64
     private let format: DataFormat
+    private let configuration: Configuration?
     private var saver: BoardSaver
     private var history: EventHistory
     /// The next event.
@@ -34,6 +35,7 @@ package struct SnapshotEncoder: Sendable {
     package init(_ state: AppliedState) {
         index = state.index
         format = state.machine.format
+        configuration = state.configuration
         saver = BoardSaver(state.machine)
         history = state.history
         position = state.history.oldest
@@ -70,6 +72,7 @@ package struct SnapshotEncoder: Sendable {
             writer.varint(index)
             writer.saved(saver.counters)
             writer.varint(UInt64(history.bytes))
+            if let configuration { writer.raw(configuration.bytes) }
             writer.endFrame(frame)
             stage = .section(.boards)
         case .section(let section) where section.isOptional && count(section) == 0:

@@ -49,16 +49,16 @@ package struct SnapshotFetch: Sendable {
     /// `first`: the peer to ask first.
     package init(_ snapshot: SnapshotReference, peers all: [NodeID], first: NodeID, now: UInt64, _ actions: inout [Action]) {
         self.snapshot = snapshot
-        peers = Deque(all)
-        while peers.contains(first), peers.first != first { peers.append(peers.removeFirst()) }
+        // A node that lags may not know its leader as a member.
+        peers = Deque(all.contains(first) ? all : [first] + all)
+        while peers.first != first { peers.append(peers.removeFirst()) }
         stage = .askingContents(at: now)
         askContents(now, &actions)
     }
 
     private mutating func askContents(_ now: UInt64, _ actions: inout [Action]) {
-        guard let peer = peers.first else { return actions.append(.giveUp) }
         stage = .askingContents(at: now)
-        actions.append(.ask(peer, .askContents(snapshot)))
+        actions.append(.ask(peers[0], .askContents(snapshot)))
     }
 
     private mutating func nextPeer() {

@@ -3,7 +3,7 @@
 ///
 ///     the state     kind 0, the index of the last entry, its time, the last position, fence and session, the
 ///                   complete jobs of boards that were dropped, the bytes that the state counts for (`StateCost`), the time
-///                   from which sessions may end, the bytes that the events count for
+///                   from which sessions may end, the bytes that the events count for, and from format 2 on the `Configuration`
 ///     by section    a section's kind and the number of its items, then the items:
 ///       1 boards    by name; each with the number of its keys that are held until a certain time, which follow it by the
 ///                   posting positions of their jobs
@@ -17,9 +17,9 @@
 ///     keys          kind 7 and the number of idempotency keys, then these, oldest first; left out if there are none
 ///     the end       kind 255, the number of records before, the number of bytes before, the machine's fingerprint
 ///
-/// All of it has no more bytes than the state and the events count for, and a reader takes in nothing that counts for more
-/// than the state record says. Numbers are little-endian or varints. States that are equal, with memories of equal size, have
-/// equal bytes.
+/// All but the configuration has no more bytes than the state and the events count for, and a reader takes in nothing
+/// that counts for more than the state record says. Numbers are little-endian or varints. States that are equal, with memories of
+/// equal size, have equal bytes.
 enum SnapshotFormat {
     /// `jsnp`.
     static let magic: UInt32 = 0x706e_736a

@@ -63,10 +63,10 @@ struct SnapshotRepair: Sendable {
 
     /// A peer's answer; nil if it has no such snapshot. Returns the identity once enough peers agree on it.
     mutating func answered(
-        _ snapshot: SnapshotReference?, by peer: NodeID, among peers: [NodeID]
+        _ snapshot: SnapshotReference?, by peer: NodeID, among peers: [NodeID], in configuration: Configuration
     ) -> (SnapshotReference, giver: NodeID)? {
         unidentified?.answered(peer, snapshot)
-        return unidentified?.name(among: peers)
+        return unidentified?.name(among: peers, in: configuration)
     }
 
     /// Snapshots before `index` are no longer kept.

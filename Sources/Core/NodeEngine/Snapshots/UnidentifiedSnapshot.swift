@@ -30,14 +30,14 @@ package struct UnidentifiedSnapshot: Sendable {
         answers[peer] = .some(snapshot)
     }
 
-    /// The identity and a peer that has this snapshot: the identity that a majority of all nodes agrees on, or all peers that
-    /// have such a snapshot, once every peer has answered.
-    package func name(among peers: [NodeID]) -> (SnapshotReference, giver: NodeID)? {
+    /// The identity and a peer that has this snapshot: the identity that a quorum agrees on, or all other voters that
+    /// have such a snapshot, once each of them has answered.
+    package func name(among members: [NodeID], in configuration: Configuration) -> (SnapshotReference, giver: NodeID)? {
+        let peers = members.filter(configuration.isVoter)
         let named = peers.compactMap { peer in (answers[peer] ?? nil).map { (peer, $0) } }
-        let majority = (peers.count + 1) / 2 + 1
         for (peer, name) in named {
-            let alike = named.count { $0.1 == name }
-            if alike >= majority || (alike == named.count && peers.allSatisfy { answers[$0] != nil }) { return (name, peer) }
+            let isUnanimous = named.allSatisfy { $0.1 == name } && peers.allSatisfy { answers[$0] != nil }
+            if isUnanimous || configuration.isQuorum({ answers[$0] == name }) { return (name, peer) }
         }
         return nil
     }

@@ -35,6 +35,7 @@ extension Request {
         case .watch(let board, _, _): AccessRule("watch events", .read, .init(board))
         case .heartbeat: AccessRule("send heartbeats", .work, .own)
         case .transferLeadership: AccessRule("transfer the leadership", .admin, .cluster)
+        case .changeMembers: AccessRule("change the members", .admin, .cluster)
         case .raiseFormat: AccessRule("finalize an upgrade", .admin, .cluster)
         }
     }

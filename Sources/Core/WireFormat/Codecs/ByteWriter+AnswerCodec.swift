@@ -108,7 +108,9 @@ extension ByteWriter {
         if status.syncTimes != TimeHistogram() { histogram(status.syncTimes) }
         // Clients of 0.1.0 skip the rest.
         let hasBackups = status.generation != 0 || status.lastBackup != 0
-        let later = flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
+        let later =
+            flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
+            | flag(status.membership != nil, 3)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -116,6 +118,7 @@ extension ByteWriter {
             string(status.formats.version)
             for number in [status.formats.cluster, status.formats.folder, status.formats.newest] { u16(number) }
         }
+        if let membership = status.membership { self.membership(membership) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -237,6 +240,7 @@ extension ByteReader {
             status.formats.version = try string()
             (status.formats.cluster, status.formats.folder, status.formats.newest) = (try u16(), try u16(), try u16())
         }
+        if later.has(3) { status.membership = try membership() }
         return status
     }
 

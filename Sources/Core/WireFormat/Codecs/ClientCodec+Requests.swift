@@ -26,6 +26,7 @@ extension ClientCodec {
         case bulkPreview = 61
         case transferLeadership = 70
         case raiseFormat = 71
+        case changeMembers = 72
         case caller = 80
         case backup = 90
     }
@@ -70,6 +71,7 @@ extension ClientCodec {
             writer.varint(term)
             if let node { writer.varint(node) }
         case .raiseFormat(let format): writer.u16(format)
+        case .changeMembers(let change): writer.memberChange(change)
         case .cancel(let other):
             writer.varint(other)
         }
@@ -153,6 +155,7 @@ extension ClientCodec {
         case .heartbeat: .heartbeat
         case .transferLeadership: .transferLeadership
         case .raiseFormat: .raiseFormat
+        case .changeMembers: .changeMembers
         case .cancel: .cancel
         }
     }
@@ -192,6 +195,7 @@ extension ClientCodec {
             let flags = try reader.flags(known: 0b1)
             return .transferLeadership(term: try reader.varint(), to: try flags.has(0) ? reader.varint() : nil)
         case .raiseFormat: return .raiseFormat(try reader.u16())
+        case .changeMembers: return .changeMembers(try reader.memberChange())
         case .cancel:
             return .cancel(try reader.varint())
         }
@@ -275,7 +279,8 @@ extension ClientCodec {
             return .status
         case .digest:
             return .digest
-        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .raiseFormat, .cancel:
+        case .session, .write, .waitForClaimable, .waitForEnd, .watch, .heartbeat, .transferLeadership, .raiseFormat,
+            .changeMembers, .cancel:
             fatalError("request tag \(tag) is not a query")
         }
     }

@@ -120,6 +120,18 @@ extension JSONWriter {
             write(security)
         }
         if status.formats.cluster > 1 { field("format", UInt64(status.formats.cluster)) }
+        if !status.isVoter { field("voter", false) }
+        if let membership = status.membership, membership.phase != .stable {
+            key("member_change")
+            beginObject()
+            field("phase", membership.phase.name)
+            key("voters")
+            beginArray()
+            for voter in membership.wanted { number(voter) }
+            endArray()
+            field("waits_for", membership.waitsFor)
+            endObject()
+        }
         if status.generation != 0 { field("generation", status.generation) }
         if status.lastBackup != 0 {
             key("last_backup")

@@ -62,6 +62,7 @@ package struct NodeStatus: Sendable, Equatable {
     package var claimed: UInt64
     package var complete: UInt64
     package var trashed: UInt64
+    /// The voters. Clients of 0.1.0 compute the majority from them.
     package var members: [Member]
     /// The headroom of the node's own disk.
     package var headroom: DiskHeadroom
@@ -89,6 +90,8 @@ package struct NodeStatus: Sendable, Equatable {
     /// When this node was last told that a backup was stored, in Unix seconds; 0 for never.
     package var lastBackup: UInt64 = 0
     package var formats = FormatStatus()
+    /// Nil in format 1, and while the node is being repaired.
+    package var membership: MembershipStatus?
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }
@@ -151,8 +154,12 @@ extension RepairStatus {
     /// The `reason` of a node that doesn't know yet whether its cluster is new.
     package static let emptyLog = "its log is empty"
 
-    /// What a node of a new cluster is waiting for; nil for any other node.
+    /// The `reason` of a node that has found a running cluster of which it is no member.
+    package static let notMember = "it is not a member of the cluster yet; add it with 'jobboard members add' or 'replace'"
+
+    /// What a new node is waiting for; nil for any other node.
     package var awaitedStart: String? {
+        if reason == Self.notMember { return "the node is not a member of the cluster yet" }
         guard reason == Self.emptyLog, !waitsFor.isEmpty else { return nil }
         let nodes = waitsFor.map { "\($0)" }.joined(separator: " and ")
         return "a new cluster starts when all its nodes are up; waiting for node\(waitsFor.count > 1 ? "s" : "") \(nodes)"

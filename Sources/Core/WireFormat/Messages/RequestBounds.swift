@@ -116,7 +116,7 @@ extension Request {
             board.utf8.count
         case .read(.history(let query), _): query.board.utf8.count
         case .read(.bulkPreview(let want, _), _): Command.startBulk(want).facts.longestName
-        case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .cancel: 0
+        case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .cancel: 0
         }
     }
 }

@@ -8,7 +8,7 @@ import WireFormat
 struct SearchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "search",
-        abstract: "Visit every state that three nodes can reach within small bounds.",
+        abstract: "Visit every state that three or four nodes can reach within small bounds.",
         discussion: """
             While 'simulate' takes random paths, this command takes all of them: it copies the nodes' consensus state at every \
             branch, and tries each order in which messages arrive, are lost or repeated, writes complete, timeouts expire and \
@@ -148,7 +148,7 @@ private enum SearchText {
             ("states with two leaders", report.twiceLed), ("longest committed", report.longestCommitted),
             ("truncations", report.truncations), ("confirmed reads", report.confirmedReads),
             ("lossy crashes", report.lossyCrashes), ("returns after a loss", report.returns),
-            ("states with a refused client", report.refused),
+            ("states with a refused client", report.refused), ("states after a change", report.changed),
         ]
     }
 

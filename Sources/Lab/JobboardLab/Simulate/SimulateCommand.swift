@@ -40,6 +40,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Where to write the clients' history of the first seed that fails.", valueName: "file"))
     var history: String?
 
+    @Flag(help: "Of these seeds, run only those with changes of members: every twentieth.")
+    var members = false
+
     @Flag(help: "Fail if any kind of fault or state was never reached.")
     var requireAll = false
 
@@ -75,7 +78,7 @@ struct SimulateCommand: AsyncParsableCommand {
     private func sweep(_ size: Int, isFirstFailure: Bool) throws -> SimulationSweep {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
-        for number in seed..<seed + seeds {
+        for number in seed..<seed + seeds where !members || FaultPlan.changesMembers(seed: number) {
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }
             for line in SimulateReport.lines(failure) { Console.note(line) }

@@ -25,12 +25,14 @@ struct ClusterChecker {
     private var consumedBy: [JobID: UInt64] = [:]
     /// The snapshot that nodes took at each index.
     private var snapshots: [LogIndex: SnapshotReference] = [:]
+    private(set) var members: MembersCheck
     var record: ClientRecord
     var freshReads = FreshReadCheck()
     /// In runs with sessions that own claims.
     var sessions: SessionCheck?
 
-    init(limits: BoardLimits, clients: Int) {
+    init(limits: BoardLimits, clients: Int, founders: [NodeID]) {
+        members = MembersCheck(founders: founders)
         reference = ReferenceBoard(limits: limits)
         record = ClientRecord(clients: clients)
     }
@@ -53,6 +55,7 @@ struct ClusterChecker {
                 "node \(replica.id) committed \(before.commit), then \(replica.commit), and applied \(engine.state.index)")
         }
         try checkTerm(of: replica)
+        try members.check(replica)
         if before.leads, !replica.isLeader { coverage.add(.leadersDeposed) }
         guard replica.isLeader else { return }
         if let other = leaders[replica.term], other != replica.id {
@@ -78,7 +81,9 @@ struct ClusterChecker {
 
     /// A leader must ask the others before it says that a session lives, so it can't answer in the same step.
     func checkHeartbeat(_ inputs: [EngineInput], _ effects: [EngineEffect], of replica: Replica) throws(Violation) {
-        guard case .request(let client, .heartbeat)? = inputs.last, replica.configuration.majority > 1 else { return }
+        guard case .request(let client, .heartbeat)? = inputs.last,
+            !MembersCheck.isQuorum(of: replica.configuration, { $0 == replica.id })
+        else { return }
         for case .reply(client, .alive) in effects {
             throw Violation("node \(replica.id) answers a heartbeat without confirming that it leads")
         }
@@ -86,19 +91,22 @@ struct ClusterChecker {
 
     /// A new leader has the votes of a majority. Its own vote counts only if it is on its disk.
     func checkElection(of leader: Replica, _ truth: DurableTruth) throws(Violation) {
-        let count = leader.configuration.voters.count { voter in
+        let isElected = MembersCheck.isQuorum(of: leader.configuration) { voter in
             voter == leader.id
                 ? truth.hardState == HardState(term: leader.term, vote: voter)
                 : votes[Ballot(voter: voter, term: leader.term)] == leader.id
         }
-        guard count >= leader.configuration.majority else {
-            throw Violation("node \(leader.id) leads term \(leader.term) with \(count) votes that are on disk")
+        guard isElected else {
+            throw Violation("node \(leader.id) leads term \(leader.term) without a quorum of votes that are on disk")
         }
     }
 
     mutating func ordered(_ write: LogWrite, by node: NodeID, _ coverage: inout Coverage) throws(Violation) {
         if let state = write.hardState, state.vote == node { newestTerm = max(newestTerm, state.term) }
-        for entry in write.entries { entries[entry.digest] = entry }
+        for entry in write.entries {
+            entries[entry.digest] = entry
+            members.written(entry)
+        }
         if let reset = write.reset {
             guard reset.index <= LogIndex(committed.count), committed[Int(reset.index) - 1] == reset.digest else {
                 throw Violation("a log is reset to entry \(reset.index), which is not the committed one")
@@ -183,13 +191,16 @@ struct ClusterChecker {
                 continue
             }
             precondition(index == LogIndex(committed.count) + 1, "commit indexes are checked in order")
-            let holders = disks.count { $0.truth.holds(digest, at: index) }
-            guard holders >= replica.configuration.majority else {
-                throw Violation("node \(replica.id) commits entry \(index), which is on the disks of \(holders) nodes alone")
+            let holders = disks.indices.filter { disks[$0].truth.holds(digest, at: index) }.map { disks[$0].id }
+            guard MembersCheck.isQuorum(of: replica.configuration, holders.contains) else {
+                throw Violation("node \(replica.id) commits entry \(index), which is on the disks of \(holders) alone")
             }
             committed.append(digest)
             guard let entry = entries[digest] else { throw Violation("entry \(index) was committed and never written") }
             try reference.apply(entry, &coverage)
+            guard let configuration = entry.configuration else { continue }
+            try members.commit(configuration)
+            if configuration.phase == .joint { coverage.add(.jointConfigurations) }
         }
         // Comparing whole boards is slow, so look at every 32nd entry only; `checkEnd` compares all nodes.
         let index = engine.state.index

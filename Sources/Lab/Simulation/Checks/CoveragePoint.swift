@@ -126,6 +126,9 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case backupsTaken = "backups_taken"
     case downgrades
     case formatsRaised = "formats_raised"
+    case learnersJoined = "learners_joined"
+    case jointConfigurations = "joint_configurations"
+    case nodesRemoved = "nodes_removed"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

@@ -20,10 +20,10 @@ extension SimulatedCluster {
             case .post(let job), .consume(_, _, let job?): checker.record.posts(job.id)
             default: break
             }
-            if isRead(clients[client].goal) { clients[client].node.number = Int(random.below(UInt64(nodes.count))) }
+            if isRead(clients[client].goal) { clients[client].node.number = anyServer() }
             ask(client)
         } else if time - clients[client].copies.sentAt > Self.requestTimeout {
-            clients[client].node.number = Int(random.below(UInt64(nodes.count)))
+            clients[client].node.number = anyServer()
             if clients[client].changeSession() { report.coverage.add(.sessionsChanged) }
             ask(client)
         }
@@ -43,7 +43,7 @@ extension SimulatedCluster {
         greet(client)
         guard clients[client].copies.addressed.allows(clients[client].node.term) else {
             // This node leads an earlier term than one that already has a copy.
-            clients[client].node.number = Int(random.below(UInt64(nodes.count)))
+            clients[client].node.number = anyServer()
             return askAgainSoon(client)
         }
         clients[client].copies.number += 1
@@ -52,7 +52,7 @@ extension SimulatedCluster {
         if phase == .faulty, random.below(1000) < plan.requestRepeat {
             // The client has given up the connection of this copy, so it says of the next one that it repeats the request.
             report.coverage.add(.requestsRepeated)
-            let node = random.below(2) == 0 ? clients[client].node.number : Int(random.below(UInt64(nodes.count)))
+            let node = random.below(2) == 0 ? clients[client].node.number : anyServer()
             sendCopy(of: client, to: node, at: time + 1 + random.below(2_000_000), on: UInt64(client) + Self.lateConnections)
         }
         sendCopy(of: client, to: clients[client].node.number, at: arrival, on: UInt64(client))
@@ -127,7 +127,7 @@ extension SimulatedCluster {
         case .elsewhere(let elsewhere):
             clients[client].takeBack(isShed: false)
             clients[client].node.number =
-                elsewhere.addresses.first.flatMap { Int($0) }.map { $0 - 1 } ?? Int(random.below(UInt64(nodes.count)))
+                elsewhere.addresses.first.flatMap { Int($0) }.map { $0 - 1 } ?? anyServer()
             askAgainSoon(client)
         case .otherTerm(let term):
             report.coverage.add(.otherTerms)
@@ -136,7 +136,7 @@ extension SimulatedCluster {
             askAgainSoon(client)
         case .failed(let error) where error.code == .unavailable || error.code == .overloaded:
             if error.outcome == .notApplied { clients[client].takeBack(isShed: error.code == .overloaded) }
-            clients[client].node.number = Int(random.below(UInt64(nodes.count)))
+            clients[client].node.number = anyServer()
             askAgainSoon(client)
         case .failed(let error):
             finish(client, .refused(code: error.code.rawValue, owner: error.owner))

@@ -92,13 +92,21 @@ extension SimulatedCluster {
 
     // MARK: Corruption
 
+    /// Whether the damaged disks would still be a minority with this one, or at most `least`.
+    func mayDamage(_ node: Int, ofAtLeast least: Int = 0) -> Bool {
+        guard plan.memberChangeEvery > 0 else { return nodes.count(where: \.isDamaged) < max(least, (nodes.count - 1) / 2) }
+        // One disk is a minority of any voters that the node may yet be among, unless it is the only one.
+        return faults.mayChangeMembers && !nodes.contains { $0.isDamaged && $0.folder.hasBegun && !isRemoved($0.id) }
+            && !mayBeOnlyVoter(nodes[node].id)
+    }
+
     /// Corrupts acknowledged bytes on one disk, where the log must tell corruption from a torn tail.
     ///
     /// At most a minority of the disks is corrupt at any time. A cluster of one node may lose its only copy.
     mutating func corrupt(_ node: Int) {
         let (kind, offset) = (random.below(4), random.next())
         guard nodes[node].isRunning, !nodes[node].isDamaged else { return }
-        guard nodes.count(where: \.isDamaged) < max(1, (nodes.count - 1) / 2) else { return }
+        guard mayDamage(node, ofAtLeast: 1) else { return }
         var files = nodes[node].log!.covered.filter { !$0.bytes.isEmpty }
         // Choose the superblock and snapshots deliberately: among many segments they would hardly ever be hit.
         let superblock = random.below(6) == 0
@@ -150,7 +158,7 @@ extension SimulatedCluster {
     /// Kills the node and deletes its data folder. At the next start the operator may or may not say so.
     mutating func empty(_ node: Int) throws {
         guard nodes.count > 1, nodes[node].isRunning, !nodes[node].isDamaged else { return }
-        guard nodes.count(where: \.isDamaged) < (nodes.count - 1) / 2 else { return }
+        guard mayDamage(node) else { return }
         report.coverage.add(.emptiedFolders)
         try loseProcess(node, withPower: false)
         nodes[node].disk.empty()

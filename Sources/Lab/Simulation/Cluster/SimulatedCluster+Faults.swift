@@ -21,7 +21,7 @@ extension SimulatedCluster {
     mutating func take(_ fault: Fault) throws {
         guard phase == .faulty else { return }
         planFault(fault)
-        let node = Int(random.below(UInt64(nodes.count)))
+        let node = inService[Int(random.below(UInt64(inService.count)))]
         guard faults.add(ScheduledFault(fault: fault, time: time, node: nodes[node].id)) else { return }
         switch fault {
         case .powerLoss:
@@ -62,6 +62,7 @@ extension SimulatedCluster {
         case .clientDeath: killClient()
         case .transferRequest: try requestTransfer(to: node)
         case .upgrade: try upgrade(node)
+        case .memberChange: try changeMembers(node)
         case .clockJump:
             report.coverage.add(.clockJumps)
             nodes[node].clock.skew += Int64(random.below(10_000)) - 5000

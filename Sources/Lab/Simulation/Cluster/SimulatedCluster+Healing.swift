@@ -3,6 +3,7 @@ import BoardState
 import DiskSimulation
 import NodeEngine
 import NodeStorage
+import WireFormat
 
 extension SimulatedCluster {
     /// How soon after the last fault there must be a leader whose first entry is committed, in milliseconds.
@@ -29,6 +30,7 @@ extension SimulatedCluster {
             dropLateFrames(to: node)
             nodes[node].endFaults()
             if plan.upgradeEvery > 0 { try install(.newest, at: node) }
+            if plan.memberChangeEvery > 0 { try returnToService(node) }
             hurrySync(node)
             if !nodes[node].isUp { try start(node) }
         }
@@ -38,6 +40,7 @@ extension SimulatedCluster {
         while leader == nil, time < healedAt + extraTime + Self.leaderTime { try advance(until: time + 10_000) }
         guard leader != nil else { throw Violation("no leader in time after all faults ended:\n\(description)") }
         report.leaderAfter = (time - healedAt) / 1000
+        if plan.memberChangeEvery > 0 { try finishChanges(until: healedAt + extraTime + Self.healingTime) }
         while !isAgreed, time < healedAt + extraTime + Self.healingTime { try advance(until: time + 50_000) }
         guard isAgreed else { throw Violation("no agreement in time after all faults ended:\n\(description)") }
         report.healedAfter = (time - healedAt) / 1000
@@ -54,7 +57,7 @@ extension SimulatedCluster {
             try settle()
         } while openJobs > 0
         try checkSharedCorruption()
-        try checker.checkEnd(nodes.map { $0.engine! }, posted: checker.record.postedJobs)
+        try checker.checkEnd(inService.map { nodes[$0].engine! }, posted: checker.record.postedJobs)
         try checkHistory()
     }
 
@@ -110,26 +113,27 @@ extension SimulatedCluster {
     /// Whether there is a leader and every node has applied the whole log.
     private var isAgreed: Bool {
         guard let leader else { return false }
-        return nodes.allSatisfy { $0.engine?.state.index == leader.log.lastIndex }
+        return inService.allSatisfy { nodes[$0].engine?.state.index == leader.log.lastIndex }
     }
 
     /// The leader of the newest term, if its first entry is committed.
-    private var leader: Replica? {
+    var leader: Replica? {
         let leaders = nodes.compactMap { $0.engine?.replica }.filter { $0.isLeader && $0.isTermStartCommitted }
         return leaders.max { $0.term < $1.term }
     }
 
     /// Each node's role and log, one per line.
-    private var description: String {
+    var description: String {
         nodes.map { node in
             guard let engine = node.engine else {
-                return "node \(node.id) does not run: \(node.repair?.state.reason ?? "down")"
+                let repair = node.repair.map { "\($0.state.status.reason ?? ""), waiting for \($0.state.awaitedPeers)" }
+                return "node \(node.id) does not run: \(repair ?? "down")"
             }
             let replica = engine.replica
             let role = if replica.isLeader { "leads" } else { "follows \(replica.leader.map { "\($0)" } ?? "no node")" }
             return "node \(node.id) \(role) in term \(replica.term): last \(replica.log.lastIndex)/\(replica.log.lastTerm), "
                 + "durable \(replica.durableIndex), commit \(replica.commit), applied \(engine.state.index), "
-                + "headroom \(replica.headroom.description)"
+                + "headroom \(replica.headroom.description), \(replica.configuration.phase) with \(replica.configuration.members)"
         }.joined(separator: "\n")
     }
 

@@ -27,7 +27,9 @@ extension SimulatedCluster {
         }
         guard wasLeader, engine.replica.isLeader, engine.replica.term == term else { return }
         for case .peer(let frame, _) in inputs {
-            guard case .heartbeatReply(let reply) = frame.message, reply.term == term else { continue }
+            guard case .heartbeatReply(let reply) = frame.message, reply.term == term,
+                engine.replica.configuration.isVoter(frame.from)
+            else { continue }
             let limit = nodes[Int(frame.from.rawValue) - 1].installed.memoryBytes
             guard (engine.replica.clusterMemory ?? .max) <= limit else {
                 throw Violation("the leader ignores the memory limit of node \(frame.from), which is \(limit)")

@@ -9,12 +9,13 @@ import WireFormat
 
 extension SimulatedCluster {
     mutating func start(_ node: Int) throws {
+        guard nodes[node].installed.isInService else { return }
         let crashes = phase == .faulty && random.below(1000) < plan.recoveryCrash
         keepCopy(of: node)
         if crashes { nodes[node].disk.callsUntilPowerLoss = 1 + Int(random.below(60)) }
         do {
             let cut = try nodes[node].start(
-                voters: setup.voters, settings: setup.settings, options: logOptions, time: time, seed: random.next())
+                settings: setup.settings, options: logOptions, time: time, seed: random.next())
             if cut { report.coverage.add(.tornTails) }
             guard nodes[node].isRunning else {
                 nodes[node].disk.callsUntilPowerLoss = nil
@@ -35,6 +36,7 @@ extension SimulatedCluster {
                 + "commit \(replica.commit)")
         note(0x51, UInt64(node), replica.log.lastIndex)
         try checker.checkTerm(of: replica)
+        try checker.members.check(replica)
         try checker.checkCommitted(nodes[node].engine!, from: 1, nodes, &report.coverage)
         // This snapshot became durable just before the process died, so it was never reported.
         if let found = replica.snapshot { try checker.tookSnapshot(found, at: nodes[node].id) }
@@ -44,6 +46,8 @@ extension SimulatedCluster {
             try step(node, [.journal(.oldest(journal.oldest))])
             nodes[node].faults.pausedUntil = pausedUntil
         }
+        // A node remembers the handshakes of its repair.
+        for other in nodes.indices where network.haveMet(node, other) { try exchangeFormats(node, other) }
         try checkFreeSpace(at: node)
     }
 
@@ -202,6 +206,8 @@ extension SimulatedCluster {
         case .notice(.installedSnapshot(let index)):
             report.coverage.add(.snapshotInstalls)
             trace.note(time, "node \(nodes[node].id) continues from the snapshot at \(index)")
+        case .notice(.members(let configuration)):
+            for peer in configuration.removed { network.part(node, Int(peer.rawValue) - 1) }
         case .notice(.memoryIsShort(true, _, _)): report.coverage.add(.memoryShort)
         case .notice(.snapshotRepaired): report.coverage.add(.snapshotsRepaired)
         case .notice:

@@ -38,6 +38,10 @@ extension SimulatedCluster {
         guard plan.oldCopyEvery > 0, nodes[node].folder.hasBegun, !nodes[node].isDamaged, !nodes[node].disk.isCorrupt else {
             return
         }
+        // The old copy of an only voter would lead without meeting any peer.
+        if plan.memberChangeEvery > 0, !faults.mayChangeMembers || !nodes[node].isRunning || mayBeOnlyVoter(nodes[node].id) {
+            return
+        }
         if nodes[node].folder.keptCopy == nil || random.below(3) == 0 { nodes[node].folder.keptCopy = nodes[node].disk.copy() }
     }
 
@@ -45,16 +49,17 @@ extension SimulatedCluster {
     ///
     /// Only if the folder has grown older since, and all peers have recorded that: otherwise they can't recognise the copy.
     mutating func putOldCopy(at node: Int) throws {
-        guard nodes[node].isRunning, !nodes[node].isDamaged, let copy = nodes[node].folder.keptCopy,
-            nodes.count(where: \.isDamaged) < (nodes.count - 1) / 2
-        else { return }
+        guard nodes[node].isRunning, !nodes[node].isDamaged, let copy = nodes[node].folder.keptCopy, mayDamage(node) else {
+            return
+        }
         let (id, newest) = (nodes[node].id, nodes[node].log!.history.newest)
         let copied = EventLog.history(on: copy)?.newest
-        guard copied != newest, nodes.allSatisfy({ $0.id == id || $0.openings?.met[id.rawValue] == newest }) else { return }
+        guard copied != newest, nodes.allSatisfy({ $0.id == id || $0.openings?.met[id.rawValue] == newest || isGone($0) })
+        else { return }
         report.coverage.add(copied?.number == newest?.number ? .runningCopies : .oldCopies)
         try loseProcess(node, withPower: false)
         nodes[node].disk.replace(with: copy)
-        nodes[node].folder.replaceByOldCopy(knownBetterBy: setup.voters)
+        nodes[node].folder.replaceByOldCopy(knownBetterBy: inService.map { nodes[$0].id })
         loseNotes(of: node)
         trace.note(time, "the folder of node \(id) is replaced by an old copy")
         note(0x59, UInt64(node), time)
@@ -79,6 +84,7 @@ extension SimulatedCluster {
         network.endGreeting(node, other)
         let isCut = network.cutLinks.contains(link(node, other)) || network.cutLinks.contains(link(other, node))
         guard !isCut, let first = nodes[node].openings, let second = nodes[other].openings else { return }
+        if plan.memberChangeEvery > 0, try !agreeOnCluster(node, other) { return }
         let (firstID, secondID) = (nodes[node].id, nodes[other].id)
         switch Meeting(
             own: first.own, isMetAs: second.met[firstID.rawValue], other: second.own, met: first.met[secondID.rawValue])

@@ -15,6 +15,7 @@ extension SimulatedCluster {
             throw Violation("node \(nodes[node].id) lost nothing but starts a repair: \(nodes[node].repair!.state.reason)")
         }
         nodes[node].folder.isInRepair = true
+        faults.unheardMembers[node] = checker.members.committed.members.filter { $0 != nodes[node].id }
         report.coverage.add(nodes[node].repair!.state.isUnexplained ? .emptyLogs : .repairs)
         trace.note(time, "node \(nodes[node].id) starts a repair: \(nodes[node].repair!.state.reason)")
         note(0x57, UInt64(node), time)
@@ -30,6 +31,7 @@ extension SimulatedCluster {
     }
 
     mutating func repairHears(_ node: Int, _ transfer: Transfer, from peer: NodeID) throws {
+        if case .logEnd = transfer { faults.unheardMembers[node]?.removeAll { $0 == peer } }
         let now = nodes[node].moment(time).monotonic
         try advanceRepair(node) { try $0.receive(transfer, from: peer, now: now, send: $1) }
     }
@@ -39,7 +41,7 @@ extension SimulatedCluster {
         try advanceRepair(node) { try $0.combined(block, bytes, now: now, send: $1) }
     }
 
-    private mutating func advanceRepair(
+    mutating func advanceRepair(
         _ node: Int, _ work: (FolderRepair, (NodeID, Transfer) -> Void) throws -> Void
     ) throws {
         guard let repair = nodes[node].repair else { return }
@@ -56,7 +58,7 @@ extension SimulatedCluster {
             try checkCorruptCopy(in: transfer, repair.state.log.missing, of: node)
             send(transfer, from: node, to: Int(peer.rawValue) - 1)
         }
-        guard nodes[node].folder.hasBegun || !repair.state.log.isEndLost else {
+        guard nodes[node].folder.hasBegun || !repair.state.log.isEndLost || node >= setup.voters.count else {
             throw Violation("node \(nodes[node].id) has never taken part, and takes itself for a node that has lost its log")
         }
         guard repair.state.isDone else { return }
@@ -64,6 +66,10 @@ extension SimulatedCluster {
             report.coverage.add(.endsLearned)
             trace.note(time, "node \(nodes[node].id) learned from its peers that its log ends with entry \(end.index)")
             try adoptedEnd(end, repair, node)
+        } else if repair.state.hasJoined {
+            guard !nodes[node].folder.hasBegun else { throw Violation("node \(nodes[node].id) has lost its log and joins as new") }
+            report.coverage.add(.learnersJoined)
+            trace.note(time, "node \(nodes[node].id) joins as a learner")
         } else if repair.state.isBeginning {
             report.coverage.add(.beginnings)
             trace.note(time, "node \(nodes[node].id) learned that the cluster is new")
@@ -71,6 +77,7 @@ extension SimulatedCluster {
             // without any other node knowing.
             let kept = nodes[node].truth.newest(of: checker.committed)
             let vote = nodes[node].truth.hardState.vote
+            guard node < setup.voters.count else { throw Violation("node \(nodes[node].id) founds a second cluster") }
             guard kept == 0, vote == nil || vote == nodes[node].id else {
                 throw Violation("node \(nodes[node].id) starts as a new node, but had entry \(kept) or had voted")
             }
@@ -88,6 +95,9 @@ extension SimulatedCluster {
         let kept = nodes[node].truth.newest(of: checker.committed)
         guard end.index >= kept else {
             throw Violation("node \(nodes[node].id) adopts entry \(end.index) as its last, but had committed entry \(kept)")
+        }
+        if let unheard = faults.unheardMembers[node]?.first(where: { !isRemoved($0) }) {
+            throw Violation("node \(nodes[node].id) adopts a log end without having heard node \(unheard), a member")
         }
         nodes[node].truth.adoptedEnd(keeping: kept, isVoteLost: repair.state.isVoteLost)
     }

@@ -9,7 +9,7 @@ extension SimulatedCluster {
         let now = nodes[node].moment(time).monotonic
         // After a jump, the other nodes don't know the clock's new value yet.
         let isChecked = plan.clockJumpEvery == 0 && clocksAreKnown && engine.replica.isLeader
-        let limit = latestAgreedClock + (plan.clockDrift == 0 ? 50 : 2000)
+        let limit = latestClock(for: engine.replica) + (plan.clockDrift == 0 ? 50 : 2000)
         for effect in effects {
             guard case .persist(let write) = effect else { continue }
             if write.reset != nil { nodes[node].clock.lastStored = now }
@@ -31,6 +31,14 @@ extension SimulatedCluster {
     private var clocksAreKnown: Bool {
         guard plan.clocksAhead > 0 else { return true }
         return plan.replayEvery == 0 && faults.correctedAt.map { time > $0 + 10_000_000 } ?? false
+    }
+
+    /// With changes of members, only voters' clocks may count.
+    private func latestClock(for replica: Replica) -> UInt64 {
+        guard plan.memberChangeEvery > 0 else { return latestAgreedClock }
+        let logged = replica.members.logged
+        let voters = nodes.indices.filter { logged.latest.isVoter(nodes[$0].id) || logged.committed.isVoter(nodes[$0].id) }
+        return voters.map { nodes[$0].moment(time).wall }.max() ?? 0
     }
 
     /// An upper bound for the lower median of the leader's clock and any set of other clocks.

@@ -13,7 +13,7 @@ import WireFormat
 extension SimulatedCluster {
     /// Restarts the node with the new or the old version, or asks every node to raise the format.
     mutating func upgrade(_ node: Int) throws {
-        switch random.below(8) {
+        switch plan.memberChangeEvery > 0 ? 7 : random.below(8) {
         case 0:
             // Only a folder that is known to allow it: nothing else models the old version's refusal.
             guard nodes[node].installed.newestFormat > .one, EventLog.format(on: nodes[node].disk.copy()) == .one else { return }
@@ -52,11 +52,11 @@ extension SimulatedCluster {
         }
     }
 
-    /// A leader may append a configuration entry only if it and all its peers have offered the format.
+    /// A leader may raise the format only if it and all its peers have offered the format.
     mutating func checkFormat(of write: LogWrite, by leader: Replica, at node: Int) throws {
-        guard leader.isLeader, write.entries.contains(where: { $0.kind == .configuration && $0.term == leader.term }) else {
-            return
-        }
+        guard leader.isLeader, leader.members.logged.committed.format == .one,
+            write.entries.contains(where: { $0.kind == .configuration && $0.term == leader.term })
+        else { return }
         report.coverage.add(.formatsRaised)
         for peer in nodes.indices
         where (peer == node ? nodes[node].installed.newestFormat : faults.offers[link(node, peer)]) != .newest {

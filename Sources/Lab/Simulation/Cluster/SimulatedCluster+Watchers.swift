@@ -40,7 +40,7 @@ extension SimulatedCluster {
     }
 
     private mutating func connect(_ watcher: Int) {
-        let node = Int(random.below(UInt64(nodes.count)))
+        let node = anyServer()
         // Where there is a journal, a watch can begin again with the first event.
         if phase == .faulty, nodes[node].journal.isKept, nodes[node].journal.random.below(3) == 0 { watchers[watcher].next = 1 }
         let connection = watchers.connect(watcher, to: node, at: time)

@@ -53,18 +53,15 @@ package struct SimulatedCluster {
         var drawn = FaultPlan(drawnFrom: &random)
         // By the seed itself, so that all other runs stay as they are.
         if seed % 10 == 9 { drawn.upgradeEvery = 50 + seed / 10 % 8 * 50 }
+        if FaultPlan.changesMembers(seed: seed) { drawn.addMemberChanges(variant: seed / 20) }
         plan = given ?? drawn
         setup = ClusterSetup(nodes: count, seed: seed, smallBudgets: plan.smallBudgets, &random)
         hostile = HostileClients(seed: plan.hostility ^ seed)
         nodes = []
         for voter in setup.voters {
-            var node = SimulatedNode(id: voter, seed: seed)
-            let (skew, drift) = (plan.clockSkew, plan.clockDrift)
-            if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
-            if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }
-            node.clock.skew += Int64(plan.clocksAhead)
+            var node = Self.node(voter, file: setup.voters, seed: seed, plan, &random)
             // Some of these clusters are new, and start at the newest format.
-            if plan.upgradeEvery > 0, random.below(4) > 0 { node.installed.newestFormat = .newest }
+            if plan.upgradeEvery > 0, random.below(4) > 0 || plan.memberChangeEvery > 0 { node.installed.newestFormat = .newest }
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }
@@ -77,7 +74,7 @@ package struct SimulatedCluster {
             if bulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
             if keys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
         }
-        checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count)
+        checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count, founders: setup.voters)
         report = SimulationReport(seed: seed)
         self.random = random
         drawMemoryLimits()
@@ -90,6 +87,16 @@ package struct SimulatedCluster {
         if plan.lateStarts > 0 { report.coverage.add(.lateStarts) }
         if plan.smallBudgets > 0 { report.coverage.add(.smallBudgets) }
         if plan.syncTime > Self.slow { report.coverage.add(.slowDisks) }
+    }
+
+    static func node(_ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ random: inout SplitMix64) -> SimulatedNode {
+        var node = SimulatedNode(id: id, seed: seed)
+        let (skew, drift) = (plan.clockSkew, plan.clockDrift)
+        if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
+        if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }
+        node.clock.skew += Int64(plan.clocksAhead)
+        node.installed.file = file
+        return node
     }
 
     /// Delays above this count as slow, in microseconds.
@@ -120,7 +127,7 @@ package struct SimulatedCluster {
         case .steps(let steps): while report.steps < steps { try advance(until: time) }
         }
         try heal()
-        report.committedEntries = nodes[0].engine!.replica.commit
+        report.committedEntries = nodes[inService[0]].engine!.replica.commit
         report.posted = checker.record.postedJobs.count
         for node in nodes { report.coverage.add(.segmentRolls, max(0, node.segments - 1)) }
         return report
@@ -143,7 +150,9 @@ package struct SimulatedCluster {
             queue.plan(.tick(node: node), at: time + 10_000)
             try step(node, [.tick])
             // Each node connects to all others, as real nodes do.
-            for other in nodes.indices where other != node && nodes[node].isUp { _ = haveMet(node, other) }
+            for other in nodes.indices where other != node && nodes[node].isUp && nodes[other].installed.isInService {
+                _ = haveMet(node, other)
+            }
             try lookAtStreams(to: node)
             if nodes[node].lacksSpace { try checkFreeSpace(at: node) }
         case .deferredTurn(let node):

@@ -13,6 +13,10 @@ struct SimulatedNode {
         var memoryBytes: UInt64 = 0
         /// The newest format of the program's version.
         var newestFormat = DataFormat.one
+        /// The nodes in its cluster file.
+        var file: [NodeID] = []
+        /// False while the machine is dead, and once the node has learned that it was removed.
+        var isInService = true
     }
 
     let id: NodeID
@@ -54,14 +58,19 @@ struct SimulatedNode {
         journal = SimulatedJournal(seed: seed, node: id.rawValue)
     }
 
+    /// The client addresses in its cluster file.
+    var addresses: [NodeID: String] { Dictionary(uniqueKeysWithValues: installed.file.map { ($0, "\($0)") }) }
+
     func moment(_ time: UInt64) -> Moment { clock.moment(time) }
 
     /// Starts the process on its disk. Returns true if recovery cut off a torn tail.
     mutating func start(
-        voters: [NodeID], settings given: EngineSettings, options: EventLogOptions, time: UInt64, seed: UInt64
+        settings given: EngineSettings, options: EventLogOptions, time: UInt64, seed: UInt64
     ) throws -> Bool {
         precondition(!isUp, "node \(id) runs already")
         var settings = given
+        let voters = installed.file
+        settings.clientAddresses = addresses
         settings.replica.memoryBytes = installed.memoryBytes
         // The old version refuses a raised folder, so the operator installs the new one again.
         let format = EventLog.format(on: disk.copy())
@@ -103,7 +112,9 @@ struct SimulatedNode {
     private func expectRefusal(
         ofWrongFileFor voters: [NodeID], _ settings: EngineSettings, _ options: EventLogOptions, _ time: UInt64, _ seed: UInt64
     ) throws {
-        guard seed % 8 == 1, EventLog.membership(on: disk) != nil else { return }
+        guard seed % 8 == 1, case let origin = EventLog.origin(on: disk), origin.format == .one,
+            Configuration.allows(voters: origin.membership?.ids.count ?? 0)
+        else { return }
         let wrong = voters.count == 1 ? [id, NodeID(8), NodeID(9)] : [id]
         let before = disk.contents("superblock")
         do {

@@ -23,6 +23,7 @@ enum Fault: String, CaseIterable {
     case oldCopy = "old copy"
     case transferRequest = "transfer request"
     case upgrade
+    case memberChange = "change of members"
 
     var strikesNode: Bool {
         switch self {
@@ -30,7 +31,7 @@ enum Fault: String, CaseIterable {
             .clockJump, .upgrade:
             true
         case .blackout, .cut, .datagramCut, .streamCut, .deadStream, .replay, .clientDeath, .sharedCorruption,
-            .transferRequest:
+            .transferRequest, .memberChange:
             false
         }
     }
@@ -58,6 +59,7 @@ enum Fault: String, CaseIterable {
         case .clockJump: plan.clockJumpEvery
         case .transferRequest: plan.transferEvery
         case .upgrade: plan.upgradeEvery
+        case .memberChange: plan.memberChangeEvery
         }
     }
 }

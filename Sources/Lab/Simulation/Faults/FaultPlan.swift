@@ -65,6 +65,8 @@ package struct FaultPlan: Sendable, Equatable {
     package var transferEvery: UInt64 = 0
     /// An operator upgrades a node, downgrades one, or finalizes the upgrade. Without this, all nodes know only format 1.
     package var upgradeEvery: UInt64 = 0
+    /// An operator takes a step towards other members. Needs `upgradeEvery`.
+    package var memberChangeEvery: UInt64 = 0
 
     /// The time between actions of hostile clients, which ask for much and read nothing, in milliseconds.
     package var hostility: UInt64 = 0
@@ -128,6 +130,18 @@ package struct FaultPlan: Sendable, Equatable {
         if own.below(5) == 0 { transferEvery = 100 + own.below(1500) }
     }
 
+    /// Whether the run of this seed has changes of members.
+    package static func changesMembers(seed: UInt64) -> Bool { seed % 20 == 19 }
+
+    /// Adds changes of members. `variant`: any number.
+    package mutating func addMemberChanges(variant: UInt64) {
+        (upgradeEvery, memberChangeEvery) = (200, 30 + variant % 5 * 30)
+        // These need all nodes to exist from the start, and to stay.
+        (sharedCorruptionEvery, clocksAhead) = (0, 0)
+        // A learner whose clock is far off never becomes a voter.
+        if variant % 4 > 0 { clockSkew = min(clockSkew, 400) }
+    }
+
     /// All faults with their names, so that `Shrinking` can leave out one after another.
     package static var faults: [(name: String, path: WritableKeyPath<FaultPlan, UInt64>)] {
         [
@@ -149,7 +163,7 @@ package struct FaultPlan: Sendable, Equatable {
             ("hostile clients", \.hostility), ("small budgets", \.smallBudgets),
             ("client deaths", \.deathEvery), ("clock jumps", \.clockJumpEvery), ("clock skew", \.clockSkew),
             ("clock drift", \.clockDrift), ("clocks ahead", \.clocksAhead), ("transfer requests", \.transferEvery),
-            ("upgrades", \.upgradeEvery),
+            ("changes of members", \.memberChangeEvery), ("upgrades", \.upgradeEvery),
         ]
     }
 

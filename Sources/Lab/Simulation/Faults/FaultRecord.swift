@@ -12,6 +12,10 @@ struct FaultRecord {
     var correctedAt: UInt64?
     /// In runs with upgrades: the newest format that a node was offered by a peer in their last handshake, by link.
     var offers: [Int: DataFormat] = [:]
+    /// The operator has seen that every founder's folder has format 2.
+    var mayChangeMembers = false
+    /// For each node in repair: the members when it began that have not yet told it where their logs end.
+    var unheardMembers: [Int: [NodeID]] = [:]
 
     /// Adds a fault to the schedule. Returns false if it is to be left out.
     mutating func add(_ fault: ScheduledFault) -> Bool {

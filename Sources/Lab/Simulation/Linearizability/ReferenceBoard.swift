@@ -39,7 +39,7 @@ struct ReferenceBoard {
         let calls: [SessionCommand]
         do {
             calls = try AppliedState.commands(in: entry, blockDecoder: Self.blockDecoder)
-            if let format = try AppliedState.format(in: entry, blockDecoder: Self.blockDecoder) { state.raise(to: format) }
+            if let configuration = try AppliedState.configuration(in: entry) { state.configure(configuration) }
         } catch {
             throw Violation("committed entry \(entry.index) can't be applied: \(error)")
         }

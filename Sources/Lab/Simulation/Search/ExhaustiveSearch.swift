@@ -1,6 +1,6 @@
 import Consensus
 
-/// Visits every state that three real replicas can reach within some bounds, breadth first, and checks the invariants in each.
+/// Visits every state that three or four real replicas can reach within some bounds, breadth first, and checks the invariants in each.
 ///
 /// A state of the whole cluster is called a world. Worlds are compared by a 128-bit hash of everything that their future depends
 /// on (see `SearchWorld.fingerprint`). To save memory the search keeps only that hash and the last move for each visited world,
@@ -104,6 +104,7 @@ package struct ExhaustiveSearch {
         if leaders > 1 { report.twiceLed += 1 }
         report.longestCommitted = max(report.longestCommitted, world.record.committed.count)
         if world.client.isRefused { report.refused += 1 }
+        if world.record.configuration.map({ $0.phase == .stable }) == true { report.changed += 1 }
         report.truncations += world.coverage.truncations
         report.confirmedReads += world.coverage.confirmedReads
         report.lossyCrashes += world.coverage.lossyCrashes

@@ -8,6 +8,11 @@ extension SearchBounds {
 
     /// Useful bounds by name; each search completes in a minute or less.
     package static let named: [String: SearchBounds] = [
+        "change-loss": make { ($0.start, $0.losses, $0.terms, $0.timeouts) = (.anyStep, 1, 6, 2) },
+        "grow": make { ($0.start, $0.crashes, $0.proposals, $0.terms, $0.timeouts) = (.grow, 1, 1, 4, 2) },
+        "shrink": make { ($0.start, $0.crashes, $0.proposals, $0.terms, $0.timeouts) = (.shrink, 1, 1, 4, 2) },
+        "replace": make { ($0.start, $0.crashes, $0.proposals, $0.reads, $0.terms, $0.timeouts) = (.replace, 1, 1, 1, 4, 2) },
+        "rival-changes": make { ($0.start, $0.terms, $0.timeouts) = (.rivalChanges, 6, 3) },
         "election": make { ($0.terms, $0.timeouts, $0.messages) = (2, 2, 2) },
         "figure-8": make {
             ($0.start, $0.terms, $0.timeouts, $0.messages, $0.appendsAreSingle) = (.figure8, 4, 2, 2, true)

@@ -12,8 +12,22 @@ package struct SearchBounds: Sendable, Equatable {
         case figure8
         /// A former leader has the longest log, but the others have committed an entry of a later term.
         case staleLog
+        /// The first node is the only voter, and two learners are ready.
+        case grow
+        /// The leader has committed the wish that the second node be the only voter.
+        case shrink
+        /// A fourth node is to replace the leader, which alone has the joint configuration.
+        case replace
+        /// The same, and the second node has since been elected without that entry. An operator may cancel the change.
+        case rivalChanges
+        /// A fourth node replaces the leader. The first move chooses which entry of the change is on its way to the others.
+        case anyStep
+
+        var nodes: Int { [.replace, .rivalChanges, .anyStep].contains(self) ? 4 : 3 }
+        var changesMembers: Bool { [.grow, .shrink].contains(self) || nodes > 3 }
     }
 
+    /// Starts that change the members are searched in larger moves; see `SearchWorld+Coarse.swift`.
     package var start = Start.empty
     /// The search leaves out worlds in which a node reaches a higher term.
     package var terms: UInt64 = 2
@@ -94,6 +108,8 @@ package struct SearchReport: Sendable, Equatable {
     package var lossyCrashes = 0
     /// Nodes that rejoined after losing data.
     package var returns = 0
+    /// Worlds in which the change of members is complete.
+    package var changed = 0
     /// Worlds in which the client was told that its payload has no effect.
     package var refused = 0
 }

@@ -27,6 +27,14 @@ enum SearchMove: Equatable, Sendable {
     case forget(UInt8, keeping: UInt8)
     /// The first node is being repaired, and the second one reports its log end to it.
     case hear(UInt8, from: UInt8)
+    /// Two nodes exchange messages until neither has any for the other.
+    case talk(UInt8, UInt8)
+    /// The leader takes the next step of a change of members.
+    case change(UInt8)
+    /// An operator cancels the change at this leader.
+    case cancel(UInt8)
+    /// The change proceeds without faults until this entry of it, from 1 to 4, is in flight.
+    case begin(entry: UInt8)
     /// A repaired node rejoins.
     case comeBack(UInt8)
 }

@@ -22,7 +22,9 @@ struct SearchRecord: Sendable {
     /// The leader of each term, as its offset plus one; 0 for none.
     private var leaders: [UInt8] = Array(repeating: 0, count: Int(highestTerm) + 1)
     /// Votes by voter and term, in the same form.
-    private var votes: [UInt8] = Array(repeating: 0, count: 3 * (Int(highestTerm) + 1))
+    private var votes: [UInt8] = Array(repeating: 0, count: SearchWorld.mostNodes * (Int(highestTerm) + 1))
+    /// The last committed one.
+    private(set) var configuration: Configuration?
     private(set) var reads: [OpenRead] = []
     private var readsAsked: UInt64 = 0
 
@@ -45,19 +47,15 @@ struct SearchRecord: Sendable {
         votes[offset] = UInt8(candidate + 1)
     }
 
-    /// The number of votes that a candidate got from other nodes.
-    func votes(for candidate: Int, term: Term) -> Int {
-        (0..<3).count { voter in
-            voter != candidate && votes[voter * (Int(Self.highestTerm) + 1) + Int(term)] == UInt8(candidate + 1)
-        }
+    func hasVoted(_ voter: Int, for candidate: Int, term: Term) -> Bool {
+        votes[voter * (Int(Self.highestTerm) + 1) + Int(term)] == UInt8(candidate + 1)
     }
 
-    /// Records that a node considers its log committed through `index`.
+    /// Records that a node considers its log committed through its commit index.
     ///
-    /// A newly committed entry must be on the disks of a majority; `disks` is nil if that is not to be checked.
-    mutating func commit(_ log: ReplicaLog, through index: LogIndex, term: Term, node: Int, disks: [SearchDisk]?)
-        throws(Violation)
-    {
+    /// A newly committed entry must be on the disks of a quorum; `disks` is nil if that is not to be checked.
+    mutating func commit(by replica: Replica, node: Int, disks: [SearchDisk]?) throws(Violation) {
+        let (log, index, term) = (replica.log, replica.commit, replica.term)
         guard index > 0 else { return }
         for offset in 1...index {
             let digest = log.digest(at: offset)!
@@ -67,10 +65,15 @@ struct SearchRecord: Sendable {
                 }
                 continue
             }
-            if let disks, disks.count(where: { $0.hasHeld(digest, at: offset) }) < 2 {
+            if let disks,
+                !MembersCheck.isQuorum(of: replica.configuration, { disks[Int($0.rawValue) - 1].hasHeld(digest, at: offset) })
+            {
                 throw Violation("node \(node + 1) commits entry \(offset), which a majority does not have on disk")
             }
             committed.append(Committed(digest: digest, term: term))
+            guard let next = log.entry(at: offset)?.configuration else { continue }
+            if let configuration { try MembersCheck.check(next, follows: configuration) }
+            configuration = next
         }
     }
 
@@ -104,7 +107,7 @@ struct SearchRecord: Sendable {
         hash.add(committed.last?.digest.low)
         for entry in committed { hash.add(entry.term) }
         for leader in leaders { hash.add(leader == 0 ? nil : names.nodeLabels[Int(leader) - 1]) }
-        for voter in 0..<3 {
+        for voter in names.nodeLabels.indices {
             var own = CanonicalHash()
             own.add(names.nodeLabels[voter])
             for term in 1...Int(Self.highestTerm) {

@@ -6,10 +6,12 @@ extension SearchWorld {
     /// To be independent of names, it is the smallest hash over all ways to name the nodes. Only namings that sort the nodes by
     /// their own states are tried, which usually leaves one.
     func fingerprint() -> CanonicalHash {
-        let kinds = (0..<Self.size).map { kind(of: $0) }
+        // Configurations name the nodes.
+        guard !bounds.start.changesMembers else { return encoded(under: names(Array(0..<UInt64(size)))) }
+        let kinds = (0..<size).map { kind(of: $0) }
         var smallest: CanonicalHash?
         for order in Self.orders where kinds[order[0]] <= kinds[order[1]] && kinds[order[1]] <= kinds[order[2]] {
-            var nodeLabels = [UInt64](repeating: 0, count: Self.size)
+            var nodeLabels = [UInt64](repeating: 0, count: size)
             for (name, node) in order.enumerated() { nodeLabels[node] = UInt64(name) }
             let hash = encoded(under: names(nodeLabels))
             smallest = smallest.map { min($0, hash) } ?? hash
@@ -21,7 +23,7 @@ extension SearchWorld {
 
     private func kind(of node: Int) -> CanonicalHash {
         var hash = CanonicalHash()
-        let names = names(Array(repeating: 0, count: Self.size))
+        let names = names(Array(repeating: 0, count: size))
         replicas[node].encodeCanonically(names, into: &hash)
         disks[node].encode(names, into: &hash)
         encodeLoss(of: node, names, into: &hash)
@@ -45,7 +47,7 @@ extension SearchWorld {
 
     private func encoded(under names: CanonicalNames) -> CanonicalHash {
         var members = CanonicalHash()
-        for node in 0..<Self.size {
+        for node in 0..<size {
             var member = CanonicalHash()
             member.add(names.nodeLabels[node])
             replicas[node].encodeCanonically(names, into: &member)

@@ -7,7 +7,7 @@ extension SearchWorld {
     func ledTerm(of node: Int) -> Term { replicas[node].isLeader ? replicas[node].term : 0 }
 
     func addCopyMoves(to moves: inout [SearchMove]) {
-        for node in 0..<Self.size where losses[node] == nil && client.sent < bounds.copies {
+        for node in 0..<size where losses[node] == nil && client.sent < bounds.copies {
             let term = ledTerm(of: node)
             if term > 0 || bounds.asksFollowers, client.maySend(to: term, checked: !bounds.turnsBack) {
                 moves.append(.sendCopy(UInt8(node)))

@@ -6,8 +6,12 @@ extension SearchWorld {
         if client.isRefused, record.committed.contains(where: { SearchClient.isPayload($0.digest) }) {
             throw Violation("the payload is committed, and its client was told that it has no effect")
         }
-        for node in 0..<Self.size {
+        for node in 0..<size {
             for other in 0..<node { try Self.checkMatching(replicas[node].log, replicas[other].log, node, other) }
+            if bounds.start.changesMembers {
+                let last = disks[node].readable(from: 1).reversed().lazy.compactMap(\.configuration).first
+                try MembersCheck.check(replicas[node], has: last ?? founders)
+            }
             if replicas[node].isLeader { try checkCompleteness(of: replicas[node]) }
         }
     }
@@ -37,8 +41,11 @@ extension SearchWorld {
         let term = replicas[node].term
         try record.lead(node, term: term)
         guard isNew, bounds.checksPromises else { return }
-        let own = disks[node].hardState == HardState(term: term, vote: replicas[node].id) ? 1 : 0
-        guard own + record.votes(for: node, term: term) >= 2 else {
+        let own = disks[node].hardState == HardState(term: term, vote: replicas[node].id)
+        let isElected = MembersCheck.isQuorum(of: replicas[node].configuration) { voter in
+            voter == replicas[node].id ? own : record.hasVoted(Int(voter.rawValue) - 1, for: node, term: term)
+        }
+        guard isElected else {
             throw Violation("node \(node + 1) leads term \(term) without a majority of votes that are on disk")
         }
     }

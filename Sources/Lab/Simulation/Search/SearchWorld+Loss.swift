@@ -7,13 +7,13 @@ extension SearchWorld {
         disks[node].forget(keeping: kept)
         record.forgetReads(of: node)
         replicas[node] = started(node)
-        losses[node] = SearchLoss(of: node)
+        losses[node] = SearchLoss(of: node, among: size)
     }
 
     /// Peers report what their processes know, even if it is not durable yet.
     mutating func hear(_ node: Int, from peer: Int) {
-        losses[node]!.hear(peer, term: replicas[peer].term, last: replicas[peer].log.last)
-        guard let verdict = losses[node]!.verdict(ofAll: !bounds.learnsFromOne) else { return }
+        losses[node]!.hear(peer, replicas[peer])
+        guard let verdict = losses[node]!.verdict(founders: founders, ofAll: !bounds.learnsFromOne) else { return }
         guard let entries = blocks(through: verdict.last) else { return losses[node]!.askAgain() }
         // Skip terms from the reported ones on, since this disk lost its own term. A real node skips more terms than can ever
         // have been used. Here it is enough to skip as many as the node can have started elections in.

@@ -3,23 +3,26 @@ import Consensus
 extension SearchWorld {
     /// Every move that is possible now, in a fixed order.
     func moves() -> [SearchMove] {
+        guard !isCoarse else { return coarseMoves() }
         // If the network is full, one message must be lost first. Otherwise a loss needs no move: the message is just never
         // delivered.
         if flights.count > bounds.messages { return flights.indices.map { .lose(UInt8($0)) } }
         var moves: [SearchMove] = flights.indices.map { .deliver(UInt8($0)) }
         if spent.repeats < bounds.repeats { moves += flights.indices.map { .repeated(UInt8($0)) } }
-        for node in 0..<Self.size { addMoves(of: node, to: &moves) }
+        for node in 0..<size { addMoves(of: node, to: &moves) }
         if bounds.copies > 0 { addCopyMoves(to: &moves) }
         return moves
     }
 
-    private func addMoves(of node: Int, to moves: inout [SearchMove]) {
+    func addMoves(of node: Int, to moves: inout [SearchMove]) {
         let replica = replicas[node]
         let disk = disks[node]
         let offset = UInt8(node)
         if let loss = losses[node] { return addMoves(of: offset, aside: loss, to: &moves) }
         for writes in 0..<disk.waitedFor { moves.append(.complete(offset, writes: UInt8(writes + 1))) }
-        if spent.timeouts < bounds.timeouts { moves.append(.timeOut(offset)) }
+        if spent.timeouts < bounds.timeouts, !isCoarse || replica.isLeader || replica.members.mayStand {
+            moves.append(.timeOut(offset))
+        }
         if spent.beats < bounds.beats {
             if replica.isLeader {
                 moves.append(.beat(offset))
@@ -28,7 +31,7 @@ extension SearchWorld {
             }
         }
         if spent.cuts < bounds.cuts {
-            for peer in 0..<Self.size where peer != node && (replica.isLeader || replica.leader == replicas[peer].id) {
+            for peer in 0..<size where peer != node && (replica.isLeader || replica.leader == replicas[peer].id) {
                 moves.append(.cut(offset, UInt8(peer)))
             }
         }
@@ -39,7 +42,7 @@ extension SearchWorld {
         }
         // Only one node at a time: a cluster stops working, as it should, if a majority has lost data.
         if spent.losses < bounds.losses, losses.allSatisfy({ $0 == nil }) {
-            for kept in 0...disk.entries.count { moves.append(.forget(offset, keeping: UInt8(kept))) }
+            for kept in 0...(isCoarse ? 0 : disk.entries.count) { moves.append(.forget(offset, keeping: UInt8(kept))) }
         }
     }
 
@@ -70,6 +73,10 @@ extension SearchWorld {
         case .forget(let node, let kept):
             "node \(node + 1) dies, and its disk keeps \(kept) of \(disks[Int(node)].entries.count) entries and no vote"
         case .hear(let node, let peer): "node \(node + 1), which is being repaired, hears the log end of node \(peer + 1)"
+        case .talk(let node, let other): "nodes \(node + 1) and \(other + 1) exchange their messages"
+        case .change(let node): "node \(node + 1) continues the change of members"
+        case .cancel(let node): "node \(node + 1) cancels the change of members"
+        case .begin(let entry): "entry \(entry) of the change is in flight"
         case .comeBack(let node): "node \(node + 1) rejoins the cluster"
         }
     }

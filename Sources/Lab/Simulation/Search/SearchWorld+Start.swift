@@ -7,10 +7,17 @@ extension SearchWorld {
         honest.diskLies = false
         var world = SearchWorld(bounds: honest)
         switch bounds.start {
-        case .empty: break
+        case .empty, .anyStep: break
         case .led: try world.leadOne()
         case .figure8: try world.enterFigure8()
         case .staleLog: try world.leaveStaleLog()
+        case .grow: try world.prepareChange(to: [0, 1, 2])
+        case .shrink: try world.prepareChange(to: [1])
+        case .replace: try world.replaceLeader(until: 2)
+        case .rivalChanges:
+            try world.replaceLeader(until: 2)
+            world.flights = []
+            try world.elect(1, by: 2)
         }
         world.spent = Spent()
         world.bounds = bounds
@@ -24,6 +31,43 @@ extension SearchWorld {
             for _ in 0..<1000 where try !settle([0, 1, 2]) { break }
         }
         precondition(flights.isEmpty, "the nodes still exchange messages")
+    }
+
+    /// Node 1 leads, and appends the first entry of a change.
+    private mutating func askForChange(to nodes: [Int]) throws(Violation) {
+        try leadOne()
+        var current = founders
+        current.format = .two
+        let wanted = nodes.map(Self.id)
+        let learners = wanted.filter { !current.isVoter($0) }.map { Configuration.Learner(id: $0, nonce: 1) }
+        try step(0, .reconfigure(current.changing(to: wanted, learners: learners)))
+    }
+
+    /// Delivers everything, and lets all nodes answer a heartbeat.
+    private mutating func settleAll(beat: Bool) throws(Violation) {
+        if beat { try step(0, .read(record.ask(at: 0))) }
+        for _ in 0..<1000 where try !settle(Array(0..<size)) { break }
+    }
+
+    /// The first entry of the change is committed, and the leader knows that all learners are ready.
+    private mutating func prepareChange(to nodes: [Int]) throws(Violation) {
+        try askForChange(to: nodes)
+        for beat in [false, true] { try settleAll(beat: beat) }
+    }
+
+    /// Node 4 replaces node 1 without faults, until this entry of the change is on its leader's disk and in flight to the others.
+    mutating func replaceLeader(until entry: Int) throws(Violation) {
+        defer { spent = Spent() }
+        guard entry > 1 else { return try askForChange(to: [1, 2, 3]) }
+        try prepareChange(to: [1, 2, 3])
+        let phase = [Configuration.Phase.joint, .leaving, .stable][entry - 2]
+        for _ in 0..<10 {
+            guard let leader = replicas.firstIndex(where: \.isLeader) else { break }
+            try take(.change(UInt8(leader)))
+            guard replicas[leader].configuration.phase != phase else { return }
+            try settleAll(beat: false)
+        }
+        preconditionFailure("the change does not reach entry \(entry)")
     }
 
     /// Node 1 led term 1 and node 2 term 2, and each has one entry that is on no other disk. Node 1 now leads term 3, has learned

@@ -1,6 +1,6 @@
 import Consensus
 
-/// Three replicas, their disks and the messages between them. It is a value, since the search copies it at each branch.
+/// Three or four replicas, their disks and the messages between them. It is a value, since the search copies it at each branch.
 ///
 /// A crash and the restart are one move: to the others a process that is down looks like one that does nothing. Messages survive
 /// the end of their connection, so more orders are possible here than with real streams.
@@ -31,12 +31,12 @@ struct SearchWorld: Sendable {
         var returns = 0
     }
 
-    static let size = 3
+    static let mostNodes = 4
     var bounds: SearchBounds
     var replicas: [Replica] = []
     var disks: [SearchDisk]
     /// The repairs of nodes that have lost data.
-    var losses: [SearchLoss?] = Array(repeating: nil, count: size)
+    var losses: [SearchLoss?]
     var flights: [Flight] = []
     var client = SearchClient()
     var record = SearchRecord()
@@ -49,12 +49,17 @@ struct SearchWorld: Sendable {
     init(bounds: SearchBounds) {
         precondition(bounds.terms < SearchRecord.highestTerm, "at most \(SearchRecord.highestTerm - 1) terms are remembered")
         self.bounds = bounds
-        disks = Array(repeating: SearchDisk(), count: Self.size)
-        clocks = Array(repeating: 0, count: Self.size)
-        for node in 0..<Self.size { replicas.append(started(node)) }
+        let size = bounds.start.nodes
+        losses = Array(repeating: nil, count: size)
+        disks = Array(repeating: SearchDisk(), count: size)
+        clocks = Array(repeating: 0, count: size)
+        for node in 0..<size { replicas.append(started(node)) }
     }
 
-    static let voters = Configuration(voters: (1...UInt64(size)).map { NodeID($0) })
+    var size: Int { disks.count }
+    var founders: Configuration { Configuration(voters: (0..<(bounds.start == .grow ? 1 : 3)).map(Self.id)) }
+    static func id(_ node: Int) -> NodeID { NodeID(UInt64(node + 1)) }
+
     private static let block: [UInt8] = [0]
 
     private var settings: ReplicaSettings {
@@ -73,19 +78,21 @@ struct SearchWorld: Sendable {
     private static let blockEncoder = BlockEncoder { draft in
         var hash = CanonicalHash()
         for value in [draft.term, draft.index, UInt64(draft.kind.rawValue), draft.parent.low] { hash.add(value) }
-        if !draft.payload.isEmpty { hash.add(1) }
-        let high = SearchClient.mark(hash.high, isPayload: !draft.payload.isEmpty)
+        for byte in draft.payload { hash.add(UInt64(byte)) }
+        let high = SearchClient.mark(hash.high, isPayload: draft.kind == .commands && !draft.payload.isEmpty)
         return Entry(
             kind: draft.kind, term: draft.term, index: draft.index, time: draft.time, firstCommand: draft.firstCommand,
-            commandCount: draft.commandCount, parent: draft.parent, digest: Digest(high: high, low: hash.low), block: block)
+            commandCount: draft.commandCount, parent: draft.parent, digest: Digest(high: high, low: hash.low),
+            block: draft.kind == .configuration ? draft.payload : block)
     }
 
     /// The replica of a process that starts with the contents of its disk.
     mutating func started(_ node: Int) -> Replica {
         starts += 1
         let disk = disks[node]
+        let committed = disk.entries.prefix(Int(disk.commit)).compactMap(\.configuration).last
         return Replica(
-            id: Self.voters.voters[node], configuration: Self.voters, settings: settings, blockEncoder: Self.blockEncoder,
+            id: Self.id(node), configuration: committed ?? founders, settings: settings, blockEncoder: Self.blockEncoder,
             hardState: disk.hardState,
             log: ReplicaLog(summaries: disk.entries.map(\.summary), tail: Array(disk.entries.dropFirst(Int(disk.commit)))),
             commit: disk.commit, seed: starts, now: Moment(monotonic: clocks[node], wall: 0))
@@ -117,7 +124,7 @@ struct SearchWorld: Sendable {
             try step(Int(node), .tick)
         case .cut(let node, let peer):
             spent.cuts += 1
-            try step(Int(node), .connectionLost(Self.voters.voters[Int(peer)]))
+            try step(Int(node), .connectionLost(Self.id(Int(peer))))
         case .propose(let node):
             spent.proposals += 1
             try step(Int(node), .propose(kind: .commands, payload: [], commandCount: 1))
@@ -130,13 +137,18 @@ struct SearchWorld: Sendable {
         case .forget(let node, let kept): forget(Int(node), keeping: Int(kept))
         case .hear(let node, let peer): hear(Int(node), from: Int(peer))
         case .comeBack(let node): comeBack(Int(node))
+        case .talk(let node, let other): try talk(Int(node), Int(other))
+        case .change(let node): try step(Int(node), .tick)
+        case .cancel(let node): try step(Int(node), .reconfigure(replicas[Int(node)].configuration.cancelled))
+        case .begin(let entry): try replaceLeader(until: Int(entry))
         }
+        if isCoarse { try endCoarseMove() }
     }
 
-    private mutating func arrive(_ flight: Flight) throws(Violation) {
+    mutating func arrive(_ flight: Flight) throws(Violation) {
         // A node under repair ignores Raft messages.
         guard losses[flight.to] == nil else { return }
-        try step(flight.to, .message(from: Self.voters.voters[flight.from], flight.message))
+        try step(flight.to, .message(from: Self.id(flight.from), flight.message))
     }
 
     private mutating func crash(_ node: Int, surviving: Int) throws(Violation) {
@@ -168,6 +180,9 @@ struct SearchWorld: Sendable {
             disks[node].order(write)
             if write.truncateFrom != nil { coverage.truncations += 1 }
         case .send(let peer, let message):
+            if isCoarse, case .heartbeat = message, record.reads.isEmpty, replicas[node].configuration.wanted.isEmpty {
+                return
+            }
             let flight = Flight(from: node, to: Int(peer.rawValue - 1), message: message)
             try checkPromise(flight)
             flights.append(flight)
@@ -180,15 +195,13 @@ struct SearchWorld: Sendable {
             coverage.confirmedReads += 1
             try record.confirm(read, at: index)
         case .readFailed(let read): record.fail(read)
-        case .leader: break
+        case .leader, .reconfigured: break
         case .fetchSnapshot, .install: preconditionFailure("a search without snapshots saw one")
         case .halt(let reason): throw Violation("node \(node + 1) halts: \(reason)")
         }
     }
 
     private mutating func committed(_ node: Int) throws(Violation) {
-        let replica = replicas[node]
-        try record.commit(
-            replica.log, through: replica.commit, term: replica.term, node: node, disks: bounds.checksPromises ? disks : nil)
+        try record.commit(by: replicas[node], node: node, disks: bounds.checksPromises ? disks : nil)
     }
 }

@@ -22,7 +22,7 @@ package enum RestoreMarker {
             let folder = try LogFolder(on: disk)
             let log =
                 folder.leftovers + folder.spares + folder.segments.map(FileNames.segment)
-                + [FileNames.superblock, FileNames.generation(folder.generation)]
+                + [FileNames.superblock, FileNames.generation(folder.generation)] + folder.founders.map(FileNames.founders)
             for name in try disk.list() where log.contains(name) || FileNames.snapshotIndex(name) != nil { try disk.remove(name) }
             try disk.syncFolder()
         } catch {

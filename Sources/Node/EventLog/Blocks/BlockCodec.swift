@@ -22,7 +22,8 @@ package enum BlockCodec {
     package static func seal(_ draft: EntryDraft, cluster: UInt64) -> Entry {
         invariant(draft.payload.count <= maxPayloadBytes, "a payload of \(draft.payload.count) bytes in entry \(draft.index)")
         let count = draft.payload.count
-        let limit = count < smallestCompressed ? 0 : count - count / 8
+        // Consensus reads configurations from the stored bytes.
+        let limit = count < smallestCompressed || draft.kind == .configuration ? 0 : count - count / 8
         return draft.payload.withUnsafeBytes { raw in
             Compression.withCompressed(raw, limit: limit) { compressed in
                 seal(draft, cluster: cluster, codec: compressed == nil ? .raw : .lz4, stored: compressed ?? raw)

@@ -40,6 +40,13 @@ enum FileNames {
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }
+    /// The same for the founders, once the cluster file may list other nodes.
+    static func founders(_ ids: [UInt64]) -> String { "founders" + ids.map { "-\($0)" }.joined() }
+    static func founderIDs(_ name: String) -> [UInt64]? {
+        guard name.hasPrefix("founders-") else { return nil }
+        let ids = name.split(separator: "-").compactMap { UInt64($0) }
+        return (1...Membership.maxMembers).contains(ids.count) && founders(ids) == name ? ids : nil
+    }
     static func isSpare(_ name: String) -> Bool { number(name, after: "spare-") != nil }
 
     private static func padded(_ number: UInt64) -> String {

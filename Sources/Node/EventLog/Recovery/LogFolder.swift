@@ -11,6 +11,8 @@ struct LogFolder {
     var leftovers: [String] = []
     /// The latest one that has a file; 0 for none.
     var generation: UInt64 = 0
+    /// From the names of files; there is more than one only until a node that has adopted other founders has restarted.
+    var founders: [[UInt64]] = []
 
     init(on disk: any Disk) throws(DiskError) {
         for name in try disk.list().sorted() {
@@ -20,6 +22,8 @@ struct LogFolder {
                 patches.append(number)
             } else if let number = FileNames.generationNumber(name) {
                 generation = max(generation, number)
+            } else if let ids = FileNames.founderIDs(name) {
+                founders.append(ids)
             } else if FileNames.isSpare(name) {
                 spares.append(name)
             } else if [

@@ -15,6 +15,8 @@ struct LogReading {
     var patchedBlocks: Int
     /// From the superblock, or else from the name of a file.
     var generation: UInt64
+    /// The same; nil in format 1, where the cluster file names them.
+    var founders: [UInt64]?
     private let disk: any Disk
 
     /// `identity`: the expected owner of the folder; nil to accept any.
@@ -41,7 +43,8 @@ struct LogReading {
             return LogReading(
                 identity: owner.identity, cluster: owner.cluster, superblock: superblock, segments: held,
                 released: segments.filter { $0.number < first }, patches: patches, scan: scan, patchedBlocks: blocks.count,
-                generation: superblock.newest?.membership?.generation ?? folder.generation, disk: disk)
+                generation: superblock.newest?.membership?.generation ?? folder.generation,
+                founders: superblock.newest.map(\.founders) ?? folder.founders.first, disk: disk)
         } catch let error as DiskError {
             throw EventLogError(error)
         } catch let error as EventLogError {
@@ -51,9 +54,12 @@ struct LogReading {
         }
     }
 
-    /// Throws `wrongMembership` if the folder belongs to a cluster of other nodes.
+    /// Throws `wrongMembership` if the folder has format 1 and belongs to a cluster of other nodes.
     func check(_ membership: Membership?) throws(EventLogError) {
-        guard let membership, let noted = superblock.newest?.membership, noted.members != membership.members else { return }
+        guard founders == nil, let membership, let noted = superblock.newest?.membership, noted.members != membership.members
+        else { return }
+        // No cluster can have begun with such a file, so the operator may correct it.
+        guard Configuration.allows(voters: noted.members.count) else { return }
         throw EventLogError(
             .wrongMembership,
             "it belongs to a cluster of \(noted.words), but this node's cluster file lists \(membership.words)")

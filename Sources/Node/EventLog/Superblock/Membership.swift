@@ -1,7 +1,7 @@
 package import Consensus
 
-/// The voting members of a cluster, as recorded in the data folder and compared in handshakes. Doesn't include hosts, ports,
-/// timing or memory limits, which may be changed node by node.
+/// The founders of a cluster: its first voters. With the generation they identify it in data folders and handshakes, however its
+/// members change. Doesn't include hosts, ports, timing or memory limits, which may be changed node by node.
 package struct Membership: Sendable, Equatable {
     package enum Role: UInt8, Sendable {
         case voter = 1
@@ -36,6 +36,8 @@ package struct Membership: Sendable, Equatable {
         members = ids.map { Member(id: $0) }
     }
 
+    package var ids: [UInt64] { members.map(\.id) }
+
     /// Equal on all nodes of a cluster.
     package func digest(cluster: UInt64) -> Digest {
         var bytes = [UInt8](repeating: 0, count: 36 + members.count * 9)
@@ -66,7 +68,9 @@ package struct Membership: Sendable, Equatable {
 ///     8  configuration                                    32  count
 ///     16 generation                                       40  for each: id, role (1), zero (7)
 extension Membership {
-    static let byteCount = 40 + maxMembers * 16
+    static let byteCount = offset(ofSlot: maxMembers)
+
+    static func offset(ofSlot slot: Int) -> Int { 40 + slot * 16 }
 
     func write(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
         bytes.put(shard, at: offset)

@@ -17,27 +17,3 @@ extension OpeningHistory {
         self.init(last: last, stamps: (0..<Int(count)).map { bytes.integer(at: offset + 8 + 4 * $0) })
     }
 }
-
-/// For each other node, the last opening of its folder that this node knows. In a superblock, 8 bytes for each member in the
-/// order of the membership; zeros if none is known.
-struct MetOpenings: Equatable {
-    var all: [UInt64: OpeningMark] = [:]
-
-    func write(to bytes: UnsafeMutableRawBufferPointer, at offset: Int, _ membership: Membership) {
-        for (slot, member) in membership.members.enumerated() {
-            guard let opening = all[member.id] else { continue }
-            bytes.put(opening.number, at: offset + 8 * slot)
-            bytes.put(opening.stamp, at: offset + 8 * slot + 4)
-        }
-    }
-
-    init() {}
-
-    init(_ bytes: UnsafeRawBufferPointer, at offset: Int, _ membership: Membership) {
-        for (slot, member) in membership.members.enumerated() {
-            let number: UInt32 = bytes.integer(at: offset + 8 * slot)
-            guard number > 0 else { continue }
-            all[member.id] = OpeningMark(number: number, stamp: bytes.integer(at: offset + 8 * slot + 4))
-        }
-    }
-}

@@ -33,14 +33,17 @@ struct Superblock: Equatable {
     var durable: UInt64
     /// Nil only while a lost superblock is rebuilt, before its first copy is written.
     var notes: SuperblockNotes?
-    /// The members of the cluster; nil until a node has opened the folder.
+    /// The founders of the cluster; nil until a node has opened the folder.
     var membership: Membership?
     /// The openings of this folder, which other nodes remember; nil until it was opened.
     var history: OpeningHistory?
-    /// The known openings of the other members' folders.
+    /// The known openings of the peers' folders.
     var met = MetOpenings()
     /// The newest format of anything in the log. The superblock's own format is one higher, so older versions refuse the folder.
     var dataFormat = DataFormat.one
+
+    /// Nil in format 1, where the cluster file names them.
+    var founders: [UInt64]? { dataFormat > .one ? membership?.ids : nil }
 
     var slot: Int { Int(sequence % 2) }
 
@@ -62,7 +65,7 @@ struct Superblock: Equatable {
             notes.write(to: bytes, at: Self.notesOffset)
             if let membership {
                 membership.write(to: bytes, at: Self.membershipOffset)
-                met.write(to: bytes, at: Self.metOffset, membership)
+                met.write(to: bytes, at: Self.metOffset, ids: Self.membershipOffset, membership, dataFormat)
             }
             history?.write(to: bytes, at: Self.historyOffset)
             bytes.put(Hashing.digest(bytes.part(0..<Self.digestOffset)), at: Self.digestOffset)
@@ -106,7 +109,9 @@ struct Superblock: Equatable {
             incarnation: bytes.integer(at: 32), durable: bytes.integer(at: 40), notes: notes,
             membership: Membership(bytes, at: membershipOffset))
         copy.history = OpeningHistory(bytes, at: historyOffset)
-        if let membership = copy.membership { copy.met = MetOpenings(bytes, at: metOffset, membership) }
+        if let membership = copy.membership {
+            copy.met = MetOpenings(bytes, at: metOffset, ids: membershipOffset, membership)
+        }
         // A superblock is only created after the first frame is durable, and `opened` never exceeds what was durable then.
         guard copy.durable > 0, notes.opened <= copy.durable else { return nil }
         // Otherwise the next copy, which lists this opening among the earlier ones, would be invalid.

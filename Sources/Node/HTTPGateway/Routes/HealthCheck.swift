@@ -28,14 +28,14 @@ struct HealthCheck: Sendable, Equatable {
             HealthCheck("not repairing", status.map { $0.role != .repairing } ?? false),
             HealthCheck("log applied", status.map { $0.commit <= $0.applied + mostBehind } ?? false),
             HealthCheck("leader heard", leader != nil && hearsLeader, isLocal: false),
-        ]
+        ] + (status?.isVoter == false ? [HealthCheck("voter", false)] : [])
     }
 
     /// What it means if the check of this name fails.
     static let problems = [
         "not shutting down": "shutting down", "node answers": "the node does not answer",
         "not repairing": "waiting for the other nodes, or for data from them", "log applied": "applying the log",
-        "leader heard": "no leader",
+        "leader heard": "no leader", "voter": "not a voter: it is being added or removed",
     ]
 
     static func response(_ checks: [HealthCheck], _ request: RouteRequest) throws(Problem) -> RouteResponse {

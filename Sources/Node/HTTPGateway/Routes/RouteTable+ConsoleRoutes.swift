@@ -32,7 +32,7 @@ extension RouteTable {
     /// Nothing but the console's own files, whatever text of a job ends up in the page. It may ask whether the other nodes
     /// answer, for the case that this one does not.
     private static func policy(_ settings: GatewaySettings, isEncrypted: Bool) -> String {
-        let others = settings.others.sorted { $0.key < $1.key }.map { " \(isEncrypted ? "https" : "http")://\($0.value)" }
+        let others = settings.others().sorted { $0.key < $1.key }.map { " \(isEncrypted ? "https" : "http")://\($0.value)" }
             .joined()
         return "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'\(others); "
             + "form-action 'self'; frame-ancestors 'none'; base-uri 'none'"

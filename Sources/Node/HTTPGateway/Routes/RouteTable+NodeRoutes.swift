@@ -68,7 +68,7 @@ extension RouteTable {
     private static func nodes(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         var known = services.facts.status
         if known == nil { known = try await services.client.near.status(timeout: BoardClient.statusTimeout) }
-        let nodes = await services.cluster.nodes(known?.members ?? [], services.client)
+        let nodes = await services.cluster.nodes(known?.memberAddresses ?? [], services.client)
         return .json { json in
             json.beginObject()
             json.key("nodes")
@@ -79,7 +79,7 @@ extension RouteTable {
                 json.field("client_address", node.clientAddress)
                 json.field(
                     "http_address",
-                    services.settings.others[node.node] ?? (node.node == known?.node ? services.settings.ownHTTP : nil))
+                    services.settings.others()[node.node] ?? (node.node == known?.node ? services.settings.ownHTTP : nil))
                 json.key("status")
                 if let status = node.status { json.write(status) } else { json.null() }
                 json.endObject()

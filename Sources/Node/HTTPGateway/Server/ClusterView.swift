@@ -27,7 +27,7 @@ final class ClusterView: Sendable {
 
     /// All members of the cluster, in the order of their numbers.
     /// - Parameter members: as the near node last named them.
-    func nodes(_ members: [NodeStatus.Member], _ client: BoardClient) async -> [Node] {
+    func nodes(_ members: [(node: UInt64, address: String)], _ client: BoardClient) async -> [Node] {
         let (old, question) = state.withLockedValue { state -> ([Node]?, Task<[Node], Never>?) in
             let age = state.answer.map { .now - $0.at } ?? .seconds(3600)
             if age < Self.fresh { return (state.answer?.nodes, nil) }
@@ -39,12 +39,12 @@ final class ClusterView: Sendable {
         return await question?.value ?? []
     }
 
-    private func ask(_ members: [NodeStatus.Member], _ client: BoardClient) async -> [Node] {
+    private func ask(_ members: [(node: UInt64, address: String)], _ client: BoardClient) async -> [Node] {
         let nodes = await withTaskGroup(of: Node.self) { group in
             for member in members {
                 group.addTask {
-                    let status = try? await client.near.status(of: member.clientAddress, timeout: Self.timeout)
-                    return Node(node: member.node, clientAddress: member.clientAddress, status: status)
+                    let status = try? await client.near.status(of: member.address, timeout: Self.timeout)
+                    return Node(node: member.node, clientAddress: member.address, status: status)
                 }
             }
             var nodes: [Node] = []

@@ -7,6 +7,9 @@ final class ClientTable<Node: ClientListener> {
     private var nextConnection: UInt64 = 1
     /// Those that have responses to send since the last flush.
     private var unflushed: [ClientHandler<Node>] = []
+    /// The addresses that new clients are told, and the connections whose clients were told fewer.
+    private var announced: [String] = []
+    private var outdated: [UInt64] = []
 
     /// Returns the number of the connection. No number is used twice.
     func add(_ client: ClientHandler<Node>) -> UInt64 {
@@ -30,6 +33,14 @@ final class ClientTable<Node: ClientListener> {
     }
 
     func close(_ connection: UInt64) { clients[connection]?.close() }
+
+    /// Clients learn the voters' addresses only from a hello. So when there are new ones, all must connect again, or they would
+    /// be stranded once the old voters are gone. Each call closes a few connections; clients repeat what was in flight.
+    func announce(_ addresses: [String]) {
+        if !announced.isEmpty, !addresses.allSatisfy(announced.contains) { outdated = Array(clients.keys) }
+        announced = addresses
+        for _ in 0..<min(outdated.count, 16 + clients.count / 20) { close(outdated.removeLast()) }
+    }
 
     func closeAll() {
         for client in clients.values { client.close() }

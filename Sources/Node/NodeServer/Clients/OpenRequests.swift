@@ -16,7 +16,7 @@ struct OpenRequests {
     mutating func began(_ request: Request, _ number: UInt64) {
         switch request {
         case .write(let call, let sending) where sending.waitMilliseconds > 0 && call.command.mayWait: waiting.insert(number)
-        case .write, .session, .transferLeadership, .raiseFormat: writes += 1
+        case .write, .session, .transferLeadership, .raiseFormat, .changeMembers: writes += 1
         case .read, .heartbeat: reads.insert(number)
         case .waitForClaimable, .waitForEnd, .watch: waiting.insert(number)
         case .cancel(let other):

@@ -125,8 +125,8 @@ extension ClusterConfiguration {
 
     /// Checks rules beyond the type and range of a single key.
     private func check() throws(ConfigurationError) {
-        guard [1, 3, 5, 7].contains(nodes.count) else {
-            throw ConfigurationError("\"nodes\" must list 1, 3, 5 or 7 nodes, not \(nodes.count)")
+        guard (1...Self.maxNodes).contains(nodes.count) else {
+            throw ConfigurationError("\"nodes\" must list 1 to \(Self.maxNodes) nodes, not \(nodes.count)")
         }
         var ids: Set<UInt64> = []
         var ports: Set<String> = []

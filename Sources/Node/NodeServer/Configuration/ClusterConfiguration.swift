@@ -2,6 +2,7 @@ import Consensus
 import EventLog
 package import Logging
 package import NodeEngine
+import NodeStorage
 import Primitives
 
 /// The contents of a cluster file. `Docs/Configuration.md` describes its keys.
@@ -41,7 +42,11 @@ package struct ClusterConfiguration: Sendable, Equatable {
         }
     }
 
+    /// Enough to replace seven voters at once.
+    package static let maxNodes = 16
+
     package var cluster: String
+    /// Where the nodes are. They are the members only in a new cluster and in format 1.
     package var nodes: [Node]
     /// Where the cluster secret is found; nil for the development secret.
     package var secret: SecretSource?
@@ -89,6 +94,18 @@ package struct ClusterConfiguration: Sendable, Equatable {
         throw ConfigurationError("node \(id) is not in cluster \"\(cluster)\", which has \(ids)")
     }
 
+    /// The ids of the nodes, as the voters of a new cluster. Throws if their number does not allow one.
+    package func founders() throws(ConfigurationError) -> [UInt64] {
+        guard Configuration.allows(voters: nodes.count) else {
+            throw ConfigurationError(NodeRecovery.cannotFound(nodes: nodes.count).description)
+        }
+        return nodes.map(\.id)
+    }
+
+    var clientAddressesByNode: [NodeID: String] {
+        Dictionary(uniqueKeysWithValues: nodes.map { (NodeID($0.id), $0.clientAddress) })
+    }
+
     /// The nodes' addresses for clients, "host:port", in the order of the file.
     package var clientAddresses: [String] { nodes.map(\.clientAddress) }
 
@@ -107,9 +124,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     }
 
     package func engineSettings() -> EngineSettings {
-        var settings = EngineSettings(
-            cluster: cluster,
-            clientAddresses: Dictionary(uniqueKeysWithValues: nodes.map { (NodeID($0.id), $0.clientAddress) }))
+        var settings = EngineSettings(cluster: cluster, clientAddresses: clientAddressesByNode)
         settings.snapshotBytes = snapshotBytes
         settings.newestFormat = .newest
         let machine = MemoryLimit.detected()

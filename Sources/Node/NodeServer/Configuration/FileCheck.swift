@@ -58,18 +58,22 @@ package struct FileCheck: Sendable {
     /// Checks the data folder, which may be that of a running node.
     package func folder(_ path: String) -> Finding {
         let identity = LogIdentity(cluster: configuration.cluster, node: own.id)
-        context.openings.opened(nil, met: [:], origin: (0, isEmpty: true))
+        context.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
         do {
             let disk = try PosixDisk(path: path, access: .reader)
             try RestoreMarker.refuse(on: disk)
-            context.openings.opened(EventLog.history(on: disk), met: [:], origin: EventLog.origin(on: disk))
+            let origin = EventLog.origin(on: disk)
+            // In format 1, the peers are to judge the file, not the folder.
+            var presented = origin
+            if origin.format == .one { presented.membership = nil }
+            context.openings.opened(EventLog.history(on: disk), met: [:], origin: presented)
             switch try EventLog.owner(on: disk) {
             case nil: return Finding(verdict: .unknown, line: "data folder \(path): has no log yet")
             case (let owner, let membership)?:
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
                 }
-                guard let membership, membership.members != context.membership.members else {
+                guard origin.format == .one, let membership, membership.members != context.membership.members else {
                     return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)")
                 }
                 return Finding(

@@ -14,6 +14,15 @@ struct NoticeLog {
         case .leader(nil, let term, let reason):
             logger.info("no leader known", metadata: [LogKey.term: "\(term)", LogKey.change: "\(reason.name)"])
         case .format(let format): logger.info("the cluster has a new format", metadata: [LogKey.format: "\(format)"])
+        case .members(let new):
+            let lists = [
+                LogKey.voters: new.voters, LogKey.learners: new.learners.map(\.id),
+                LogKey.leaving: new.leaving + new.oldVoters.filter { !new.voters.contains($0) },
+            ]
+            logger.info("members committed", metadata: lists.filter { !$1.isEmpty }.mapValues(Self.text))
+        case .unlisted(let nodes):
+            logger.warning(
+                "the cluster file lacks members: add them and send SIGHUP", metadata: [LogKey.peers: Self.text(nodes)])
         case .fetchesSnapshot(let index, let peer):
             logger.info("fetching a snapshot", metadata: [LogKey.snapshot: "\(index)", LogKey.peer: "\(peer)"])
         case .blocksMissing(0): logger.info("all corrupt log blocks are repaired")
@@ -71,6 +80,8 @@ struct NoticeLog {
             }
         }
     }
+
+    private static func text(_ nodes: [NodeID]) -> Logger.MetadataValue { "\(nodes.map(\.description).joined(separator: ","))" }
 
     private func write(_ headroom: DiskHeadroom) {
         let metadata: Logger.Metadata = [LogKey.headroom: "\(headroom.description)"]

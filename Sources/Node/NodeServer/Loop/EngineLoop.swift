@@ -50,7 +50,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     /// `ended` is called once this node can't go on.
     init(
         loop: any EventLoop, engine: Engine, storage: StorageWorkers, connections: ConnectionRegistry, logger: Logger,
-        logs: LogQueue? = nil, openings: KnownOpenings, ended: @escaping @Sendable (NodeEnding) -> Void
+        logs: LogQueue? = nil, context: PeerContext, ended: @escaping @Sendable (NodeEnding) -> Void
     ) {
         self.loop = loop
         self.storage = storage
@@ -61,8 +61,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         turns = EngineTurns(engine)
         clientTurns = ClientTurns(limit: connections.budgets[.requestBytesPerTurn])
         strangers = StrangerLog(logger: logger, budgets: connections.budgets)
-        peers = PeerPorts(own: engine.replica.id, openings: openings)
-        peers.formats.clusterHas(engine.state.machine.format)
+        peers = PeerPorts(context)
+        peers.follow(engine.state)
         for offer in peers.formats.offers { turns.add(offer) }
     }
 
@@ -97,11 +97,14 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             storage.journal?.flush()
             storage.tendBackups()
         }
+        if count % 10 == 1 { clients.announce(turns.engine.memberAddresses) }
         if count % 100 == 0 {
             storage.snapshots.scrub()
             connections.sweep()
         }
         peers.tick()
+        guard peers.agreement.isOwnRemoved, phase.insert(.isStopped).inserted else { return }
+        ended(.broken(.removed(turns.engine.replica.id)))
     }
 
     func stop() {
@@ -296,8 +299,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             case .send(let peer, let frame, let channel): peers.send(frame, to: peer, via: channel)
             case .transfer(let peer, let transfer): peers.send(transfer, to: peer)
             case .notice(let notice):
-                // The format changes only with an entry or a snapshot, and both cause a notice.
-                peers.formats.clusterHas(turns.engine.state.machine.format)
+                if case .members = notice { peers.follow(turns.engine.state) }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
                 .repair, .combine, .release, .meet, .backup, .raiseFolder:
@@ -317,7 +319,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     /// Adds what the engine does not know: the budgets of sockets and threads, and exact times.
     private func completed(_ status: NodeStatus) -> NodeStatus {
         var status = status
-        peers.markReachable(&status.members)
+        peers.markReachable(in: &status)
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings
         if !peers.links.isEmpty { status.budgets.append(PeerLink.reading(peers.links.values, connections.budgets)) }

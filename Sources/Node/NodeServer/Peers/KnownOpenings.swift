@@ -1,4 +1,5 @@
 import Consensus
+import EventLog
 import PeerProtocol
 import Synchronization
 import WireFormat
@@ -12,17 +13,16 @@ final class KnownOpenings: Sendable {
         /// Nil before the folder is open.
         var own: OpeningHistory?
         var met: [NodeID: OpeningMark] = [:]
-        var origin: (generation: UInt64, isEmpty: Bool) = (0, false)
+        var origin = FolderOrigin()
     }
 
     private let state = Mutex(State())
     let formats = KnownFormats()
 
-    /// The generation of this node's folder, and whether it may still adopt a later one.
-    var origin: (generation: UInt64, isEmpty: Bool) { state.withLock { $0.origin } }
+    var origin: FolderOrigin { state.withLock { $0.origin } }
 
     /// The folder was opened, or opened again.
-    func opened(_ own: OpeningHistory?, met: [UInt64: OpeningMark], origin: (generation: UInt64, isEmpty: Bool) = (0, false)) {
+    func opened(_ own: OpeningHistory?, met: [UInt64: OpeningMark], origin: FolderOrigin = FolderOrigin()) {
         let met = Dictionary(uniqueKeysWithValues: met.map { (NodeID($0), $1) })
         state.withLock { $0 = State(own: own, met: met, origin: origin) }
     }

@@ -113,7 +113,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
                 end()
             case .proved(let peer, let proof, let keys, let facts):
                 _ = accepted.greeted()
-                guard node.links[peer] != nil else { throw WireError("this node is not ready yet") }
+                guard node.links[peer] != nil else { throw WireError("node \(peer) is not in this node's cluster file") }
                 switch context.openings.meeting(peer, facts) {
                 case .isFine:
                     state = .meeting

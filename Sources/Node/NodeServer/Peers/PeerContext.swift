@@ -11,7 +11,7 @@ import WireFormat
 struct PeerContext: Sendable {
     var cluster: String
     var own: NodeID
-    /// The members of its cluster.
+    /// The nodes in the cluster file when the process started. They count as the founders unless the folder names others.
     var membership: Membership
     var secret: ClusterSecret
     /// A random number for each run of the process. It distinguishes the node's datagrams from those of earlier runs.
@@ -66,10 +66,10 @@ struct PeerContext: Sendable {
     /// What this node's hello tells every peer.
     var facts: PeerFacts {
         let origin = openings.origin
-        let members = membership.members.map(\.id)
+        let members = (origin.membership ?? membership).ids
         let digest = Membership(voters: members, generation: origin.generation).digest(cluster: BlockCodec.clusterTag(cluster))
         var facts = PeerFacts(membership: digest, members: members, epoch: epoch)
-        (facts.generation, facts.isEmpty) = origin
+        (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
         facts.formats = openings.formats.own
         return facts
     }
@@ -77,15 +77,16 @@ struct PeerContext: Sendable {
     /// What this node's hello tells this peer.
     func facts(for peer: NodeID) -> PeerFacts {
         var facts = openings.complete(facts, for: peer)
+        facts.isReceiverRemoved = agreement.wasRemoved(peer)
         if isInsideTLS { facts.datagramKey = datagramKey(for: peer) }
         return facts
     }
 
-    /// Why a peer that has proved its identity is refused: it has another membership. Nil if it has the same.
+    /// Why a peer that has proved its identity is refused: it belongs to another cluster, or one of the two was removed.
     func refusal(of peer: NodeID, _ theirs: PeerFacts, isCheck: Bool = false) -> String? {
         var ours = facts
         ours.isCheck = isCheck
-        return agreement.refusal(of: peer, theirs, own: own, ours)
+        return agreement.refusal(of: peer, theirs, own: own, ours, listed: membership.members.count)
     }
 
     /// How long a handshake may take.

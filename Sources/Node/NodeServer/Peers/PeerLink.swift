@@ -20,8 +20,8 @@ final class PeerLink {
     }
 
     private let peer: NodeID
-    private let host: String
-    private let port: Int
+    let host: String
+    let port: Int
     private let context: PeerContext
     private unowned let node: any PeerListener
     private var state = State.waiting(until: .now())
@@ -175,10 +175,15 @@ final class PeerLink {
         return incoming != nil
     }
 
-    func stop() {
+    /// Closes the open streams. They are dialled again.
+    func disconnect() {
         if case .open(let stream, _) = state { stream.close() }
-        state = .stopped
         incoming?.end()
         incoming = nil
+    }
+
+    func stop() {
+        disconnect()
+        state = .stopped
     }
 }

@@ -10,11 +10,23 @@ final class PeerPorts {
     var datagrams: DatagramPort?
     var meetings: PeerMeetings
     let formats: KnownFormats
+    let agreement: MembershipAgreement
+    /// The nodes that a committed configuration lists as removed.
+    private var removed: Set<NodeID> = []
 
-    init(own: NodeID, openings: KnownOpenings) {
-        self.own = own
-        meetings = PeerMeetings(openings)
-        formats = openings.formats
+    init(_ context: PeerContext) {
+        own = context.own
+        meetings = PeerMeetings(context.openings)
+        formats = context.openings.formats
+        agreement = context.agreement
+    }
+
+    /// To be called whenever the state has another configuration, so that handshakes follow it.
+    func follow(_ state: AppliedState) {
+        guard let configuration = state.configuration else { return }
+        formats.clusterHas(configuration.format)
+        removed = Set(configuration.removed)
+        agreement.noteRemoved(removed)
     }
 
     /// Queues a frame for the next flush.
@@ -47,14 +59,19 @@ final class PeerPorts {
     func tick() {
         for (peer, link) in links {
             if link.renewsDatagramKey() { meetings.forgetKey(of: peer) }
+            // The next handshake tells the peer.
+            if removed.contains(peer) { link.disconnect() }
             link.tick()
         }
     }
 
     /// Followers send each other no messages: only an open stream shows that a peer is up.
-    func markReachable(_ members: inout [NodeStatus.Member]) {
-        for offset in members.indices where links[NodeID(members[offset].node)]?.isOpen == true {
-            members[offset].reachable = true
+    func markReachable(in status: inout NodeStatus) {
+        for (offset, member) in status.members.enumerated() where links[NodeID(member.node)]?.isOpen == true {
+            status.members[offset].reachable = true
+        }
+        for (offset, node) in (status.membership?.nodes ?? []).enumerated() where links[NodeID(node.id)]?.isOpen == true {
+            status.membership?.nodes[offset].isConnected = true
         }
     }
 

@@ -49,6 +49,7 @@ struct RepairLog {
 
     private func report(_ state: NodeRepair) {
         let waits = state.awaitedPeers.map { "\($0)" }.joined(separator: ",")
+        guard !state.isOutside else { return logger.info("waiting to be added with 'jobboard members add' or 'replace'") }
         guard !state.isUnexplained else {
             return logger.info("waiting for all nodes before bootstrapping the cluster", metadata: [LogKey.waitsFor: "\(waits)"])
         }

@@ -83,10 +83,15 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         ticks?.count += 1
         ticks?.report(.repairing(waitsFor: latest.repair.waitsFor))
         if let ticks, ticks.count % 20 == 0 { connections.sweep() }
-        let (origin, heard) = (context.openings.origin, context.agreement.otherGeneration)
-        if origin.isEmpty, heard > origin.generation { advance { repair, _ in try repair.heard(ofGeneration: heard) } }
+        if context.agreement.isOwnRemoved { end(.failure(NodeError.removed(hello.node))) }
+        if context.openings.origin.isEmpty, let other = context.agreement.otherCluster {
+            advance { repair, _ in try repair.heard(of: other) }
+        }
         if !isOver { repair.tick { step in self.loop.execute { self.take(step) } } }
     }
+
+    /// Ends the repair early, so that the folder is opened again.
+    func startOver() { end(.success(())) }
 
     /// Ends the repair, whether or not it is complete, and closes all connections.
     func stop() {

@@ -53,7 +53,7 @@ final class ClientAccess {
     }
 
     /// The node whose gateway this is.
-    private var certifiedNode: UInt64? { caller.token == nil ? secured?.nodes.first(where: door.security.members.contains) : nil }
+    private var certifiedNode: UInt64? { caller.token == nil ? secured?.nodes.first(where: door.security.lists) : nil }
 
     private func identify() throws(JobboardError) -> Principal {
         guard secured != nil || door.security.settings.acceptsPlainClients && caller.token == nil else {

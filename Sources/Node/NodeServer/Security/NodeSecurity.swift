@@ -9,20 +9,24 @@ package import WireFormat
 package final class NodeSecurity: Sendable {
     package let settings: SecuritySettings.TLS
     package let files: SecurityFiles
-    let members: Set<UInt64>
+    /// The nodes in the cluster file. Only their certificates give a node's rights on the client port.
+    private let listed: Mutex<[UInt64]>
     private let counts = Mutex(SecurityStatus())
 
     /// Reads the files. Nil if the cluster file has no "tls".
     package init?(_ configuration: ClusterConfiguration, node: UInt64) throws(ConfigurationError) {
         guard let tls = configuration.security.tls else { return nil }
         settings = tls
-        members = Set(configuration.nodes.map(\.id))
+        listed = Mutex(configuration.nodes.map(\.id))
         files = try SecurityFiles(
             certificate: tls.certificateFile.replacing("{node}", with: "\(node)"),
             key: tls.keyFile.replacing("{node}", with: "\(node)"),
             node: (NodeName(cluster: configuration.cluster, id: node), tls.authorityFile),
             access: configuration.security.accessFile)
     }
+
+    func lists(_ node: UInt64) -> Bool { listed.withLock { $0.contains(node) } }
+    func trust(nodes: [ClusterConfiguration.Node]) { listed.withLock { $0 = nodes.map(\.id) } }
 
     /// Dials the node `peer`, or any node, as this node. Nil while this node dials in plain text.
     package func dialer(to peer: UInt64? = nil) -> TLSDialer? { settings.dials ? dialer(.dialAsNode, to: peer) : nil }

@@ -13,7 +13,6 @@ extension NewFolder {
         let (term, index) = (backup.header.last.term + 1, backup.restoredIndex)
         var state = backup.state
         state.beginGeneration(generation.number, at: index)
-        state.raise(to: settings.newestFormat)
         self.init(
             state, term: term, origin: Digest(high: generation.number, low: 0),
             membership: Membership(voters: voters, generation: generation.number), settings: settings)

@@ -81,7 +81,7 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         let folder = RestoreFolder(path: data ?? ServeCommand.defaultFolder(clusterFile, own))
         try folder.check()
         let choice = try GenerationChoice(given: generation.map(Generation.init), for: configuration, tokenFile: tokenFile)
-        let (settings, voters) = (configuration.engineSettings(), configuration.nodes.map(\.id))
+        let (settings, voters) = (configuration.engineSettings(), try configuration.founders())
         let backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings)
         let chosen = try await choice.generation(for: backup)
         if let used = folder.sibling(serving: chosen, after: backup.restoredIndex) {

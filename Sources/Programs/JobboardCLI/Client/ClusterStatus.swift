@@ -32,6 +32,14 @@ enum ClusterStatus {
             ?? []
     }
 
+    /// The node that knows the newest members: the leader, if there is one.
+    static func bestInformed(_ serving: [NodeStatus]) -> NodeStatus? {
+        func rank(_ status: NodeStatus) -> (UInt64, Int, UInt64, Int) {
+            (status.term, status.role == .leader ? 1 : 0, status.membership?.index ?? 0, status.members.count)
+        }
+        return serving.max { rank($0) < rank($1) }
+    }
+
     /// A line if running nodes refuse each other because of a restore; otherwise empty.
     private static func generations(_ reports: [Report]) -> String {
         let running = reports.compactMap(\.status).filter { $0.role != .repairing }
@@ -53,8 +61,9 @@ enum ClusterStatus {
         if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
             return CommandFailure(.unavailable, code: "no_majority", wait)
         }
-        let count = serving.map(\.members.count).max() ?? reports.count
-        let voters = Set(serving.map(\.node)).count
+        let members = bestInformed(serving)?.members.map(\.node)
+        let count = members?.count ?? reports.count
+        let voters = Set(serving.map(\.node)).count { members?.contains($0) ?? true }
         guard voters > count / 2 else {
             return CommandFailure(
                 .unavailable, code: "no_majority", "only \(voters) of \(count) nodes are serving; \(count / 2 + 1) are needed")
@@ -82,8 +91,11 @@ enum ClusterStatus {
         let first = await askAll(addresses, through: client, timeout: timeout)
         let known = Set(first.compactMap { $0.status?.node })
         var others: [UInt64: String] = [:]
-        for member in first.flatMap({ $0.status?.members ?? [] }) where !known.contains(member.node) {
-            if !addresses.contains(member.clientAddress) { others[member.node] = member.clientAddress }
+        let statuses = first.compactMap(\.status)
+        // A node that lags may name members that are gone.
+        let informed = bestInformed(serving(first)).flatMap { $0.membership == nil ? nil : [$0] } ?? statuses
+        for member in informed.flatMap(\.memberAddresses) where !known.contains(member.node) {
+            if !addresses.contains(member.address), !member.address.isEmpty { others[member.node] = member.address }
         }
         let second = await askAll(others.sorted { $0.key < $1.key }.map(\.value), through: client, timeout: timeout)
         return inOrder(first + second)
@@ -105,6 +117,7 @@ enum ClusterStatus {
     static func inOrder(_ reports: [Report]) -> [Report] {
         var names: [String: UInt64] = [:]
         for member in reports.flatMap({ $0.status?.members ?? [] }) { names[member.clientAddress] = member.node }
+        for node in reports.flatMap({ $0.status?.membership?.nodes ?? [] }) { names[node.clientAddress] = node.id }
         return reports.map { report in
             var named = report
             named.node = report.status?.node ?? names[report.address]
@@ -131,6 +144,7 @@ enum ClusterStatus {
 
     static func table(_ reports: [Report]) -> String {
         let hasDigests = reports.contains { $0.digest != nil }
+        let membership = bestInformed(serving(reports))?.membership
         var table = TextTable(
             [
                 .init("NODE", .right), .init("ADDRESS"), .init("ROLE"), .init("TERM", .right), .init("COMMIT", .right),
@@ -142,11 +156,18 @@ enum ClusterStatus {
             ] + (hasDigests ? [.init("DIGEST")] : []))
         for report in reports {
             let digest = report.digest.map { "\(JSONWriter.hex($0.digest)) at \($0.index)" } ?? "-"
-            table.add(cells(of: report) + (hasDigests ? [digest] : []))
+            var cells = cells(of: report)
+            // A member's own role says "follower", and a removed node is not expected to answer.
+            if let role = membership?.nodes.first(where: { $0.id == report.node })?.role, role != .voter,
+                role == .removed || report.status?.role == .follower
+            {
+                cells[2] = role.name
+            }
+            table.add(cells + (hasDigests ? [digest] : []))
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
         return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
-            + generations(reports) + changes(reports)
+            + generations(reports) + changes(reports) + (membership?.progress.map { "\($0)\n" } ?? "")
     }
 
     private static func security(_ report: Report) -> String? {

@@ -20,7 +20,8 @@ struct ServeCommand: AsyncParsableCommand {
         discussion: """
             Without --config, runs a single node on loopback, with its data in ./jobboard-data and HTTP on port 7301. With \
             --config, runs the node that --node selects from the cluster file. SIGTERM and SIGINT shut it down gracefully; \
-            SIGHUP reloads "log_level" from the cluster file. Certificates and the access file are reloaded when they change.
+            SIGHUP reloads "nodes" and "log_level" from the cluster file. Certificates and the access file are reloaded when \
+            they change.
 
             --node auto selects the node whose "host" is this machine, by name or by address, so that all machines can run the \
             same command.
@@ -32,6 +33,8 @@ struct ServeCommand: AsyncParsableCommand {
               jobboard serve --config cluster.json --node 2 --check
               jobboard serve --config cluster.json --node 2 --data /mnt/new-disk --rejoin
             """)
+
+    private typealias ListedNodes = NIOLockedValueBox<[ClusterConfiguration.Node]>
 
     static let defaultData = "jobboard-data"
     static let defaultLogLevel = Logger.Level.info
@@ -107,7 +110,8 @@ struct ServeCommand: AsyncParsableCommand {
         let connections = min(GatewayLimits().connections, Descriptors.raiseLimit() / 4)
         let phases = PhaseReporter()
         let security = try NodeSecurity(configuration, node: number)
-        let gateway = gateway(configuration, own, security, phases, connections, logger)
+        let nodes = NIOLockedValueBox(configuration.nodes)
+        let gateway = gateway(configuration, nodes, own, security, phases, connections, logger)
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
             emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
@@ -115,7 +119,10 @@ struct ServeCommand: AsyncParsableCommand {
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
             version: RootCommand.number, observer: gateway?.observer, entered: phases.enter)
         jobboard_close_sockets_on_crash()
-        let signals = await listenToSignals(level, security, logger)
+        let signals = await listenToSignals(logger) { [logger] in
+            await reload(level, nodes, server, logger)
+            await security?.files.reload(logger, isAsked: true)
+        }
         defer { signals.cancel() }
         let watching = Task { [logger] in await security?.files.watch(logger) }
         defer { watching.cancel() }
@@ -128,9 +135,8 @@ struct ServeCommand: AsyncParsableCommand {
 
     /// The node's HTTP interface; nil when the cluster file names no port for it.
     private func gateway(
-        _ configuration: ClusterConfiguration, _ own: ClusterConfiguration.Node, _ security: NodeSecurity?,
-        _ phases: PhaseReporter, _ connections: Int,
-        _ logger: Logger
+        _ configuration: ClusterConfiguration, _ nodes: ListedNodes, _ own: ClusterConfiguration.Node, _ security: NodeSecurity?,
+        _ phases: PhaseReporter, _ connections: Int, _ logger: Logger
     ) -> Gateway? {
         guard let port = own.httpPort else { return nil }
         var settings = GatewaySettings(
@@ -140,8 +146,10 @@ struct ServeCommand: AsyncParsableCommand {
         settings.cluster = configuration.cluster
         settings.hosts = configuration.httpHosts + [own.host]
         settings.origins = configuration.httpOrigins
-        settings.others = configuration.nodes.reduce(into: [:]) { others, node in
-            if node.id != own.id, let port = node.httpPort { others[node.id] = Self.address(node.host, port) }
+        settings.others = {
+            nodes.withLockedValue { $0 }.reduce(into: [:]) { others, node in
+                if node.id != own.id, let port = node.httpPort { others[node.id] = Self.address(node.host, port) }
+            }
         }
         settings.ownHTTP = Self.address(own.host, port)
         settings.version = RootCommand.number
@@ -159,10 +167,8 @@ struct ServeCommand: AsyncParsableCommand {
         JobboardClient.Endpoint.hostname(host, port: port).description
     }
 
-    /// SIGHUP reads the log level from the cluster file again; SIGUSR1 and SIGUSR2 would end the process without a word.
-    private func listenToSignals(_ level: NIOLockedValueBox<Logger.Level>, _ security: NodeSecurity?, _ logger: Logger) async
-        -> Task<Void, Never>
-    {
+    /// SIGUSR1 and SIGUSR2 would end the process without a word.
+    private func listenToSignals(_ logger: Logger, hangup: @escaping @Sendable () async -> Void) async -> Task<Void, Never> {
         let signals = await UnixSignalsSequence(trapping: .sighup, .sigusr1, .sigusr2)
         return Task {
             for await signal in signals {
@@ -170,20 +176,26 @@ struct ServeCommand: AsyncParsableCommand {
                     logger.notice("ignoring signal", metadata: ["signal": "\(signal)"])
                     continue
                 }
-                reload(level, logger)
-                await security?.files.reload(logger, isAsked: true)
+                await hangup()
             }
         }
     }
 
-    private func reload(_ level: NIOLockedValueBox<Logger.Level>, _ logger: Logger) {
+    private func reload(_ level: NIOLockedValueBox<Logger.Level>, _ nodes: ListedNodes, _ server: NodeServer, _ logger: Logger)
+        async
+    {
         guard let config else { return logger.notice("SIGHUP: no cluster file to reload") }
-        do throws(ConfigurationError) {
-            let new = try ClusterConfiguration.load(file: config).logLevel ?? logLevel?.level ?? Self.defaultLogLevel
+        do {
+            let file = try ClusterConfiguration.load(file: config)
+            let new = file.logLevel ?? logLevel?.level ?? Self.defaultLogLevel
             // The line is written under whichever level shows it.
             if new <= .notice { level.withLockedValue { $0 = new } }
             logger.notice("SIGHUP: reloaded the log level", metadata: ["log.level": "\(new.rawValue)"])
             level.withLockedValue { $0 = new }
+            guard try await server.reloadNodes(from: file) else { return }
+            nodes.withLockedValue { $0 = file.nodes }
+            let ids = file.nodes.map { "\($0.id)" }.joined(separator: ",")
+            logger.notice("SIGHUP: reloaded the nodes", metadata: ["peer.ids": "\(ids)"])
         } catch {
             logger.error("SIGHUP: can't reload the cluster file", metadata: ["error.reason": "\(error)"])
         }

@@ -59,9 +59,10 @@ struct UpgradeDataCommand: AsyncParsableCommand {
         if let other = all.first(where: { best.contradicts($0.old) }) {
             throw CommandFailure.usage("\(source.path) and \(other.path) have different histories; they are not of one cluster")
         }
+        let founders = try configuration.founders()
         let new: NewFolder
         do {
-            new = try best.converted(settings: configuration.engineSettings(), voters: configuration.nodes.map(\.id))
+            new = try best.converted(settings: configuration.engineSettings(), voters: founders)
         } catch {
             throw CommandFailure(
                 .failed, code: "damaged", "\(source.path): \(error); let 8e58e42 repair it first, nothing was changed")

@@ -1,0 +1,42 @@
+import Consensus
+import WireFormat
+
+extension Engine {
+    var voterStatus: [NodeStatus.Member] {
+        replica.configuration.members.filter(replica.configuration.isVoter).map { voter in
+            NodeStatus.Member(
+                node: voter.rawValue, clientAddress: routes.directory.addresses[voter] ?? "", reachable: isReachable(voter),
+                datagrams: voter == replica.id || !routes.losesDatagrams(from: voter), durable: durable(at: voter))
+        }
+    }
+
+    var membershipStatus: MembershipStatus? {
+        let configuration = replica.configuration
+        guard configuration.format > .one else { return nil }
+        let nodes = Set(configuration.members + routes.directory.addresses.keys).sorted().map { id in
+            var node = MembershipStatus.Node(
+                id: id.rawValue, clientAddress: routes.directory.addresses[id] ?? "", role: configuration.role(of: id))
+            (node.isWanted, node.isConnected) = (configuration.finalVoters.contains(id), isReachable(id))
+            (node.durable, node.silence) = (durable(at: id), replica.silence(of: id))
+            return node
+        }
+        let isStable = configuration.phase == .stable && replica.members.logged.pending == nil
+        let obstacles = replica.obstacles(to: configuration.wanted)
+        return MembershipStatus(
+            index: configuration.index, phase: isStable ? .stable : configuration.phase == .catchingUp ? .catchingUp : .switching,
+            nodes: nodes, waitsFor: obstacles.isEmpty ? nil : Self.text(obstacles))
+    }
+
+    private func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }
+
+    private func durable(at node: NodeID) -> LogIndex { node == replica.id ? replica.durableIndex : replica.knownDurable(at: node) }
+}
+
+extension Configuration {
+    fileprivate func role(of node: NodeID) -> MembershipStatus.Role {
+        if isVoter(node) { return .voter }
+        if learners.contains(where: { $0.id == node }) { return .learner }
+        if leaving.contains(node) { return .leaving }
+        return removed.contains(node) ? .removed : .outside
+    }
+}

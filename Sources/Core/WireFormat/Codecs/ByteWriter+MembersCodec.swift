@@ -1,0 +1,46 @@
+// The encoding of requests and answers about the cluster's members.
+
+extension ByteWriter {
+    mutating func memberChange(_ change: MemberChange) {
+        varint(flag(change.isDryRun, 0))
+        varint(change.seen)
+        varint(UInt64(change.voters.count))
+        for voter in change.voters { varint(voter) }
+    }
+
+    mutating func membership(_ status: MembershipStatus) {
+        varint(status.index)
+        u8(status.phase.rawValue)
+        optionalString(status.waitsFor)
+        varint(UInt64(status.nodes.count))
+        for node in status.nodes {
+            varint(flag(node.isWanted, 0) | flag(node.isConnected, 1) | flag(node.silence != nil, 2))
+            varint(node.id)
+            string(node.clientAddress)
+            u8(node.role.rawValue)
+            varint(node.durable)
+            if let silence = node.silence { varint(silence) }
+        }
+    }
+}
+
+extension ByteReader {
+    mutating func memberChange() throws(WireError) -> MemberChange {
+        let isDryRun = try flags(known: 0b1).has(0)
+        var change = MemberChange(voters: [], seen: try varint(), isDryRun: isDryRun)
+        for _ in 0..<(try count(minimumSize: 1, maximum: AnswerBounds.members)) { change.voters.append(try varint()) }
+        return change
+    }
+
+    mutating func membership() throws(WireError) -> MembershipStatus {
+        var status = MembershipStatus(index: try varint(), phase: try tag("phase"), nodes: [], waitsFor: try optionalString())
+        for _ in 0..<(try count(minimumSize: 5, maximum: AnswerBounds.members)) {
+            let flags = try flags(known: 0b111)
+            var node = MembershipStatus.Node(id: try varint(), clientAddress: try string(), role: try tag("member's role"))
+            (node.isWanted, node.isConnected, node.durable) = (flags.has(0), flags.has(1), try varint())
+            if flags.has(2) { node.silence = try varint() }
+            status.nodes.append(node)
+        }
+        return status
+    }
+}

@@ -1,0 +1,132 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// The options and the steps that all changes of members share.
+struct MemberChangeOptions: ParsableArguments {
+    /// A refusal may only mean that a node is just connecting, or that the leader is new.
+    private static let patience = Duration.seconds(3)
+    private static let pause = Duration.milliseconds(50)
+
+    @OptionGroup var confirmation: ConfirmationOptions
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    /// `voters`: returns the voters that the cluster should have.
+    func change(to voters: (MembershipStatus) throws(CommandFailure) -> [UInt64]) async throws {
+        let reports = try await ClusterStatus.ask(cluster)
+        if let failure = ClusterStatus.failure(reports) { throw failure }
+        guard let members = ClusterStatus.bestInformed(ClusterStatus.serving(reports))?.membership else {
+            throw CommandFailure(MemberChange.needsFormatTwo)
+        }
+        let wanted = Set(try voters(members)).sorted()
+        let change = MemberChange(voters: wanted, seen: members.index)
+        let isNew = wanted != members.wanted
+        if isNew || members.phase != .stable {
+            let isDone = try await cluster.withClient { client in
+                var watch = Watch(addresses: reports.map(\.address), client: client)
+                if isNew {
+                    try await check(change, adding: wanted.filter { members.role(of: $0) == .outside }, &watch)
+                    guard try confirmation.allows(Self.plan(members, wanted)) else { return false }
+                    try await send(change, client)
+                } else if confirmation.dryRun {
+                    return try confirmation.allows("wait for the change to \(wanted.asNodes), which is under way")
+                }
+                try await wait(for: change, &watch)
+                return true
+            }
+            guard isDone else { return }
+        }
+        let line = "the voters are \(isNew || members.phase != .stable ? "now" : "already") \(wanted.asNodes)"
+        try output.print([line], ids: wanted.map { "\($0)" }) { json in
+            json.key("voters")
+            json.beginArray()
+            for voter in wanted { json.number(voter) }
+            json.endArray()
+        }
+    }
+
+    private static func plan(_ members: MembershipStatus, _ wanted: [UInt64]) -> String {
+        let added = wanted.filter { !members.ids(.voter).contains($0) }
+        let removed = (members.ids(.voter) + members.ids(.learner)).filter { !wanted.contains($0) }
+        let steps = [
+            members.phase == .catchingUp ? "cancel the change" : nil, added.isEmpty ? nil : "add \(added.asNodes)",
+            removed.isEmpty ? nil : "remove \(removed.asNodes) for good",
+        ]
+        return steps.compactMap(\.self).joined(separator: " and ") + ", leaving \(wanted.asNodes) to vote"
+    }
+
+    /// Throws if the leader would refuse the change, or if a running voter is not connected to a new node: that one could
+    /// neither follow it nor vote for it.
+    private func check(_ change: MemberChange, adding added: [UInt64], _ watch: inout Watch) async throws {
+        let deadline = ContinuousClock.now + Self.patience
+        while true {
+            do {
+                try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)
+                for voter in await watch.serving() where voter.isVoter {
+                    let connected = voter.membership?.nodes.filter(\.isConnected).map(\.id) ?? []
+                    guard let node = added.first(where: { !connected.contains($0) }) else { continue }
+                    throw JobboardError(
+                        MemberChange.refused,
+                        "node \(voter.node) is not connected to node \(node); update its cluster file and send it SIGHUP")
+                }
+                return
+            } catch let error as JobboardError where error.code == MemberChange.refused && .now < deadline {
+                try await Task.sleep(for: Self.pause * 4)
+            }
+        }
+    }
+
+    private func send(_ change: MemberChange, _ client: JobboardClient) async throws {
+        let deadline = ContinuousClock.now + cluster.timeout
+        while try await !client.changeMembers(change) {
+            guard .now < deadline else {
+                throw CommandFailure(.unavailable, code: "unavailable", "the leader can't commit; see 'jobboard status'")
+            }
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    /// Waits as long as the cluster has a leader, since catching up can take any time.
+    private func wait(for change: MemberChange, _ watch: inout Watch) async throws {
+        var (heard, told) = (ContinuousClock.now, (line: "", at: ContinuousClock.now))
+        while true {
+            if let leader = ClusterStatus.bestInformed(await watch.serving()), leader.role == .leader,
+                let members = leader.membership
+            {
+                heard = .now
+                if members.wanted == change.voters {
+                    guard let line = members.progress else { return }
+                    if line != told.line, .now - told.at > .seconds(1) {
+                        Console.note(line)
+                        told = (line, .now)
+                    }
+                } else if members.index <= change.seen {
+                    // The leader that took the request was deposed before it was committed.
+                    try await send(change, watch.client)
+                } else {
+                    throw CommandFailure.failed("the change was cancelled or overtaken; see 'jobboard members list'")
+                }
+            } else if .now - heard > cluster.timeout {
+                throw CommandFailure(
+                    .outcomeUnknown, code: "unavailable",
+                    "the cluster has no leader; the change continues when it has one, see 'jobboard members list'")
+            }
+            try await Task.sleep(for: Self.pause)
+        }
+    }
+
+    /// Asks all nodes that have ever been named, since those that the user named may be the ones that leave.
+    private struct Watch {
+        var addresses: [String]
+        let client: JobboardClient
+
+        mutating func serving() async -> [NodeStatus] {
+            let reports = await ClusterStatus.ask(addresses, through: client, timeout: .seconds(1))
+            addresses = reports.map(\.address)
+            return ClusterStatus.serving(reports)
+        }
+    }
+}
