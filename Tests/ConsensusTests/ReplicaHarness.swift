@@ -25,12 +25,15 @@ struct ReplicaHarness {
     /// The snapshots that nodes are fetching.
     private var wanted: [NodeID: SnapshotReference] = [:]
     private var clocks: [NodeID: UInt64] = [:]
-    private var voters: [NodeID] = []
+    private var ids: [NodeID] = []
+    private var founders = 0
     var transcript = Transcript()
 
-    mutating func build(_ count: Int) {
-        voters = (1...UInt64(count)).map { NodeID($0) }
-        for id in voters {
+    /// `founders`: how many of the nodes are voters at first; nil for all.
+    mutating func build(_ count: Int, founders: Int? = nil) {
+        self.founders = founders ?? count
+        ids = (1...UInt64(count)).map { NodeID($0) }
+        for id in ids {
             shelves[id] = Shelf()
             clocks[id] = 0
             start(id)
@@ -42,7 +45,7 @@ struct ReplicaHarness {
         var settings = ReplicaSettings()
         settings.appendBytes = 1  // one entry per AppendEntries, so that scripts can tell them apart
         nodes[id] = Replica(
-            id: id, configuration: Configuration(voters: voters), settings: settings, blockEncoder: .toy,
+            id: id, configuration: Configuration(voters: Array(ids[..<founders])), settings: settings, blockEncoder: .toy,
             hardState: shelf.hardState,
             log: ReplicaLog(base: shelf.base, summaries: shelf.entries.map(\.summary), tail: shelf.entries),
             commit: shelf.base.index, snapshot: shelf.base.index > 0 ? .toy(shelf.base) : nil, seed: id.rawValue,
@@ -80,12 +83,12 @@ struct ReplicaHarness {
             let entries = shelves[id]!.entries.filter { $0.index >= from }
             step(id, .loaded(for: peer, entries: entries))
         case .fetchSnapshot(let snapshot, _): wanted[id] = snapshot
-        case .readReady, .readFailed, .leader, .install: break
+        case .readReady, .readFailed, .leader, .install, .reconfigured: break
         }
     }
 
     mutating func elapse(_ milliseconds: UInt64, only: NodeID? = nil) {
-        for id in voters where only == nil || only == id {
+        for id in ids where only == nil || only == id {
             clocks[id]! += milliseconds
             step(id, .tick)
         }
@@ -140,7 +143,7 @@ struct ReplicaHarness {
     /// Completes writes and delivers messages until none is left.
     mutating func run() {
         for _ in 0..<1000 {
-            let busy = voters.filter { nodes[$0] != nil && !shelves[$0]!.ordered.isEmpty }
+            let busy = ids.filter { nodes[$0] != nil && !shelves[$0]!.ordered.isEmpty }
             if busy.isEmpty && letters.isEmpty { return }
             for id in busy { sync(id) }
             deliver { _ in true }

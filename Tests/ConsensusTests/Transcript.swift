@@ -20,6 +20,7 @@ struct Transcript {
         case .fetchSnapshot(let snapshot, let peer):
             lines.append("\(id) fetches the snapshot at \(snapshot.index), first from \(peer)")
         case .install(let snapshot): lines.append("\(id) installs the snapshot at \(snapshot.index)")
+        case .reconfigured: lines.append("\(id) has another configuration")
         case .halt(let reason): lines.append("\(id) HALTS: \(reason)")
         }
     }

@@ -17,6 +17,23 @@ import Testing
         }
     }
 
+    @Test func `in format 2 a folder keeps its founders and the openings of later peers`() throws {
+        let disk = SimulatedDisk()
+        let log = try EventLog.open(on: disk, identity: me, membership: Self.three, options: small).0
+        try log.raise(to: .two)
+        for node in 2...80 as ClosedRange<UInt64> { try log.meet(node, OpeningMark(number: UInt32(node), chance: 1)) }
+        let met = log.metOpenings
+        #expect(met[2]?.number == 2 && met[4] == nil && met[80]?.number == 80)
+        log.close()
+        let other = Membership(voters: [1, 79, 80, 81])
+        let reopened = try EventLog.open(on: disk, identity: me, membership: other, options: small).0
+        #expect(reopened.membership == Self.three && reopened.metOpenings == met)
+        reopened.close()
+        try disk.remove("superblock")
+        let rebuilt = try EventLog.open(on: disk, identity: me, membership: other, options: small).0
+        #expect(rebuilt.membership == Self.three && rebuilt.format == .two)
+    }
+
     @Test(arguments: [[1], [1, 2], [1, 2, 4], [1, 2, 3, 4, 5]] as [[UInt64]])
     func `a folder is refused under another membership, and nothing in it is changed`(other: [UInt64]) throws {
         let disk = SimulatedDisk()

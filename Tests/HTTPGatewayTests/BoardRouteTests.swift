@@ -72,7 +72,7 @@ import WireFormat
     }
 
     @Test func `each node's own status is there, with the way to its console`() async throws {
-        try await TestGateway.with({ $0.others = [1: "other:7301"] }) { gateway in
+        try await TestGateway.with({ $0.others = { [1: "other:7301"] } }) { gateway in
             let answer = try await gateway.get("/v1/cluster/nodes").json()
             let nodes = try #require(answer["nodes"] as? [[String: Any]])
             #expect(nodes.count == 1 && nodes[0]["http_address"] as? String == "other:7301")

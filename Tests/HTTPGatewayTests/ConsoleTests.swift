@@ -47,7 +47,7 @@ import Testing
     }
 
     @Test func `a browser gets the page with a policy that allows nothing foreign, and its files`() async throws {
-        try await TestGateway.with({ $0.others = [2: "127.0.0.1:7302"] }) { gateway in
+        try await TestGateway.with({ $0.others = { [2: "127.0.0.1:7302"] } }) { gateway in
             let page = try await gateway.get("/", ["Accept": "text/html,application/xhtml+xml,*/*;q=0.8"])
             #expect(page.status == 200 && page.headers["content-type"] == "text/html; charset=utf-8")
             let policy = page.headers["content-security-policy"] ?? ""

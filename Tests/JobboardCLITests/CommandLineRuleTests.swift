@@ -15,7 +15,7 @@ import Testing
     /// They destroy something, take it away from others, or change very many jobs.
     private static let destructive: Set = [
         "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
-        "tokens revoke", "upgrade finalize",
+        "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
     ]
 
     /// What they do can be undone, or is what workers do all the time.
@@ -26,6 +26,7 @@ import Testing
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
         "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
+        "members list",
     ]
 
     /// The options that say where and how, by the names of their variables.

@@ -253,6 +253,15 @@ import WireFormat
         #expect(left.closes == [connection] && left.connect != nil)
     }
 
+    @Test func `only the leader makes a client forget the addresses that it has learned`() {
+        var directory = NodeDirectory(nodes: ["given:1"], start: 0)
+        for generation in 0..<50 {
+            directory.learned(members: ["a:\(generation)", "b:\(generation)"], fromLeader: true)
+            directory.learned(members: ["stale:1"])
+        }
+        #expect(Set((0..<directory.count).map { _ in directory.choose() }) == ["given:1", "a:49", "b:49", "stale:1"])
+    }
+
     @Test func `a node that is slow to greet gets more time, unless another one leads`() {
         var directory = NodeDirectory(nodes: ["a:1", "b:1"], start: 0)
         func timeout(_ node: String) -> Int64 {

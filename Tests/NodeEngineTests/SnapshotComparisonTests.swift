@@ -11,17 +11,27 @@ import Testing
     }
 
     @Test func `a node is outvoted by a majority that agrees on another state, and by nothing less`() {
+        let five = Configuration(voters: (1...5).map { NodeID($0) })
         let own = Self.snapshot(10, 1)
         var comparison = SnapshotComparison(own: [own])
-        comparison.add(own, of: NodeID(2), voters: 5)
-        comparison.add(Self.snapshot(11, 9), of: NodeID(2), voters: 5)
-        #expect(comparison.differences(majority: 3).isEmpty)
+        comparison.add(own, of: NodeID(2), members: 5)
+        comparison.add(Self.snapshot(11, 9), of: NodeID(2), members: 5)
+        #expect(comparison.differences(in: five).isEmpty)
         let other = Self.snapshot(10, 2)
-        for node in [3, 4] as [UInt64] { comparison.add(other, of: NodeID(node), voters: 5) }
-        comparison.add(other, of: NodeID(4), voters: 5)
-        #expect(comparison.differences(majority: 3) == [.undecided(peer: NodeID(3), index: 10)])
-        comparison.add(other, of: NodeID(5), voters: 5)
-        #expect(comparison.differences(majority: 3) == [.outvoted(own: own, majority: other)])
+        for node in [3, 4] as [UInt64] { comparison.add(other, of: NodeID(node), members: 5) }
+        comparison.add(other, of: NodeID(4), members: 5)
+        #expect(comparison.differences(in: five) == [.undecided(peer: NodeID(3), index: 10)])
+        comparison.add(other, of: NodeID(5), members: 5)
+        #expect(comparison.differences(in: five) == [.outvoted(own: own, majority: other)])
+    }
+
+    @Test func `learners can't outvote the only voter`() {
+        let (own, other) = (Self.snapshot(10, 1), Self.snapshot(10, 2))
+        let learners = [2, 3].map { Configuration.Learner(id: NodeID($0), nonce: 0) }
+        let growing = Configuration(voters: [NodeID(1)]).changing(to: [1, 2, 3].map { NodeID($0) }, learners: learners)
+        var comparison = SnapshotComparison(own: [own])
+        for learner in learners { comparison.add(other, of: learner.id, members: 3) }
+        #expect(comparison.differences(in: growing) == [.undecided(peer: NodeID(2), index: 10)])
     }
 
     @Test func `the newest snapshot within the durable log is found`() {

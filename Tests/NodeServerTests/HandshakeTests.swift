@@ -54,14 +54,14 @@ import WireFormat
 
     @Test func `nodes of different generations refuse each other, and an empty one hears of the later`() {
         let (old, restored, empty) = (Self.context(1), Self.context(2), Self.context(3))
-        restored.openings.opened(nil, met: [:], origin: (77, isEmpty: false))
-        empty.openings.opened(nil, met: [:], origin: (0, isEmpty: true))
+        restored.openings.opened(nil, met: [:], origin: FolderOrigin(membership: Membership(voters: [1, 2, 3], generation: 77)))
+        empty.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
         // 0.1.0 compares only the digests.
         #expect(old.facts.membership != restored.facts.membership && old.facts.membership == empty.facts.membership)
         #expect(restored.refusal(of: NodeID(1), old.facts)?.contains("node 1 has older data") == true)
         #expect(old.refusal(of: NodeID(2), restored.facts)?.contains("this node has older data") == true)
         #expect(empty.refusal(of: NodeID(2), restored.facts, isCheck: true) == nil)
-        #expect(empty.refusal(of: NodeID(2), restored.facts) != nil && empty.agreement.otherGeneration == 77)
+        #expect(empty.refusal(of: NodeID(2), restored.facts) != nil && empty.agreement.otherCluster?.generation == 77)
     }
 
     @Test func `both sides find out that the dialler's folder is an old copy`() throws {

@@ -31,8 +31,8 @@ import WireFormat
         _ log: DamagedLog, lacksState: Bool = false, isUnexplained: Bool = false, isClusterNew: Bool = false
     ) -> NodeRepair {
         NodeRepair(
-            log, peers: peers, reason: "a test", lacksState: lacksState, isUnexplained: isUnexplained,
-            isClusterNew: isClusterNew, seed: 1)
+            log, of: NodeID(1), founders: [NodeID(1)] + peers, peers: peers, reason: "a test", lacksState: lacksState,
+            isUnexplained: isUnexplained, isClusterNew: isClusterNew, seed: 1)
     }
 
     private static func nonce(_ actions: [NodeRepair.Action]) -> UInt32? {

@@ -162,6 +162,7 @@ class Upgrade:
         wait_for(f"the {load.name} watcher", lambda: len(load.events()) >= position)
         events = load.events()
         require([event["position"] for event in events] == list(range(1, position + 1)), "events are missing or repeated")
+        events = [event for event in events if event["board"] in ("default", "single")]
         require(Counter(event["uuid"] for event in events if event["event"] == "POSTED") == posted, "the posts differ")
         ends = Counter((event["uuid"], event["fence"]) for event in events if event["event"] == "CONSUMED")
         require(ends == consumed, "the CONSUMED events differ from the acknowledgements")

@@ -27,7 +27,7 @@ import Testing
         let social: Set<CoveragePoint> =
             nodes == 1 ? [.snapshotInstalls, .emptyLogs, .beginnings, .repairs, .blocksRepaired, .fullDiskWaits] : []
         // Only every tenth seed has upgrades.
-        let upgrades: Set<CoveragePoint> = nodes == 3 ? [] : [.downgrades, .formatsRaised]
+        let upgrades: Set<CoveragePoint> = Set(nodes == 3 ? [] : [.downgrades, .formatsRaised]).union(MemberChangeTests.points)
         let missing = sweep.neverMet.filter { !rare.union(social).union(upgrades).contains($0) }
         #expect(missing.isEmpty, "no run of \(nodes) nodes met \(missing.map(\.rawValue))")
     }

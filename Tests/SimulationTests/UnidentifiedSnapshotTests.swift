@@ -86,11 +86,14 @@ import WireFormat
     @Test func `of five nodes three outvote one`() {
         let last = EntrySummary.beforeFirst
         let peers = (2...5).map { NodeID(UInt64($0)) }
+        let all = Configuration(voters: [NodeID(1)] + peers)
         var unnamed = UnidentifiedSnapshot(last.index)
         unnamed.answered(NodeID(2), Self.name(last, 2))
         for peer in [3, 4] as [UInt64] { unnamed.answered(NodeID(peer), Self.name(last, 1)) }
-        #expect(unnamed.name(among: peers) == nil)
+        #expect(unnamed.name(among: peers, in: all) == nil)
         unnamed.answered(NodeID(5), Self.name(last, 1))
-        #expect(unnamed.name(among: peers)?.0 == Self.name(last, 1) && unnamed.name(among: peers)?.giver == NodeID(3))
+        #expect(
+            unnamed.name(among: peers, in: all)?.0 == Self.name(last, 1)
+                && unnamed.name(among: peers, in: all)?.giver == NodeID(3))
     }
 }

@@ -14,7 +14,7 @@ import WireFormat
         (.read, false, "owner jobs count boards board sessions entities status digest history explain watch waitForEnd"),
         (.read, false, "bulkOperations bulkPreview"),
         ([], false, "restore purge set release pause resume configure startBulk cancelBulk stepBulk expireSession"),
-        ([], false, "transferLeadership raiseFormat backup"),
+        ([], false, "transferLeadership raiseFormat changeMembers backup"),
     ].reduce(into: [:]) { all, row in for kind in row.2.split(separator: " ") { all[String(kind)] = (row.0, row.1) } }
 
     private func kind(of request: Request) -> String {

@@ -209,6 +209,7 @@ struct Dice: RandomNumberGenerator {
                 .watch(board: maybe { $0.text() }, after: maybe { $0.cursor() }, filter: filter()), .cancel(number()),
                 .heartbeat(SessionToken(high: number(), low: number())),
                 .transferLeadership(term: number(), to: maybe { $0.number() }), .raiseFormat(UInt16(below(1 << 16))),
+                .changeMembers(MemberChange(voters: list { $0.number() }, seen: number(), isDryRun: coin())),
             ]
     }
 
@@ -234,6 +235,7 @@ struct Dice: RandomNumberGenerator {
             NodeStatus.Member(
                 node: $0.number(), clientAddress: $0.text(), reachable: $0.coin(), datagrams: $0.coin(), durable: $0.number())
         }
+        status.membership = maybe { $0.membership() }
         status.budgets = list {
             BudgetReading(name: $0.text(), used: $0.number(), limit: $0.number(), refused: $0.number())
         }
@@ -324,7 +326,7 @@ struct Dice: RandomNumberGenerator {
             .corruptBlock(
                 index: number(), digest: digest(), BlockCopy(bytes: [1, 2, 3, 4, 5], unreadable: [0..<1, 3..<5])),
             .askContentsAt(number()), .askLogEnd(nonce: small()),
-            .logEnd(nonce: small(), term: term(), last: maybe { $0.snapshot().last }),
+            .logEnd(nonce: small(), term: term(), last: maybe { $0.snapshot().last }, members: membersInLog()),
             .grewOlder(OpeningMark(number: small(), stamp: small())),
         ]
     }

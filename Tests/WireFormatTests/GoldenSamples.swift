@@ -203,6 +203,7 @@ enum GoldenSamples {
             "heartbeat", .heartbeat(SessionToken(high: 0x0102, low: 0x0304)), "1400000014c8010000000000000001020000000000000304"),
         request("transfer leadership", .transferLeadership(term: 300, to: 2), "0800000046c8010001ac0202"),
         request("raise format", .raiseFormat(2), "0600000047c801000200"),
+        request("change members", .changeMembers(MemberChange(voters: [1, 4, 5], seen: 9)), "0a00000048c80100000903010405"),
         request("read caller", .read(.caller, fresh: false), "0500000050c8010000"),
         request(
             "read backup", .read(.backup(.start(id: 1, covering: 300, fromOldest: true)), fresh: false),

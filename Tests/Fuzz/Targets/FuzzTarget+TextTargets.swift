@@ -62,7 +62,7 @@ extension FuzzTarget {
 
     static let config = FuzzTarget("config") { text in
         guard let configuration = try? ClusterConfiguration.read(text) else { return }
-        hold([1, 3, 5, 7].contains(configuration.nodes.count), "\(configuration.nodes.count) nodes")
+        hold((1...ClusterConfiguration.maxNodes).contains(configuration.nodes.count), "\(configuration.nodes.count) nodes")
         hold(Set(configuration.nodes.map(\.id)).count == configuration.nodes.count, "two nodes with one number")
         hold(configuration.segmentBytes % 4096 == 0, "segments of \(configuration.segmentBytes) bytes")
         hold(configuration.clientAddresses.count == configuration.nodes.count, "a node without an address")

@@ -104,7 +104,8 @@ package enum Work: Sendable {
         switch self {
         case .write(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
-        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession:
+            nil
         }
     }
 
@@ -122,7 +123,9 @@ package enum Work: Sendable {
         switch self {
         case .claimNext(let claim, _): claim.who
         case .write(.claim(_, _, let who, _, _)): who
-        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession: nil
+        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd,
+            .openSession:
+            nil
         }
     }
 

@@ -29,7 +29,9 @@ extension Engine {
 
     private func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }
 
-    private func durable(at node: NodeID) -> LogIndex { node == replica.id ? replica.durableIndex : replica.knownDurable(at: node) }
+    private func durable(at node: NodeID) -> LogIndex {
+        node == replica.id ? replica.durableIndex : replica.knownDurable(at: node)
+    }
 }
 
 extension Configuration {

@@ -190,7 +190,8 @@ extension Engine {
         case .askLogEnd(let nonce):
             routes.directory.asked(by: peer, nonce: nonce, now: turn.now.monotonic)
             let members = MembersInLog(replica.members.logged)
-            effects.append(.transfer(to: peer, .logEnd(nonce: nonce, term: replica.term, last: replica.log.last, members: members)))
+            effects.append(
+                .transfer(to: peer, .logEnd(nonce: nonce, term: replica.term, last: replica.log.last, members: members)))
         case .noBlock(let index, let digest, let neverHad):
             repair.refused(MissingBlock(index: index, digest: digest), by: peer, neverHad: neverHad, now: turn.now.monotonic)
         case .corruptBlock(let index, let digest, let copy):

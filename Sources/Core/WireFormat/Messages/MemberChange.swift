@@ -13,7 +13,8 @@ package struct MemberChange: Sendable, Equatable {
     package static let refused = JobboardError.Code(rawValue: "change_refused")
 
     package static let needsFormatTwo = JobboardError(
-        .unsupported, "the members can't change until the cluster has format 2; upgrade all nodes and run 'jobboard upgrade finalize'")
+        .unsupported,
+        "the members can't change until the cluster has format 2; upgrade all nodes and run 'jobboard upgrade finalize'")
 
     package init(voters: [UInt64], seen: UInt64, isDryRun: Bool = false) {
         self.voters = voters

@@ -23,10 +23,7 @@ struct MembersCheck: Sendable {
     /// A node's configuration is the last one in its snapshot and log.
     func check(_ replica: Replica) throws(Violation) {
         guard !inForce.isEmpty else { return }
-        try Self.check(replica, has: inForce[replica.log.lastDigest] ?? founders)
-    }
-
-    static func check(_ replica: Replica, has expected: Configuration) throws(Violation) {
+        let expected = inForce[replica.log.lastDigest] ?? founders
         guard replica.configuration != expected else { return }
         throw Violation(
             "node \(replica.id) has the configuration of entry \(replica.configuration.index), its log that of \(expected.index)")

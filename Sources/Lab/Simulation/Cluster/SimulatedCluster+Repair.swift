@@ -67,7 +67,9 @@ extension SimulatedCluster {
             trace.note(time, "node \(nodes[node].id) learned from its peers that its log ends with entry \(end.index)")
             try adoptedEnd(end, repair, node)
         } else if repair.state.hasJoined {
-            guard !nodes[node].folder.hasBegun else { throw Violation("node \(nodes[node].id) has lost its log and joins as new") }
+            guard !nodes[node].folder.hasBegun else {
+                throw Violation("node \(nodes[node].id) has lost its log and joins as new")
+            }
             report.coverage.add(.learnersJoined)
             trace.note(time, "node \(nodes[node].id) joins as a learner")
         } else if repair.state.isBeginning {

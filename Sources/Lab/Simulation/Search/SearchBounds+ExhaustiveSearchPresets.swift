@@ -6,7 +6,7 @@ extension SearchBounds {
         return bounds
     }()
 
-    /// Useful bounds by name; each search completes in a minute or less.
+    /// Useful bounds by name; `Docs/Design/Search.md` says which of them can be exhausted.
     package static let named: [String: SearchBounds] = [
         "change-loss": make { ($0.start, $0.losses, $0.terms, $0.timeouts) = (.anyStep, 1, 6, 2) },
         "grow": make { ($0.start, $0.crashes, $0.proposals, $0.terms, $0.timeouts) = (.grow, 1, 1, 4, 2) },

@@ -51,11 +51,13 @@ struct SearchRecord: Sendable {
         votes[voter * (Int(Self.highestTerm) + 1) + Int(term)] == UInt8(candidate + 1)
     }
 
-    /// Records that a node considers its log committed through its commit index.
+    /// Records that a node considers its log committed through `index`.
     ///
     /// A newly committed entry must be on the disks of a quorum; `disks` is nil if that is not to be checked.
-    mutating func commit(by replica: Replica, node: Int, disks: [SearchDisk]?) throws(Violation) {
-        let (log, index, term) = (replica.log, replica.commit, replica.term)
+    mutating func commit(
+        _ log: ReplicaLog, through index: LogIndex, term: Term, node: Int, disks: [SearchDisk]?,
+        inForce: @autoclosure () -> Configuration = Configuration(voters: (0..<3).map(SearchWorld.id))
+    ) throws(Violation) {
         guard index > 0 else { return }
         for offset in 1...index {
             let digest = log.digest(at: offset)!
@@ -66,7 +68,7 @@ struct SearchRecord: Sendable {
                 continue
             }
             if let disks,
-                !MembersCheck.isQuorum(of: replica.configuration, { disks[Int($0.rawValue) - 1].hasHeld(digest, at: offset) })
+                !MembersCheck.isQuorum(of: inForce(), { disks[Int($0.rawValue) - 1].hasHeld(digest, at: offset) })
             {
                 throw Violation("node \(node + 1) commits entry \(offset), which a majority does not have on disk")
             }

@@ -2,8 +2,8 @@ import Consensus
 
 /// A change of members takes dozens of messages between four nodes, too many to try in every order. So its moves are larger: two
 /// nodes exchange all their messages at once, or never. Writes are durable at once, a lost disk loses everything, followers
-/// always help to depose their leader, and heartbeats are sent only for reads and learners. The other bounds cover what this
-/// leaves out, with fixed members.
+/// always help to depose their leader, a leader steps down at its first timeout, and heartbeats are sent only for reads and
+/// learners. The other bounds cover what this leaves out, with fixed members.
 extension SearchWorld {
     var isCoarse: Bool { bounds.start.changesMembers }
 

@@ -9,8 +9,11 @@ extension SearchWorld {
         for node in 0..<size {
             for other in 0..<node { try Self.checkMatching(replicas[node].log, replicas[other].log, node, other) }
             if bounds.start.changesMembers {
-                let last = disks[node].readable(from: 1).reversed().lazy.compactMap(\.configuration).first
-                try MembersCheck.check(replicas[node], has: last ?? founders)
+                let last = disks[node].readable(from: 1).last { $0.kind == .configuration }
+                guard last.map({ $0.block == replicas[node].configuration.bytes }) ?? (replicas[node].configuration.index == 0)
+                else {
+                    throw Violation("the configuration of node \(node + 1) is not the last one in its log")
+                }
             }
             if replicas[node].isLeader { try checkCompleteness(of: replicas[node]) }
         }

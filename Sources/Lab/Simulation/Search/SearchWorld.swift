@@ -113,7 +113,7 @@ struct SearchWorld: Sendable {
             spent.timeouts += 1
             // A leader sends its entries again after one election timeout and steps down after two. Followers wait for at most
             // two.
-            clocks[Int(node)] += (replicas[Int(node)].isLeader ? 1 : 2) * settings.electionTimeout + 1
+            clocks[Int(node)] += (replicas[Int(node)].isLeader && !isCoarse ? 1 : 2) * settings.electionTimeout + 1
             try step(Int(node), .tick)
         case .beat(let node):
             spent.beats += 1
@@ -202,6 +202,9 @@ struct SearchWorld: Sendable {
     }
 
     private mutating func committed(_ node: Int) throws(Violation) {
-        try record.commit(by: replicas[node], node: node, disks: bounds.checksPromises ? disks : nil)
+        let replica = replicas[node]
+        try record.commit(
+            replica.log, through: replica.commit, term: replica.term, node: node, disks: bounds.checksPromises ? disks : nil,
+            inForce: replica.configuration)
     }
 }

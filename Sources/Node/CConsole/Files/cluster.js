@@ -14,12 +14,13 @@ export const leaderOf = (nodes) =>
  * What the lamp shows.
  * @returns {{level: 'good'|'warning'|'bad', word: string, text: ?string}} `text`: for the banner
  */
-export function health(nodes, since) {
+export function health(members, since) {
   if (since !== null) return { level: 'bad', word: 'Disconnected' };
   if (!seesCluster()) return { level: 'good', word: '' };
-  if (!nodes) return { level: 'warning', word: 'Connecting' };
+  if (!members) return { level: 'warning', word: 'Connecting' };
+  const nodes = members.filter((node) => node.voter);
   const working = nodes.filter((node) => node.status && node.status.role !== 'repairing');
-  const leader = leaderOf(nodes);
+  const leader = leaderOf(members);
   if (working.length * 2 <= nodes.length) {
     return {
       level: 'bad', word: 'No quorum',
@@ -138,7 +139,7 @@ function facts(node, leader) {
 
 function Node({ node, leader }) {
   const { status } = node;
-  const role = status?.role ?? 'no answer';
+  const role = status?.role === 'follower' && !node.voter ? 'not voting' : status?.role ?? 'no answer';
   const origin = consoleOf(node);
   return html`
     <section class="panel node ${role.replace(' ', '-')}">
@@ -177,8 +178,10 @@ export function Cluster({ cluster }) {
   if (!cluster) return html`<h1>Cluster</h1><${Skeleton} />`;
   const { nodes } = cluster;
   const leader = leaderOf(nodes);
+  const change = leader?.status.member_change;
   return html`
     <h1>Cluster</h1>
+    ${change && html`<p role="status">Changing the voters to ${change.voters.join(', ')}${change.waits_for && `; waiting because ${change.waits_for}`}.</p>`}
     <div class="nodes">${nodes.map((node) => html`<${Node} key=${node.node} node=${node} leader=${leader} />`)}</div>
     <div class="charts two">
       <${Chart} title="Slowest writes (p99), ms" times=${recent.at} series=${[

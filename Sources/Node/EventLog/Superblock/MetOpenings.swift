@@ -19,7 +19,8 @@ struct MetOpenings: Equatable {
         if founders.count + others.count > Membership.maxMembers { all[others.removeFirst()] = nil }
     }
 
-    func write(to bytes: UnsafeMutableRawBufferPointer, at offset: Int, ids: Int, _ membership: Membership, _ format: DataFormat) {
+    func write(to bytes: UnsafeMutableRawBufferPointer, at offset: Int, ids: Int, _ membership: Membership, _ format: DataFormat)
+    {
         for (slot, node) in (membership.ids + (format > .one ? others : [])).enumerated() {
             guard let opening = all[node] else { continue }
             bytes.put(node, at: ids + Membership.offset(ofSlot: slot))

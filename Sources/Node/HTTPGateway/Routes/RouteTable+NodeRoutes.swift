@@ -77,6 +77,7 @@ extension RouteTable {
                 json.beginObject()
                 json.field("node", node.node)
                 json.field("client_address", node.clientAddress)
+                json.field("voter", known?.members.contains { $0.node == node.node } ?? true)
                 json.field(
                     "http_address",
                     services.settings.others()[node.node] ?? (node.node == known?.node ? services.settings.ownHTTP : nil))

@@ -1,0 +1,75 @@
+"""Clusters with the steps of the runbooks in Docs/Members.md."""
+
+import json
+import signal
+import urllib.error
+import urllib.request
+
+from backups import Board
+from cluster import PATIENCE, free_port, wait_for
+
+
+class Changing(Board):
+    """`nodes` are those in the cluster file."""
+
+    def write_file(self, hangup=None):
+        """Writes the cluster file, and has these nodes, or all that run, reload it."""
+        self.settings["nodes"] = list(self.nodes.values())
+        (self.folder / "cluster.json").write_text(json.dumps(self.settings))
+        self.environment["JOBBOARD_NODES"] = ",".join(f"127.0.0.1:{node['client_port']}" for node in self.nodes.values())
+        for node in self.running if hangup is None else hangup:
+            self.hangup(node, "reloaded the nodes")
+
+    def hangup(self, node, expected):
+        before = self.log(node).count(expected)
+        self.running[node].send_signal(signal.SIGHUP)
+        wait_for(f"node {node} to log '{expected}'", lambda: self.log(node).count(expected) > before)
+
+    def list_nodes(self, *nodes):
+        for node in nodes:
+            ports = {key: free_port() for key in ("peer_port", "client_port", "http_port")}
+            self.nodes[node] = {"id": node, "host": "127.0.0.1", **ports}
+
+    def prepare(self, *nodes, hangup=None):
+        """Lists and starts new nodes, and waits until they have found the cluster."""
+        self.list_nodes(*nodes)
+        self.write_file(hangup)
+        for node in nodes:
+            self.launch(node)
+        for node in nodes:
+            wait_for(f"node {node} to wait", lambda node=node: "whether this node is a member" in self.log(node))
+
+    def change(self, *arguments):
+        return self.ask("members", *arguments, "--yes")[0]["voters"]
+
+    def forget(self, *nodes):
+        """Waits until these nodes have learned of their removal, unless they are dead, and deletes them from the file."""
+        for node in nodes:
+            if process := self.running.pop(node, None):
+                assert process.wait(PATIENCE) == 2 and "was removed from the cluster" in self.log(node), self.log(node)[-2000:]
+            del self.nodes[node]
+        self.write_file()
+
+    def members(self):
+        return self.ask("members", "list")[0]
+
+    def roles(self):
+        return {node["node"]: node["role"] for node in self.members()["nodes"]}
+
+    def get(self, node, path):
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.nodes[node]['http_port']}{path}", timeout=PATIENCE) as response:
+                return response.status, response.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
+
+    def http_addresses(self, node):
+        return [each["http_address"] for each in json.loads(self.get(node, "/v1/cluster/nodes")[1])["nodes"]]
+
+    def await_agreement(self):
+        def agreed():
+            reports = self.ask("status", "--digest")
+            states = {(report.get("state_digest_index"), report.get("state_digest")) for report in reports}
+            return len(reports) == len(self.nodes) and len(states) == 1 and (None, None) not in states
+
+        wait_for("equal states on all nodes", agreed)

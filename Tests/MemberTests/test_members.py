@@ -1,0 +1,146 @@
+"""Rehearses the runbooks in Docs/Members.md, and what can go wrong in them."""
+
+import shutil
+import unittest
+
+from cluster import contents, wait_for
+from members import Changing
+
+
+class Growing(unittest.TestCase):
+    def test_from_one_node_to_three_and_back_to_another_one(self):
+        with Changing(1, snapshot_bytes=1 << 16) as cluster:
+            cluster.start().fill()
+            jobs = cluster.jobs()
+            # Knows only node 1, and must learn the others before that is gone.
+            cluster.begin("work", "--board", "later", "--who", "early", "--just-consume", "--record", "done")
+            cluster.prepare(2, 3)
+            self.assertEqual(cluster.roles(), {1: "leader", 2: "outside", 3: "outside"})
+            self.assertEqual(cluster.get(2, "/readyz")[0], 503)
+            self.assertRegex(cluster.get(2, "/metrics")[1], r"\njobboard_raft_is_voter\S* 0\n")
+            cluster.refuse(2, "1, 3, 5 or 7 voters", "members", "add", 2, "--yes")
+            self.assertIn("would add nodes 2, 3", cluster.succeed("members", "add", 2, 3, "--dry-run").stderr)
+            self.assertEqual(cluster.roles()[2], "outside")
+            for _ in range(2):
+                self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
+            cluster.await_agreement()
+            addresses = [f"127.0.0.1:{node['http_port']}" for node in cluster.nodes.values()]
+            wait_for("the console's list of nodes", lambda: cluster.http_addresses(1) == addresses)
+
+            cluster.kill(1)
+            cluster.succeed("post", "job", "--board", "later")
+            wait_for("the worker", lambda: (cluster.folder / "done").read_text())
+            wait_for("node 1 to be missed", lambda: cluster.run(["members", "remove", 2, 3, "--dry-run"]).returncode)
+            cluster.refuse(1, "node 1 does not answer", "members", "remove", 2, 3, "--yes")
+            self.assertEqual(cluster.change("remove", 1, 2), [3])
+            cluster.forget(2)
+
+            before = contents(cluster.folder / "n1").keys()
+            cluster.launch(1)
+            cluster.forget(1)
+            self.assertLessEqual(before, contents(cluster.folder / "n1").keys())
+            cluster.stop(3)
+            cluster.start(3)
+            self.assertEqual([job for job in cluster.jobs() if job["board"] != "later"], jobs)
+
+    def test_growing_with_tls(self):
+        tls = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
+        with Changing(1, tls=tls, access_file="access.json") as cluster:
+            cluster.succeed("certs", "ca", "--dir", "pki")
+            cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json")
+            for name, role in (("ops", "admin"), ("viewer", "read")):
+                cluster.succeed("tokens", "add", name, "--roles", role, "--access-file", "access.json", "--file", f"{name}.token")
+            cluster.environment |= {"JOBBOARD_TLS_CA": "pki/ca.pem", "JOBBOARD_TOKEN_FILE": "ops.token"}
+            cluster.launch(1)
+            cluster.leader()
+            cluster.list_nodes(2, 3)
+            cluster.write_file()
+            for node in (2, 3):
+                cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json", "--node", node)
+                cluster.launch(node)
+                wait_for("the new node", lambda node=node: "whether this node is a member" in cluster.log(node))
+            cluster.refuse(6, "forbidden", "members", "add", 2, 3, "--yes", "--token-file", "viewer.token")
+            self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
+            cluster.await_agreement()
+
+    def test_a_new_cluster_needs_an_odd_number_of_nodes(self):
+        with Changing(2) as cluster:
+            cluster.launch(1)
+            done = cluster.run(cluster.serve_arguments(2) + ["--bootstrap"])
+            self.assertEqual(done.returncode, 2)
+            self.assertIn("a new cluster must have 1, 3, 5 or 7 nodes", done.stderr)
+            cluster.launch(2)
+            ended = wait_for("a node to end", lambda: [node for node in (1, 2) if cluster.running[node].poll() == 2])
+            self.assertIn("a new cluster must have 1, 3, 5 or 7 nodes", cluster.log(ended[0]))
+            cluster.kill()
+            cluster.list_nodes(3)
+            cluster.write_file()
+            cluster.start()
+
+
+class Replacing(unittest.TestCase):
+    def test_replacing_a_dead_node_and_the_leader_and_losing_a_disk(self):
+        with Changing(3) as cluster:
+            cluster.start().fill()
+            jobs = cluster.jobs()
+            leader = cluster.leader()
+            dead, stays = (node for node in cluster.nodes if node != leader)
+            cluster.kill(dead)
+            cluster.refuse(1, "not in the cluster file", "members", "replace", dead, 4, "--yes")
+            cluster.prepare(4, hangup=[leader])
+            cluster.refuse(1, f"node {stays} is not connected to node 4", "members", "replace", dead, 4, "--yes")
+            cluster.hangup(stays, "reloaded the nodes")
+            self.assertEqual(cluster.change("replace", dead, 4), sorted([leader, stays, 4]))
+            cluster.refuse(2, "ids can't be reused", "members", "replace", 4, dead, "--yes")
+            cluster.forget(dead)
+
+            cluster.prepare(5)
+            self.assertEqual(cluster.change("replace", leader, 5), [stays, 4, 5])
+            cluster.forget(leader)
+            for node in (4, stays):
+                cluster.kill(node)
+                shutil.rmtree(cluster.folder / f"n{node}")
+                cluster.start(node)
+                cluster.await_agreement()
+            self.assertNotIn("was added", cluster.log(4).partition("was added")[2])
+            cluster.kill(5)
+            (cluster.folder / "n5/superblock").unlink()
+            cluster.start(5)
+            self.assertEqual(cluster.jobs(), jobs)
+
+            cluster.succeed("backup", "create", "all.backup")
+            with Changing(1) as restored:
+                restored.restore(cluster.folder / "all.backup")
+                self.assertEqual(restored.start().roles(), {1: "leader"})
+
+
+class Waiting(unittest.TestCase):
+    def test_a_change_outlives_its_command_and_can_be_cancelled(self):
+        with Changing(1) as cluster:
+            cluster.start()
+            for _ in range(27):
+                cluster.post(10, details=lambda _: "x" * 240_000)
+            # The new nodes start with this limit, which is too low for the jobs.
+            cluster.settings["memory_bytes"] = 64 << 20
+            cluster.prepare(2, 3)
+            command = cluster.begin("members", "add", 2, 3, "--yes")
+            wait_for("the change to wait", lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2)
+            command.kill()
+            self.assertEqual(cluster.roles(), {1: "leader", 2: "learner", 3: "learner"})
+            self.assertEqual(cluster.get(2, "/readyz")[0], 503)
+            self.assertIn("changing the voters to nodes 1, 2, 3", cluster.succeed("status", "-o", "table").stdout)
+            cluster.post(1)
+            cluster.refuse(1, "is under way", "members", "remove", 1, 2, "--yes")
+            self.assertEqual(cluster.change("cancel"), [1])
+            cluster.forget(2, 3)
+
+            cluster.prepare(4, 5)
+            command = cluster.begin("members", "add", 4, 5, "--yes")
+            wait_for("the learners", lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2)
+            command.kill()
+            cluster.kill()
+            del cluster.settings["memory_bytes"]
+            cluster.write_file()
+            cluster.start()
+            wait_for("the change to end", lambda: cluster.members()["phase"] == "stable")
+            self.assertEqual(cluster.roles().keys(), {1, 4, 5})
