@@ -20,16 +20,16 @@ tests:
       - {series: 'up{job="jobboard", cluster="c", instance="a"}', values: "1x70"}
       - {series: 'up{job="jobboard", cluster="c", instance="b"}', values: "1x70"}
       - {series: 'up{job="jobboard", cluster="c", instance="c"}', values: "1x70"}
-      - {series: 'jobboard_raft_is_voter{cluster="c", instance="a"}', values: "1x70"}
-      - {series: 'jobboard_raft_is_voter{cluster="c", instance="b"}', values: "0x70"}
-      - {series: 'jobboard_raft_is_voter{cluster="c", instance="c"}', values: "0x70"}
-      - {series: 'jobboard_raft_voters{cluster="c", instance="a"}', values: "3x70"}
+      - {series: 'jobboard_is_voter{cluster="c", instance="a"}', values: "1x70"}
+      - {series: 'jobboard_is_voter{cluster="c", instance="b"}', values: "0x70"}
+      - {series: 'jobboard_is_voter{cluster="c", instance="c"}', values: "0x70"}
+      - {series: 'jobboard_voters{cluster="c", instance="a"}', values: "3x70"}
       - {series: 'jobboard_members_changing{cluster="c", instance="a"}', values: "1x70"}
       - {series: 'up{job="jobboard", cluster="d", instance="d"}', values: "1x70"}
       - {series: 'up{job="jobboard", cluster="d", instance="e"}', values: "0x70"}
       - {series: 'up{job="jobboard", cluster="d", instance="f"}', values: "0x70"}
-      - {series: 'jobboard_raft_is_voter{cluster="d", instance="d"}', values: "1x70"}
-      - {series: 'jobboard_raft_voters{cluster="d", instance="d"}', values: "1x70"}
+      - {series: 'jobboard_is_voter{cluster="d", instance="d"}', values: "1x70"}
+      - {series: 'jobboard_voters{cluster="d", instance="d"}', values: "1x70"}
     alert_rule_test:
       - eval_time: 5m
         alertname: JobboardQuorumLost
@@ -40,7 +40,7 @@ tests:
         alertname: JobboardMemberChangeStuck
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
-            exp_annotations: {summary: "A change of the members of cluster c has not ended; see jobboard members list."}
+            exp_annotations: {summary: "A change of the members of cluster c has not finished; see jobboard members list."}
   # No node of c is left, and neither is the only one of d; e still has a majority.
   - interval: 30s
     input_series:

@@ -10,8 +10,8 @@ groups:
       - alert: JobboardQuorumLost
         # Learners don't count. If no voter says how many there are, all targets do.
         expr: >
-          sum by (cluster) (up{job="jobboard"} unless on (instance) jobboard_raft_is_voter == 0)
-          < ((max by (cluster) (jobboard_raft_voters and on (instance) jobboard_raft_is_voter == 1)
+          sum by (cluster) (up{job="jobboard"} unless on (instance) jobboard_is_voter == 0)
+          < ((max by (cluster) (jobboard_voters and on (instance) jobboard_is_voter == 1)
           or count by (cluster) (up{job="jobboard"})) + 1) / 2
         for: 30s
         labels: {severity: critical}
@@ -20,7 +20,7 @@ groups:
         expr: max by (cluster) (jobboard_members_changing) == 1
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "A change of the members of cluster {{ $labels.cluster }} has not ended; see jobboard members list."}
+        annotations: {summary: "A change of the members of cluster {{ $labels.cluster }} has not finished; see jobboard members list."}
       - alert: JobboardNoLeader
         expr: max by (cluster) (jobboard_raft_is_leader) == 0
         for: 30s

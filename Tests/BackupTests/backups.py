@@ -63,10 +63,10 @@ class Board(Cluster):
             list(pool.map(lambda n: self.succeed(*self.restoring(file, n, *options, "--generation", generation)), others))
         return int(generation)
 
-    def launch(self, node):
+    def launch(self, node, *options):
         """Starts a node without waiting for it."""
         with open(self.folder / f"n{node}.log", "a") as log:
-            self.running[node] = self.spawn(self.serve_arguments(node), stderr=log)
+            self.running[node] = self.spawn([*self.serve_arguments(node), *options], stderr=log)
 
     def begin(self, *arguments):
         return self.spawn(arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE)

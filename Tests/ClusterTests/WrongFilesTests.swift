@@ -104,7 +104,7 @@ import WireFormat
             try await eventually("node \(node) finds all right") {
                 let checked = try Self.serve(cluster, right, node: node, ["--check"])
                 return checked.status == 0
-                    && checked.output.components(separatedBy: "has the same secret and lists the same nodes").count == 3
+                    && checked.output.components(separatedBy: "has the same secret and lists this node").count == 3
                     && checked.output.contains("belongs to node \(node) of cluster \"test\"")
             }
         }

@@ -20,6 +20,7 @@ import Testing
     @Test func `in format 2 a folder keeps its founders and the openings of later peers`() throws {
         let disk = SimulatedDisk()
         let log = try EventLog.open(on: disk, identity: me, membership: Self.three, options: small).0
+        try log.append([LogWrite(number: 0, hardState: HardState(term: 1, vote: nil), truncateFrom: nil, entries: [], commit: 0)])
         try log.raise(to: .two)
         for node in 2...80 as ClosedRange<UInt64> { try log.meet(node, OpeningMark(number: UInt32(node), chance: 1)) }
         let met = log.metOpenings
@@ -37,7 +38,9 @@ import Testing
     @Test(arguments: [[1], [1, 2], [1, 2, 4], [1, 2, 3, 4, 5]] as [[UInt64]])
     func `a folder is refused under another membership, and nothing in it is changed`(other: [UInt64]) throws {
         let disk = SimulatedDisk()
-        #expect(Self.refusal(disk, Self.three) == nil)
+        // Until the node takes part, its file may be corrected.
+        #expect(Self.refusal(disk, Membership(voters: [1, 7, 8])) == nil && Self.refusal(disk, Self.three) == nil)
+        try EventLog.open(on: disk, identity: me, membership: Self.three, options: small, begins: true).0.close()
         let superblock = disk.contents("superblock")
         let writes = disk.counters.writes
         let error = Self.refusal(disk, Membership(voters: other))

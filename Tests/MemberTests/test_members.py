@@ -17,7 +17,7 @@ class Growing(unittest.TestCase):
             cluster.prepare(2, 3)
             self.assertEqual(cluster.roles(), {1: "leader", 2: "outside", 3: "outside"})
             self.assertEqual(cluster.get(2, "/readyz")[0], 503)
-            self.assertRegex(cluster.get(2, "/metrics")[1], r"\njobboard_raft_is_voter\S* 0\n")
+            self.assertRegex(cluster.get(2, "/metrics")[1], r"\njobboard_is_voter\S* 0\n")
             cluster.refuse(2, "1, 3, 5 or 7 voters", "members", "add", 2, "--yes")
             self.assertIn("would add nodes 2, 3", cluster.succeed("members", "add", 2, 3, "--dry-run").stderr)
             self.assertEqual(cluster.roles()[2], "outside")
@@ -31,7 +31,7 @@ class Growing(unittest.TestCase):
             cluster.succeed("post", "job", "--board", "later")
             wait_for("the worker", lambda: (cluster.folder / "done").read_text())
             wait_for("node 1 to be missed", lambda: cluster.run(["members", "remove", 2, 3, "--dry-run"]).returncode)
-            cluster.refuse(1, "node 1 does not answer", "members", "remove", 2, 3, "--yes")
+            cluster.refuse(4, "node 1 does not answer", "members", "remove", 2, 3, "--yes")
             self.assertEqual(cluster.change("remove", 1, 2), [3])
             cluster.forget(2)
 
@@ -63,6 +63,32 @@ class Growing(unittest.TestCase):
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
             cluster.await_agreement()
 
+    def test_bootstrap_on_new_nodes_founds_no_second_cluster_unnoticed(self):
+        with Changing(1) as cluster:
+            cluster.start().list_nodes(2, 3)
+            cluster.write_file(hangup=[])
+            for node in (2, 3):
+                cluster.launch(node, "--bootstrap")
+            wait_for("the second cluster", lambda: "two_clusters" in cluster.run(["status"]).stderr)
+            self.assertEqual(cluster.run(["check", "lag"]).returncode, 2)
+            for node in (2, 3):
+                cluster.kill(node)
+                shutil.rmtree(cluster.folder / f"n{node}")
+            cluster.write_file()
+            for node in (2, 3):
+                cluster.launch(node, "--bootstrap")
+                wait_for("the new node", lambda node=node: "whether this node is a member" in cluster.log(node))
+                self.assertIn("ignoring --bootstrap", cluster.log(node))
+            self.assertIn("1 of 1 nodes serve", cluster.succeed("check", "lag").stdout)
+            self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
+
+            cluster.kill(3)
+            del cluster.nodes[3]
+            cluster.write_file()
+            done = cluster.run(["check", "lag"])
+            self.assertEqual(done.returncode, 1)
+            self.assertIn("the cluster file of node 1 lacks member node 3", done.stdout)
+
     def test_a_new_cluster_needs_an_odd_number_of_nodes(self):
         with Changing(2) as cluster:
             cluster.launch(1)
@@ -86,10 +112,12 @@ class Replacing(unittest.TestCase):
             leader = cluster.leader()
             dead, stays = (node for node in cluster.nodes if node != leader)
             cluster.kill(dead)
-            cluster.refuse(1, "not in the cluster file", "members", "replace", dead, 4, "--yes")
+            cluster.refuse(4, "not in the cluster file", "members", "replace", dead, 4, "--yes")
             cluster.prepare(4, hangup=[leader])
-            cluster.refuse(1, f"node {stays} is not connected to node 4", "members", "replace", dead, 4, "--yes")
+            cluster.refuse(4, f"node {stays} is not connected to node 4", "members", "replace", dead, 4, "--yes")
             cluster.hangup(stays, "reloaded the nodes")
+            wrong = cluster.succeed("members", "replace", stays, 4, "--dry-run")
+            self.assertIn(f"no contact with node {dead}", wrong.stderr)
             self.assertEqual(cluster.change("replace", dead, 4), sorted([leader, stays, 4]))
             cluster.refuse(2, "ids can't be reused", "members", "replace", 4, dead, "--yes")
             cluster.forget(dead)
@@ -130,7 +158,7 @@ class Waiting(unittest.TestCase):
             self.assertEqual(cluster.get(2, "/readyz")[0], 503)
             self.assertIn("changing the voters to nodes 1, 2, 3", cluster.succeed("status", "-o", "table").stdout)
             cluster.post(1)
-            cluster.refuse(1, "is under way", "members", "remove", 1, 2, "--yes")
+            cluster.refuse(4, "is in progress", "members", "remove", 1, 2, "--yes")
             self.assertEqual(cluster.change("cancel"), [1])
             cluster.forget(2, 3)
 

@@ -27,10 +27,11 @@ import Testing
     @Test func `an unreadable identity is asked of the peers until they agree or the snapshot is released`() {
         var repair = SnapshotRepair()
         let peers = [NodeID(2), NodeID(3)]
+        let all = Configuration(voters: [NodeID(1)] + peers)
         repair.identify(10)
         #expect(repair.nextQuestion(now: 0) == 10 && repair.nextQuestion(now: 999) == nil && repair.nextQuestion(now: 1000) == 10)
-        #expect(repair.answered(Self.snapshot(10), by: NodeID(2), among: peers) == nil)
-        #expect(repair.answered(Self.snapshot(10), by: NodeID(3), among: peers)?.0 == Self.snapshot(10))
+        #expect(repair.answered(Self.snapshot(10), by: NodeID(2), among: peers, in: all) == nil)
+        #expect(repair.answered(Self.snapshot(10), by: NodeID(3), among: peers, in: all)?.0 == Self.snapshot(10))
         repair.released(before: 10)
         #expect(repair.unidentifiedIndex == 10)
         repair.released(before: 11)

@@ -27,7 +27,7 @@ import Testing
         (#"{"nodes": [NODE]}"#, #""cluster" is missing"#),
         (#"{"cluster": 5, "nodes": [NODE]}"#, #""cluster" in the file must be a non-empty string"#),
         (#"{"cluster": "c", "nodes": {}}"#, #""nodes" must be an array"#),
-        (#"{"cluster": "c", "nodes": [NODE, NODE]}"#, "1, 3, 5 or 7"),
+        (#"{"cluster": "c", "nodes": []}"#, "1 to 16 nodes"),
         (#"{"cluster": "c", "nodes": [NODE], "colour": 1}"#, #"unknown key "colour" in the file"#),
         (
             #"{"cluster": "c", "nodes": [{"id": 1, "host": "127.0.0.1", "peer_port": 7101, "client_port": "x"}]}"#,

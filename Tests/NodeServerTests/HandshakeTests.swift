@@ -246,8 +246,18 @@ import WireFormat
         #expect(
             reasons[1] == "the cluster file of node 1 differs from the majority's: node 1 lists nodes 1, 2, 3, 4, 5, "
                 + "this node lists nodes 1, 2, 3; copy the majority's file to node 1")
-        // A node that is not listed is refused too, although its own file lists the same nodes.
-        #expect(try Self.reasons(Self.context(4), right)[1]?.hasPrefix("the cluster file of node 4 differs") == true)
+    }
+
+    @Test func `a removed node is told so, and an empty one learns the founders`() throws {
+        let (member, removed, empty) = (Self.context(1), Self.context(2), Self.context(4, members: [1, 3, 4]))
+        let founders = Membership(voters: [1, 2, 3])
+        member.openings.opened(nil, met: [:], origin: FolderOrigin(membership: founders, format: .two))
+        member.agreement.noteRemoved([NodeID(2)])
+        #expect(try Self.reasons(removed, member)[1] == "node 2 was removed from the cluster")
+        #expect(removed.refusal(of: NodeID(1), member.facts(for: NodeID(2))) != nil && removed.agreement.isOwnRemoved)
+        empty.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
+        #expect(empty.refusal(of: NodeID(1), member.facts) != nil && empty.agreement.otherCluster == founders)
+        #expect(!member.agreement.isOwnRemoved && !empty.agreement.isOwnRemoved)
     }
 
     @Test func `a check is told what a stream would be told, and no more`() throws {

@@ -55,6 +55,14 @@ struct RejoiningTests {
         #expect(ends.verdict == nil && !ends.isHopeless && ends.awaitedPeers == [NodeID(3)])
     }
 
+    @Test func `the only founder does not despair before it has heard the later members`() {
+        var log = DamagedLog(base: .beforeFirst, last: .beforeFirst, hardState: HardState(term: 0, vote: nil))
+        (log.isEndLost, log.format) = (true, .two)
+        let peers = [NodeID(2), NodeID(3)]
+        let repair = NodeRepair(log, of: NodeID(1), founders: [NodeID(1)], peers: peers, reason: "a test", seed: 1)
+        #expect(repair.wayOut == nil && repair.awaitedPeers == peers)
+    }
+
     @Test func `a node is new only if a committed configuration has its own nonce`() {
         var ends = PeerLogEnds(of: NodeID(4), founders: Self.founders, nonce: 7)
         answer(&ends, [1, 2, 3, 5], .logged(LoggedConfigurations(committed: Self.founders, pending: steps[0])))

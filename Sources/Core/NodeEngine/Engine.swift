@@ -247,8 +247,8 @@ package struct Engine: Sendable {
         replica.leader.flatMap { routes.directory.addresses[$0] }
     }
 
-    /// The addresses of the voters for clients.
+    /// The addresses of the present and future voters for clients.
     package var memberAddresses: [String] {
-        replica.configuration.voters.compactMap { routes.directory.addresses[$0] }
+        (replica.configuration.voters + replica.configuration.learners.map(\.id)).compactMap { routes.directory.addresses[$0] }
     }
 }

@@ -24,6 +24,8 @@ package struct PeerFacts: Sendable, Equatable {
     package var isEmpty = false
     /// A committed configuration lists the receiver as removed.
     package var isReceiverRemoved = false
+    /// The sender's data folder has format 2, so its founders are not just what its cluster file lists.
+    package var knowsFounders = false
 
     /// From the hello itself, not from an extension.
     package var formats = PeerHello.formats
@@ -65,6 +67,8 @@ package struct PeerFacts: Sendable, Equatable {
         case emptyLog = 9
         /// Empty.
         case removed = 10
+        /// Empty.
+        case knowsFounders = 11
     }
 
     package var extensions: [GreetingExtension] {
@@ -100,6 +104,7 @@ package struct PeerFacts: Sendable, Equatable {
         if generation != 0 { all.append(Self.made(.generation) { $0.u64(generation) }) }
         if isEmpty { all.append(GreetingExtension(type: Kind.emptyLog.rawValue, value: [])) }
         if isReceiverRemoved { all.append(GreetingExtension(type: Kind.removed.rawValue, value: [])) }
+        if knowsFounders { all.append(GreetingExtension(type: Kind.knowsFounders.rawValue, value: [])) }
         return all
     }
 
@@ -136,6 +141,7 @@ package struct PeerFacts: Sendable, Equatable {
         isCheck = extensions.contains { $0.type == Kind.check.rawValue }
         isEmpty = extensions.contains { $0.type == Kind.emptyLog.rawValue }
         isReceiverRemoved = extensions.contains { $0.type == Kind.removed.rawValue }
+        knowsFounders = extensions.contains { $0.type == Kind.knowsFounders.rawValue }
         generation = try Self.readIfThere(.generation, of: extensions) { reader throws(WireError) in try reader.u64() } ?? 0
         datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
             try reader.raw(Self.datagramKeyBytes)

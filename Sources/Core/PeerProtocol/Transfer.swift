@@ -1,16 +1,5 @@
 package import Consensus
 
-/// What a node's log says about the cluster's members.
-package enum MembersInLog: Sendable, Equatable {
-    /// It has no configuration.
-    case founders
-    case logged(LoggedConfigurations)
-    /// A missing block may hold a configuration.
-    case unknown
-
-    package init(_ logged: LoggedConfigurations) { self = logged.latest.index == 0 ? .founders : .logged(logged) }
-}
-
 /// The messages by which nodes fetch snapshots, in pieces, and single blocks from each other. The receiver checks all data
 /// against the digest that it requested, so it does not have to trust the sender.
 package enum Transfer: Sendable, Equatable {

@@ -19,6 +19,8 @@ package enum TransferCodec {
         case askCorruptBlock = 76
         case corruptBlock = 77
         case grewOlder = 78
+        /// From a log that has a configuration, or may have one.
+        case logEndWithMembers = 79
     }
 
     /// Whether a frame's body is a transfer.
@@ -83,7 +85,7 @@ package enum TransferCodec {
             head(.askLogEnd)
             writer.varint(UInt64(nonce))
         case .logEnd(let nonce, let term, let last, let members):
-            head(.logEnd)
+            head(members == .founders ? .logEnd : .logEndWithMembers)
             writer.varint(UInt64(nonce))
             writer.varint(term)
             writer.bool(last != nil)
@@ -123,10 +125,10 @@ package enum TransferCodec {
             transfer = .corruptBlock(index: index, digest: name, try reader.bool() ? try copy(&reader) : nil)
         case .tookSnapshot: transfer = .tookSnapshot(try snapshot(&reader))
         case .askLogEnd: transfer = .askLogEnd(nonce: try reader.varint32())
-        case .logEnd:
+        case .logEnd, .logEndWithMembers:
             let (nonce, term) = (try reader.varint32(), try reader.varint())
             let last = try reader.bool() ? try SnapshotReferenceCodec.summary(&reader) : nil
-            transfer = .logEnd(nonce: nonce, term: term, last: last, members: try members(&reader))
+            transfer = .logEnd(nonce: nonce, term: term, last: last, members: tag == .logEnd ? .founders : try members(&reader))
         case .grewOlder: transfer = .grewOlder(OpeningMark(number: try reader.varint32(), stamp: try reader.u32()))
         }
         try reader.finish()
@@ -138,7 +140,7 @@ package enum TransferCodec {
         writer.pair(high: digest.high, low: digest.low)
     }
 
-    /// Nothing without a configuration, as in 0.1.0. Otherwise the number of configurations, 0 if unknown, and each of them.
+    /// The number of configurations, 0 if unknown, and each of them.
     private static func append(_ members: MembersInLog, to writer: inout ByteWriter) {
         switch members {
         case .founders: break
@@ -151,7 +153,6 @@ package enum TransferCodec {
     }
 
     private static func members(_ reader: inout ByteReader) throws(WireError) -> MembersInLog {
-        guard reader.remaining > 0 else { return .founders }
         let count = try reader.u8()
         guard count > 0 else { return .unknown }
         var all: [Configuration] = []

@@ -46,9 +46,9 @@ extension EventLog {
 
     /// Creates the file whose name repeats the founders. `old`: those that the folder names now.
     func nameFounders(replacing old: [[UInt64]]) throws(DiskError) {
-        guard let founders = record.superblock.founders else { return }
+        let founders = record.superblock.founders
         for other in old where other != founders { try disk.remove(FileNames.founders(other)) }
-        if !old.contains(founders) { disk.close(try disk.open(FileNames.founders(founders), create: true)) }
+        if let founders, !old.contains(founders) { disk.close(try disk.open(FileNames.founders(founders), create: true)) }
     }
 
     /// The owner and the membership in the folder's superblock; nil if the folder has no superblock. Throws `damaged` if both
@@ -76,6 +76,11 @@ extension EventLog {
     /// The last entry that the folder's superblock knows of; 0 if it is unreadable.
     package static func lastIndex(on disk: any Disk) -> LogIndex {
         (try? SuperblockFile(on: disk))?.newest?.notes?.last.index ?? 0
+    }
+
+    /// Whether the folder, which may be in use, could be opened with a cluster file that lists these nodes.
+    package static func admits(_ file: Membership, on disk: any Disk) throws(DiskError) -> Bool {
+        try SuperblockFile(on: disk).newest?.admits(file, begins: false) ?? true
     }
 
     /// As far as the superblock tells.

@@ -71,7 +71,7 @@ extension EventLog {
         }
         let reading = try LogReading.read(on: disk, identity: identity)
         do throws(EventLogError) {
-            try reading.check(membership)
+            try reading.check(membership, begins: begins)
         } catch {
             reading.close()
             throw error

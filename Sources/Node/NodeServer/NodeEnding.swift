@@ -6,7 +6,7 @@ enum NodeEnding: Sendable {
     case asked
     /// A peer has met this opening of the data folder, and the folder does not contain it: it is an old copy.
     case outdated(OpeningMark)
-    /// The cluster file lists other nodes. The node goes on.
+    /// The cluster file lists other nodes. The node keeps running.
     case nodesChanged
     case broken(NodeError)
 }

@@ -45,7 +45,7 @@ extension NodeRepair {
     }
 
     /// At least one missing block is available neither alone nor in any peer's snapshot.
-    private var isUnobtainable: Bool {
+    var isUnobtainable: Bool {
         blocks.refusals.neverHadByAll > 0 || (blocks.refusals.refusedByAll > 0 && snapshots.isHopeless)
     }
 
@@ -83,7 +83,7 @@ extension NodeRepair {
         case .logEnd(let nonce, let term, let last, let members):
             logEnd.peers.answered(peer, nonce: nonce, term: term, last: last, members: members)
             if logEnd.peers.knowsMembers {
-                // A node that is no member may never answer, and must not hold up "refused by all".
+                // A node that is not a member may never answer, and must not hold up "refused by all".
                 blocks.setPeers(logEnd.peers.peers)
                 snapshots.setPeers(logEnd.peers.peers)
             }

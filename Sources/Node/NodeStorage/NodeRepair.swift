@@ -130,8 +130,16 @@ package struct NodeRepair: Sendable {
     /// The node was added to the cluster, and starts with its empty log.
     package var hasJoined: Bool { reopening == .joined }
 
+    /// The log is empty, and nothing has named this node as a member so far.
+    package var mayBeOutside: Bool { log.isEmpty && !logEnd.peers.isMember }
+
     /// The node has found a running cluster, and has to wait until an operator adds it.
-    package var isOutside: Bool { log.isEmpty && !logEnd.peers.isMember }
+    package var isOutside: Bool { mayBeOutside && logEnd.peers.knowsMembers }
+
+    /// In format 2 the founders may be long gone, so what follows from them alone is nothing to tell an operator.
+    private var awaitsMembers: Bool {
+        log.format > .one && !logEnd.peers.knowsMembers && !peers.allSatisfy(logEnd.peers.hasAnswered)
+    }
 
     /// The log end that follows from the peers' answers, while it is being written.
     package var adoptingEnd: EntrySummary? { logEnd.adopting }
@@ -174,12 +182,13 @@ package struct NodeRepair: Sendable {
     /// The peers whose log ends the repair has to wait for.
     package var awaitedPeers: [NodeID] {
         if isClusterNew { return logEnd.peers.peersToLearnOfBeginning }
-        return isLost || isUnexplained ? logEnd.peers.awaitedPeers : []
+        guard isLost || isUnexplained || (isUnobtainable && log.format > .one) else { return [] }
+        return awaitsMembers ? peers.filter { !logEnd.peers.hasAnswered($0) } : logEnd.peers.awaitedPeers
     }
 
     /// What the operator must do if too many nodes have lost their data for a repair; otherwise nil.
     package var wayOut: String? {
-        guard isLost, !isUnexplained, logEnd.peers.isHopeless else { return nil }
+        guard isLost, !isUnexplained, !awaitsMembers, logEnd.peers.isHopeless else { return nil }
         return
             "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, and run "
             + "'jobboard restore-backup' for every node"
@@ -193,7 +202,8 @@ package struct NodeRepair: Sendable {
         status.repairedBlocks = UInt64(repaired.blocks)
         status.repairedSnapshots = UInt64(repaired.snapshots)
         status.waitsFor = awaitedPeers.map(\.rawValue)
-        status.reason = isOutside ? RepairStatus.notMember : wayOut ?? reason
+        status.reason = wayOut ?? reason
+        if mayBeOutside { status.reason = isOutside ? RepairStatus.notMember : RepairStatus.noMemberAnswered }
         return status
     }
 }

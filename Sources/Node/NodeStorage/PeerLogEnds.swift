@@ -79,8 +79,9 @@ package struct PeerLogEnds: Sendable {
     /// The peers that don't know yet, as far as they have told, that their empty logs are those of a new cluster.
     var peersToLearnOfBeginning: [NodeID] { hasHistory == true ? [] : peers.filter { known[$0]?.last == nil } }
 
-    /// The peers that have not answered yet.
-    var unansweredPeers: [NodeID] { peers.filter { known[$0] == nil } }
+    func hasAnswered(_ peer: NodeID) -> Bool { known[peer] != nil }
+
+    var unansweredPeers: [NodeID] { peers.filter { !hasAnswered($0) } }
 
     /// All peers have answered, but too many have lost the ends of their logs to tell what was acknowledged.
     var isHopeless: Bool { isMember && unansweredPeers.isEmpty && !meetsEveryQuorum { known[$0]?.last != nil } }

@@ -1,4 +1,5 @@
 package import BoardRules
+import WireFormat
 
 /// The exit codes. Scripts depend on these numbers.
 package enum ExitStatus: Int32 {
@@ -6,7 +7,8 @@ package enum ExitStatus: Int32 {
     case failed = 1
     case usage = 2
     case notFound = 3
-    /// Unclaimable, not owner, not claimed, stale fence, duplicate, paused, not in the trash, idempotency key reused.
+    /// Unclaimable, not owner, not claimed, stale fence, duplicate, paused, not in the trash, idempotency key reused, change
+    /// refused.
     case refused = 4
     case unavailable = 5
     case notAllowed = 6
@@ -23,6 +25,7 @@ package enum ExitStatus: Int32 {
         case .notFound, .compacted: self = .notFound
         case .unclaimable, .duplicate, .notClaimed, .notOwner, .staleFence, .paused, .notTrashed, .idempotencyKeyReused:
             self = .refused
+        case MemberChange.refused: self = .refused
         case .invalidArgument, .tooLarge: self = .usage
         case .overloaded, .unavailable, .readOnly, .sessionExpired, .closed, .moved: self = .unavailable
         case .unauthorized, .forbidden: self = .notAllowed

@@ -71,7 +71,7 @@ package struct Configuration: Sendable, Equatable {
         voterSets.allSatisfy { $0.count(where: counts) > $0.count / 2 }
     }
 
-    /// The first step of a change. `learners`: the wanted voters that are no members yet.
+    /// The first step of a change. `learners`: the wanted voters that are not members yet.
     package func changing(to wanted: [NodeID], learners: [Learner]) -> Configuration {
         var next = self
         next.wanted = wanted.sorted()

@@ -54,7 +54,7 @@ extension Replica {
     }
 
     /// The members that keep these nodes from becoming the voters: learners that are not ready, and unhealthy voters if the
-    /// others are no majority, since a joint configuration could then never be left. Nodes that are no members yet count as
+    /// others are no majority, since a joint configuration could then never be left. Nodes that are not members yet count as
     /// healthy. Empty if this node does not lead.
     package func obstacles(to wanted: [NodeID]) -> [(node: NodeID, trouble: MemberTrouble)] {
         let troubled = wanted.compactMap { node in trouble(of: node).map { (node: node, trouble: $0) } }

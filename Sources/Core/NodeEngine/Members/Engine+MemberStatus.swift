@@ -24,7 +24,7 @@ extension Engine {
         let obstacles = replica.obstacles(to: configuration.wanted)
         return MembershipStatus(
             index: configuration.index, phase: isStable ? .stable : configuration.phase == .catchingUp ? .catchingUp : .switching,
-            nodes: nodes, waitsFor: obstacles.isEmpty ? nil : Self.text(obstacles))
+            nodes: nodes, waitsFor: obstacles.isEmpty ? nil : text(obstacles))
     }
 
     private func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }

@@ -2,7 +2,7 @@ import BoardState
 import Consensus
 import WireFormat
 
-/// Operators' requests for other members. The replica carries them out; see `Docs/Design/Membership.md`.
+/// Operators' requests to change the voters. The replica carries them out; see `Docs/Design/Membership.md`.
 extension Engine {
     mutating func changeMembers(_ change: MemberChange, _ client: ClientReference) {
         guard leader.term > 0 else { return redirectToLeader(client) }
@@ -22,7 +22,7 @@ extension Engine {
         guard wanted != current.finalVoters else { return nil }
         if current.phase == .catchingUp, wanted == current.voters, change.seen == current.index { return current.cancelled }
         guard current.phase == .stable else {
-            throw Self.refused("a change to \(current.finalVoters.asNodes) is under way; see 'jobboard members list'")
+            throw Self.refused("a change to \(current.finalVoters.asNodes) is in progress; see 'jobboard members list'")
         }
         guard change.seen == current.index else {
             throw Self.refused("the members have changed meanwhile; see 'jobboard members list'")
@@ -31,7 +31,7 @@ extension Engine {
         let learners = try wanted.filter { !current.isVoter($0) }.map(learner)
         let obstacles = replica.obstacles(to: wanted)
         guard obstacles.isEmpty else {
-            throw Self.refused("a majority of \(wanted.asNodes) must be healthy, but \(Self.text(obstacles))")
+            throw Self.refused("a majority of \(wanted.asNodes) must be healthy, but \(text(obstacles))")
         }
         return current.changing(to: wanted, learners: learners)
     }
@@ -60,9 +60,11 @@ extension Engine {
 
     private static func refused(_ message: String) -> JobboardError { JobboardError(MemberChange.refused, message) }
 
-    static func text(_ obstacles: [(node: NodeID, trouble: MemberTrouble)]) -> String {
+    func text(_ obstacles: [(node: NodeID, trouble: MemberTrouble)]) -> String {
         obstacles.map { node, trouble in
             switch trouble {
+            case .silent where routes.directory.learner(node, now: turn.now.monotonic) != nil:
+                "node \(node) is still asking the members about their logs"
             case .silent: "node \(node) does not answer"
             case .behind: "node \(node) is catching up"
             case .shortOfDisk: "node \(node) is short of disk space"

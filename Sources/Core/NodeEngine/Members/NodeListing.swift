@@ -3,7 +3,7 @@ import Consensus
 /// The nodes in the cluster file, whether or not they are members. The dictionaries' order never matters.
 struct NodeListing: Sendable {
     /// A node that waits asks five times as often.
-    private static let patience: UInt64 = 1000
+    private static let timeout: UInt64 = 1000
 
     /// "host:port" for clients.
     var addresses: [NodeID: String] = [:] {
@@ -20,6 +20,6 @@ struct NodeListing: Sendable {
 
     /// Nil unless the node is running and waits.
     func learner(_ node: NodeID, now: UInt64) -> Configuration.Learner? {
-        requests[node].flatMap { now - $0.at <= Self.patience ? Configuration.Learner(id: node, nonce: $0.nonce) : nil }
+        requests[node].flatMap { now - $0.at <= Self.timeout ? Configuration.Learner(id: node, nonce: $0.nonce) : nil }
     }
 }

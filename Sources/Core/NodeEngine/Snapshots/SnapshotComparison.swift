@@ -45,9 +45,10 @@ struct SnapshotComparison: Sendable {
         own.compactMap { own in
             let others = peers.filter { $0.snapshot.index == own.index && $0.snapshot != own }
             guard let other = others.first else { return nil }
-            let alike = Set(others.filter { $0.snapshot == other.snapshot }.map(\.node))
-            return configuration.isQuorum(alike.contains)
-                ? .outvoted(own: own, majority: other.snapshot) : .undecided(peer: other.node, index: own.index)
+            let agreed = others.map(\.snapshot).first { snapshot in
+                configuration.isQuorum { node in others.contains { $0.node == node && $0.snapshot == snapshot } }
+            }
+            return agreed.map { .outvoted(own: own, majority: $0) } ?? .undecided(peer: other.node, index: own.index)
         }
     }
 }

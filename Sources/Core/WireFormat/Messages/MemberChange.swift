@@ -1,6 +1,6 @@
 package import BoardRules
 
-/// An operator's request for other voters. Repeating it is harmless.
+/// An operator's request to change the voters. Repeating it is harmless.
 package struct MemberChange: Sendable, Equatable {
     /// The voters that the cluster should have. The current ones cancel a change whose learners are still catching up.
     package var voters: [UInt64]

@@ -67,7 +67,8 @@ package struct MembershipStatus: Sendable, Equatable {
 extension NodeStatus {
     /// Whether the node counts for the quorum, as far as it knows.
     package var isVoter: Bool {
-        repair.reason != RepairStatus.notMember && (members.isEmpty || members.contains { $0.node == node })
+        repair.reason != RepairStatus.notMember && repair.reason != RepairStatus.noMemberAnswered
+            && (members.isEmpty || members.contains { $0.node == node })
     }
 
     /// The addresses of all members for clients, learners included.

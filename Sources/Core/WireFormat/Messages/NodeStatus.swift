@@ -154,8 +154,9 @@ extension RepairStatus {
     /// The `reason` of a node that doesn't know yet whether its cluster is new.
     package static let emptyLog = "its log is empty"
 
-    /// The `reason` of a node that has found a running cluster of which it is no member.
+    /// The `reason` of a node that has found a running cluster of which it is not a member.
     package static let notMember = "it is not a member of the cluster yet; add it with 'jobboard members add' or 'replace'"
+    package static let noMemberAnswered = "its log is empty, and no member has answered"
 
     /// What a new node is waiting for; nil for any other node.
     package var awaitedStart: String? {

@@ -32,8 +32,8 @@ package enum Request: Sendable, Equatable {
     /// Asks the leader to raise the cluster's format to this number. Answered with `.ready(true)` if the cluster has it, and with
     /// `.ready(false)` while that is not committed yet.
     case raiseFormat(UInt16)
-    /// Asks the leader for other voters. Answered with `.ready(true)` once the request is in its log, or would be in a dry run,
-    /// and with `.ready(false)` if it must be repeated in a moment.
+    /// Asks the leader to change the voters. Answered with `.ready(true)` once the request is in its log, or would be in a dry
+    /// run, and with `.ready(false)` if it must be repeated in a moment.
     indirect case changeMembers(MemberChange)
     /// Ends the watch or wait with this request number. There is no response.
     case cancel(UInt64)

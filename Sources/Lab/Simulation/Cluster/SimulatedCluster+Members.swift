@@ -95,16 +95,9 @@ extension SimulatedCluster {
         let file = currentFile(for: nodes[node].id)
         guard file != nodes[node].installed.file, time >= nodes[node].faults.pausedUntil else { return }
         nodes[node].installed.file = file
-        guard !nodes[node].isRunning else { return try step(node, [.addresses(nodes[node].addresses)]) }
-        let origin = EventLog.origin(on: nodes[node].disk.copy())
-        if origin.membership != nil, origin.format == .one {
-            // An empty folder that has not met the cluster yet would refuse another file.
-            try loseProcess(node, withPower: false)
-            nodes[node].disk.empty()
-        } else if let repair = nodes[node].repair.take() {
-            repair.close()
-            try start(node)
-        }
+        guard let repair = nodes[node].repair.take() else { return try step(node, [.addresses(nodes[node].addresses)]) }
+        repair.close()
+        try start(node)
     }
 
     private mutating func retire(_ node: Int, _ why: String) throws {
@@ -121,7 +114,7 @@ extension SimulatedCluster {
         func cluster(_ node: Int) -> Membership? { nodes[node].log?.membership ?? nodes[node].repair?.origin.membership }
         guard cluster(first) == cluster(second) else {
             for (node, peer) in pairs {
-                guard nodes[peer].engine?.state.machine.format == .two, let theirs = cluster(peer) else { continue }
+                guard nodes[peer].log?.format ?? nodes[peer].repair?.format == .two, let theirs = cluster(peer) else { continue }
                 try advanceRepair(node) { repair, _ in try repair.heard(of: theirs) }
             }
             return false

@@ -1,6 +1,6 @@
 import Consensus
 
-/// Visits every state that three or four real replicas can reach within some bounds, breadth first, and checks the invariants in each.
+/// Visits every state that a few real replicas can reach within some bounds, breadth first, and checks the invariants in each.
 ///
 /// A state of the whole cluster is called a world. Worlds are compared by a 128-bit hash of everything that their future depends
 /// on (see `SearchWorld.fingerprint`). To save memory the search keeps only that hash and the last move for each visited world,

@@ -129,7 +129,7 @@ const usualNode = '127.0.0.1:7201';
 
 /** A command for a shell that does or shows the same; options without a value are left out, and lists repeat theirs. */
 export function commandLine(verb, options = {}) {
-  const nodes = known.nodes.map((node) => node.client_address).join();
+  const nodes = known.nodes.map((node) => node.client_address).filter(Boolean).join();
   const all = { ...options, board: options.board !== 'default' && options.board, nodes: nodes !== usualNode && nodes };
   const given = Object.entries(all).flatMap(([name, values]) =>
     [values].flat().filter(Boolean).map((value) => `--${name}${value === true ? '' : `=${quoted(String(value))}`}`));

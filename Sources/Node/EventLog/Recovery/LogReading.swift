@@ -55,11 +55,10 @@ struct LogReading {
     }
 
     /// Throws `wrongMembership` if the folder has format 1 and belongs to a cluster of other nodes.
-    func check(_ membership: Membership?) throws(EventLogError) {
-        guard founders == nil, let membership, let noted = superblock.newest?.membership, noted.members != membership.members
+    func check(_ membership: Membership?, begins: Bool) throws(EventLogError) {
+        guard let membership, let found = superblock.newest, let noted = found.membership,
+            !found.admits(membership, begins: begins)
         else { return }
-        // No cluster can have begun with such a file, so the operator may correct it.
-        guard Configuration.allows(voters: noted.members.count) else { return }
         throw EventLogError(
             .wrongMembership,
             "it belongs to a cluster of \(noted.words), but this node's cluster file lists \(membership.words)")

@@ -62,7 +62,7 @@ package struct Membership: Sendable, Equatable {
     }
 }
 
-/// The encoding in a superblock; zeros if there is no membership:
+/// The encoding in a superblock; zeros if there is not a membership:
 ///
 ///     0  shard (4), role (1): the node's own, zero (3)    24  zero (8)
 ///     8  configuration                                    32  count
@@ -84,7 +84,7 @@ extension Membership {
         }
     }
 
-    /// Nil if there is no membership. A value that this version doesn't know is not detected here: the caller compares the bytes.
+    /// Nil if there is none. A value that this version doesn't know is not detected here: the caller compares the bytes.
     init?(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
         let count: UInt64 = bytes.integer(at: offset + 32)
         guard (1...UInt64(Self.maxMembers)).contains(count) else { return nil }

@@ -6,7 +6,7 @@ import Consensus
 /// peers follow, and their ids fill the membership's unused slots.
 struct MetOpenings: Equatable {
     private(set) var all: [UInt64: OpeningMark] = [:]
-    /// The peers that are no founders, the one that was noted last at the end.
+    /// The peers that are not founders, the one that was noted last at the end.
     private var others: [UInt64] = []
 
     init() {}

@@ -45,6 +45,16 @@ struct Superblock: Equatable {
     /// Nil in format 1, where the cluster file names them.
     var founders: [UInt64]? { dataFormat > .one ? membership?.ids : nil }
 
+    /// Whether the node may start with a cluster file that lists these nodes. In format 1 they are the founders, so they may
+    /// change only while the node has not taken part, and only so that it still has to ask its peers.
+    func admits(_ file: Membership, begins: Bool) -> Bool {
+        guard dataFormat == .one, let membership, membership.members != file.members else { return true }
+        guard let notes, notes.hardState.term == 0, notes.last.index == 0, !notes.isMember, !notes.isClusterNew else {
+            return false
+        }
+        return (file.members.count > 1 && !begins) || !Configuration.allows(voters: membership.members.count)
+    }
+
     var slot: Int { Int(sequence % 2) }
 
     func encoded() -> [UInt8] {

@@ -89,10 +89,10 @@ package enum ClusterMetrics {
             $0.repair.unreadableSnapshots
         },
         .gauge("format", "The cluster's format; it rises with 'jobboard upgrade finalize'.") { UInt64($0.formats.cluster) },
-        .gauge("raft_is_voter", "0 while the node is being added to the cluster or removed from it.") { $0.isVoter ? 1 : 0 }
+        .gauge("is_voter", "0 while the node is being added to the cluster or removed from it.") { $0.isVoter ? 1 : 0 }
             .ofRepair,
-        .gauge("raft_voters", "The number of voters, as far as the node knows.") { UInt64($0.members.count) },
-        .gauge("members_changing", "1 while a change of members is under way.") {
+        .gauge("voters", "The number of voters, as far as the node knows.") { UInt64($0.members.count) },
+        .gauge("members_changing", "1 while a change of members is in progress.") {
             $0.membership?.phase ?? .stable == .stable ? 0 : 1
         },
         .gauge("last_backup_timestamp_seconds", "When the last backup was stored, in seconds since 1970; 0 for never.") {

@@ -1,6 +1,7 @@
 import Consensus
 import EventLog
 import Glibc
+import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
 import PeerProtocol
@@ -73,7 +74,7 @@ package struct FileCheck: Sendable {
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
                 }
-                guard origin.format == .one, let membership, membership.members != context.membership.members else {
+                guard let membership, try !EventLog.admits(context.membership, on: disk) else {
                     return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)")
                 }
                 return Finding(
@@ -97,6 +98,18 @@ package struct FileCheck: Sendable {
         }
     }
 
+    /// A note if the folder is empty and the file could not start a new cluster. To be called after `folder`.
+    package func founding() -> [Finding] {
+        let origin = context.openings.origin
+        guard origin.isEmpty, origin.format == .one else { return [] }
+        do {
+            _ = try configuration.founders()
+            return []
+        } catch {
+            return [Finding(verdict: .unknown, line: "\(error); this node can only join a running cluster")]
+        }
+    }
+
     /// Checks every other node, in the order of the file. The verdict is `unknown` for those that don't answer in time.
     package func peers(within time: TimeAmount = .seconds(3)) async -> [Finding] {
         var findings: [Finding] = []
@@ -104,11 +117,22 @@ package struct FileCheck: Sendable {
         return findings
     }
 
+    /// Whether the folder is empty, and a node in the file already belongs to a cluster that the file's nodes did not found.
+    package func findsRunningCluster(folder path: String) async -> Bool {
+        _ = folder(path)
+        guard context.openings.origin.isEmpty else { return false }
+        await withDiscardingTaskGroup { group in
+            for peer in configuration.nodes where peer.id != own.id { group.addTask { _ = await ask(peer, within: .seconds(1)) } }
+        }
+        return context.agreement.otherCluster != nil
+    }
+
     private func ask(_ peer: ClusterConfiguration.Node, within time: TimeAmount) async -> Finding {
         let name = "node \(peer.id) at \(peer.host):\(peer.peerPort)"
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: String?.self)
         let (context, id) = (context.dialling, NodeID(peer.id))
+        let knowsFounders = NIOLockedValueBox(false)
         let late = loop.scheduleTask(in: time) { answer.fail(ChannelError.connectTimeout(time)) }
         ClientBootstrap(group: loop)
             .channelInitializer { channel in
@@ -117,6 +141,7 @@ package struct FileCheck: Sendable {
                     let handshake = DialingHandshake(context: context, peer: id, nonce: PeerContext.nonce(), isCheck: true)
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
+                            knowsFounders.withLockedValue { $0 = facts.knowsFounders }
                             guard case .lacks = context.openings.meeting(id, facts) else { return nil }
                             return
                                 "has seen a newer state of this data folder, so the folder is an old copy; a node started "
@@ -129,7 +154,9 @@ package struct FileCheck: Sendable {
         do {
             guard let refusal = try await answer.futureResult.get() else {
                 let proof = context.security?.settings.dials == true ? "accepts our certificate" : "has the same secret"
-                return Finding(verdict: .right, line: "\(name): \(proof) and lists the same nodes")
+                // Such a peer names its cluster's founders, not the nodes in its file.
+                let match = knowsFounders.withLockedValue { $0 } ? "lists this node" : "lists the same nodes"
+                return Finding(verdict: .right, line: "\(name): \(proof) and \(match)")
             }
             let note = configuration.secret?.invisiblePart.map { "; \($0)" } ?? ""
             return Finding(verdict: .wrong, line: "\(name): \(refusal)\(note)")

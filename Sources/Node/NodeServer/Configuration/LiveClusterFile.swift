@@ -28,7 +28,7 @@ final class LiveClusterFile: Sendable {
     }
 
     /// Takes the nodes of the file as it is now. Returns false if they are the same. May block for seconds to resolve names.
-    func replaceNodes(by file: ClusterConfiguration, folder: String) throws(ConfigurationError) -> Bool {
+    func replaceNodes(by file: ClusterConfiguration, folder: String) throws -> Bool {
         var next = configuration
         guard file.nodes != next.nodes else { return false }
         guard file.cluster == next.cluster, file.secret == next.secret, file.security == next.security else {
@@ -38,9 +38,8 @@ final class LiveClusterFile: Sendable {
             throw ConfigurationError("the entry of this node, \(own.id), has changed or is missing; restart the node")
         }
         // The next start would refuse such a file.
-        if Set(file.nodes.map(\.id)) != Set(next.nodes.map(\.id)),
-            (try? PosixDisk(path: folder, access: .reader)).map({ EventLog.origin(on: $0).format }) ?? .one == .one
-        {
+        guard try EventLog.admits(Membership(voters: file.nodes.map(\.id)), on: try PosixDisk(path: folder, access: .reader))
+        else {
             throw ConfigurationError(
                 "nodes can't be added or removed until the cluster has format 2; run 'jobboard upgrade finalize' first")
         }

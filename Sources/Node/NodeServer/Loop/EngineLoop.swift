@@ -40,6 +40,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         static let goOnIsScheduled = Phase(rawValue: 16)
         /// A request or a peer's message has arrived since the last write.
         static let hasReadSockets = Phase(rawValue: 32)
+        static let isRemoved = Phase(rawValue: 64)
     }
 
     private struct Ticks {
@@ -103,8 +104,15 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             connections.sweep()
         }
         peers.tick()
-        guard peers.agreement.isOwnRemoved, phase.insert(.isStopped).inserted else { return }
-        ended(.broken(.removed(turns.engine.replica.id)))
+        if peers.agreement.isOwnRemoved, phase.insert(.isRemoved).inserted { leave() }
+    }
+
+    /// Ends a node that was removed. Its clients first get a moment to reconnect and learn the voters' addresses.
+    private func leave() {
+        clients.closeAll()
+        loop.scheduleTask(in: .seconds(1)) {
+            if self.phase.insert(.isStopped).inserted { self.ended(.broken(.removed(self.turns.engine.replica.id))) }
+        }
     }
 
     func stop() {

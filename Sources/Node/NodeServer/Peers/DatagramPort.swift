@@ -36,8 +36,8 @@ final class DatagramPort: ChannelInboundHandler {
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let envelope = unwrapInboundIn(data)
-        let meetings = node.peers.meetings
-        switch seal.open(Array(envelope.data.readableBytesView), agreed: { meetings.epochs[$0] }, key: { meetings.keys[$0] }) {
+        let peers = node.peers
+        switch seal.open(Array(envelope.data.readableBytesView), agreed: peers.epoch, key: { peers.meetings.keys[$0] }) {
         case .frame(let frame): node.receive(.peer(frame, via: .datagram))
         case .otherEpoch: break
         case .refused:

@@ -35,7 +35,7 @@ final class MembershipAgreement: Sendable {
             if theirs.isReceiverRemoved { return "this node was removed from the cluster" }
             return wasRemoved(peer) ? "node \(peer) was removed from the cluster" : nil
         }
-        if theirs.mayHaveOtherMembers, !theirs.isCheck, !theirs.members.isEmpty {
+        if theirs.knowsFounders, !theirs.isCheck, !theirs.members.isEmpty {
             state.withLock { state in
                 guard theirs.generation >= state.otherCluster?.generation ?? 0 else { return }
                 state.otherCluster = Membership(voters: theirs.members, generation: theirs.generation)
@@ -45,16 +45,16 @@ final class MembershipAgreement: Sendable {
             return refusal(of: peer, theirs, ofOtherGeneration: ours, listed: listed)
         }
         for (name, empty, other) in [("this node", ours, theirs), ("node \(peer)", theirs, ours)]
-        where empty.isEmpty && other.mayHaveOtherMembers {
+        where empty.isEmpty && !empty.knowsFounders && other.knowsFounders {
             return empty.isCheck ? nil : "\(name) has an empty data folder, and reconnects as part of the running cluster"
         }
         let others = state.withLock { state in
             state.agreeing.remove(peer)
             return state.agreeing
         }
-        guard !theirs.mayHaveOtherMembers, !ours.mayHaveOtherMembers else {
+        guard !theirs.knowsFounders, !ours.knowsFounders else {
             return "the data folder of node \(peer) belongs to a cluster founded by \(theirs.members.asNodes), and that of this "
-                + "node to one founded by \(ours.members.asNodes); a node that is to be added needs an empty data folder"
+                + "node to one founded by \(ours.members.asNodes); a node that is to be added must start with a new data folder"
         }
         let lists = "node \(peer) lists \(theirs.members.asNodes), this node lists \(ours.members.asNodes)"
         guard !others.isEmpty, others.count + 1 > listed / 2 else {
@@ -79,9 +79,4 @@ final class MembershipAgreement: Sendable {
         return (isNewer ? "\(restored) without the majority" : "\(restored), but \(old) has older data")
             + "; start node \(peer) with an empty data folder and a current version, and it fetches everything from the others"
     }
-}
-
-extension PeerFacts {
-    /// The sender's cluster has format 2, so its members need not be its founders.
-    fileprivate var mayHaveOtherMembers: Bool { formats.oldest > 1 || generation > 0 }
 }

@@ -71,6 +71,7 @@ struct PeerContext: Sendable {
         var facts = PeerFacts(membership: digest, members: members, epoch: epoch)
         (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
         facts.formats = openings.formats.own
+        facts.knowsFounders = origin.format > .one || origin.generation > 0 || facts.formats.oldest > 1
         return facts
     }
 

@@ -29,6 +29,9 @@ final class PeerPorts {
         agreement.noteRemoved(removed)
     }
 
+    /// The epoch that the peer's datagrams must have; nil if none are accepted from it.
+    func epoch(of peer: NodeID) -> UInt64? { links[peer] == nil || removed.contains(peer) ? nil : meetings.epochs[peer] }
+
     /// Queues a frame for the next flush.
     func send(_ frame: PeerFrame, to peer: NodeID, via channel: PeerChannel) {
         switch channel {

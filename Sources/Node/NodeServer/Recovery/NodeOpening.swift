@@ -95,7 +95,7 @@ enum NodeOpening {
         case .damaged(let repair) where repair.state.isUnexplained:
             logger.info(
                 "the log is empty: asking all other nodes whether the cluster is new", metadata: [LogKey.folder: "\(folder)"])
-        case .damaged(let repair) where repair.state.isOutside:
+        case .damaged(let repair) where repair.state.mayBeOutside:
             logger.info(
                 "the log is empty: asking the cluster whether this node is a member", metadata: [LogKey.folder: "\(folder)"])
         case .damaged(let repair):

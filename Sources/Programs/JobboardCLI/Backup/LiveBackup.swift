@@ -58,7 +58,8 @@ struct LiveBackup {
         if let node {
             let members = reports.flatMap { $0.status?.members ?? [] }
             guard members.isEmpty || members.contains(where: { $0.node == node }) else {
-                throw .usage("node \(node) is not in this cluster")
+                let isMember = reports.contains { $0.status?.membership?.role(of: node).isMember == true }
+                throw .usage("node \(node) is not \(isMember ? "a voter" : "in this cluster")")
             }
             return reports.first { $0.node == node }.map { [$0] } ?? []
         }

@@ -40,6 +40,20 @@ enum ClusterStatus {
         return serving.max { rank($0) < rank($1) }
     }
 
+    /// Leaves out the nodes that were removed or are yet to be added.
+    static func ofMembers(_ reports: [Report]) -> [Report] {
+        guard let members = bestInformed(serving(reports))?.memberAddresses.map(\.node), !members.isEmpty else { return reports }
+        return reports.filter { $0.node.map(members.contains) ?? true }
+    }
+
+    /// A line for each voter that has no address for a member, and so can't reach it.
+    static func unlisted(_ reports: [Report]) -> [String] {
+        serving(reports).filter(\.isVoter).compactMap { status in
+            let lacking = status.memberAddresses.filter(\.address.isEmpty).map(\.node)
+            return lacking.isEmpty ? nil : "the cluster file of node \(status.node) lacks member \(lacking.asNodes)"
+        }
+    }
+
     /// A line if running nodes refuse each other because of a restore; otherwise empty.
     private static func generations(_ reports: [Report]) -> String {
         let running = reports.compactMap(\.status).filter { $0.role != .repairing }
@@ -60,6 +74,13 @@ enum ClusterStatus {
         }
         if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
             return CommandFailure(.unavailable, code: "no_majority", wait)
+        }
+        let leaders = serving.filter { $0.role == .leader }
+        for leader in leaders {
+            guard let rival = leaders.first(where: { leader.membership?.role(of: $0.node) == .outside }) else { continue }
+            return CommandFailure(
+                .unavailable, code: "two_clusters",
+                "nodes \(leader.node) and \(rival.node) lead separate clusters, and each has its own jobs; see their logs")
         }
         let members = bestInformed(serving)?.members.map(\.node)
         let count = members?.count ?? reports.count
@@ -167,7 +188,8 @@ enum ClusterStatus {
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
         return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
-            + generations(reports) + changes(reports) + (membership?.progress.map { "\($0)\n" } ?? "")
+            + generations(reports) + changes(reports)
+            + (unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()
     }
 
     private static func security(_ report: Report) -> String? {

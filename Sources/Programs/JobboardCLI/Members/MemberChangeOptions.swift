@@ -7,7 +7,7 @@ import WireFormat
 /// The options and the steps that all changes of members share.
 struct MemberChangeOptions: ParsableArguments {
     /// A refusal may only mean that a node is just connecting, or that the leader is new.
-    private static let patience = Duration.seconds(3)
+    private static let refusalTimeout = Duration.seconds(3)
     private static let pause = Duration.milliseconds(50)
 
     @OptionGroup var confirmation: ConfirmationOptions
@@ -22,6 +22,7 @@ struct MemberChangeOptions: ParsableArguments {
             throw CommandFailure(MemberChange.needsFormatTwo)
         }
         let wanted = Set(try voters(members)).sorted()
+        guard !wanted.contains(0) else { throw CommandFailure.usage("node ids must be at least 1") }
         let change = MemberChange(voters: wanted, seen: members.index)
         let isNew = wanted != members.wanted
         if isNew || members.phase != .stable {
@@ -32,14 +33,15 @@ struct MemberChangeOptions: ParsableArguments {
                     guard try confirmation.allows(Self.plan(members, wanted)) else { return false }
                     try await send(change, client)
                 } else if confirmation.dryRun {
-                    return try confirmation.allows("wait for the change to \(wanted.asNodes), which is under way")
+                    return try confirmation.allows("wait for the change to \(wanted.asNodes), which is in progress")
                 }
                 try await wait(for: change, &watch)
                 return true
             }
             guard isDone else { return }
         }
-        let line = "the voters are \(isNew || members.phase != .stable ? "now" : "already") \(wanted.asNodes)"
+        let when = isNew || members.phase != .stable ? "now" : "already"
+        let line = "the \(wanted.count == 1 ? "only voter is" : "voters are") \(when) \(wanted.asNodes)"
         try output.print([line], ids: wanted.map { "\($0)" }) { json in
             json.key("voters")
             json.beginArray()
@@ -55,13 +57,15 @@ struct MemberChangeOptions: ParsableArguments {
             members.phase == .catchingUp ? "cancel the change" : nil, added.isEmpty ? nil : "add \(added.asNodes)",
             removed.isEmpty ? nil : "remove \(removed.asNodes) for good",
         ]
+        let down = members.nodes.filter { $0.role == .voter && !$0.isConnected }.map(\.id).filter(wanted.contains)
         return steps.compactMap(\.self).joined(separator: " and ") + ", leaving \(wanted.asNodes) to vote"
+            + (down.isEmpty ? "" : ", although there is no contact with \(down.asNodes)")
     }
 
     /// Throws if the leader would refuse the change, or if a running voter is not connected to a new node: that one could
     /// neither follow it nor vote for it.
     private func check(_ change: MemberChange, adding added: [UInt64], _ watch: inout Watch) async throws {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.refusalTimeout
         while true {
             do {
                 try await send(MemberChange(voters: change.voters, seen: change.seen, isDryRun: true), watch.client)

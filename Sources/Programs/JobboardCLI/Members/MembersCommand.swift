@@ -24,7 +24,7 @@ struct MembersCommand: AsyncParsableCommand {
                   jobboard members add 4 5 --config cluster.json
                 """)
 
-        @Argument(help: ArgumentHelp("The new nodes.", valueName: "id"))
+        @Argument(help: ArgumentHelp("The new nodes.", valueName: "node"))
         var nodes: [UInt64]
 
         @OptionGroup var options: MemberChangeOptions
@@ -36,7 +36,7 @@ struct MembersCommand: AsyncParsableCommand {
 
     struct Replace: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Replace a node, running or dead, by a new one with another id.",
+            abstract: "Replace a node, running or dead, with a new one that has a different id.",
             discussion: """
                 Prepare the new node as for 'jobboard members add'. A node that only gets a new disk or address can keep its id, \
                 and needs no change of members.
@@ -54,7 +54,7 @@ struct MembersCommand: AsyncParsableCommand {
         @OptionGroup var options: MemberChangeOptions
 
         func validate() throws {
-            if old == new { throw ValidationError("the new node needs another id than the old one") }
+            if old == new { throw ValidationError("the new node needs a different id") }
         }
 
         func run() async throws {
@@ -76,7 +76,7 @@ struct MembersCommand: AsyncParsableCommand {
                   jobboard members remove 4 5 --config cluster.json
                 """)
 
-        @Argument(help: ArgumentHelp("The nodes to remove.", valueName: "id"))
+        @Argument(help: ArgumentHelp("The nodes to remove.", valueName: "node"))
         var nodes: [UInt64]
 
         @OptionGroup var options: MemberChangeOptions
@@ -111,12 +111,12 @@ extension MembershipStatus {
     /// Throws unless each of the nodes is or was a member.
     fileprivate func wanted(without gone: [UInt64]) throws(CommandFailure) -> [UInt64] {
         for id in gone where !nodes.contains(where: { $0.id == id && $0.role != .outside }) {
-            throw .usage("node \(id) is not a member; the voters are \(ids(.voter).asNodes)")
+            throw .usage("node \(id) is not a member, or was already removed; see 'jobboard members list'")
         }
         return wanted.filter { !gone.contains($0) }
     }
 
-    /// A line about the change that is under way; nil if there is none.
+    /// A line about the change that is in progress; nil if there is none.
     var progress: String? {
         guard phase != .stable else { return nil }
         return "changing the voters to \(wanted.asNodes)" + (waitsFor.map { "; waiting because \(Console.printable($0))" } ?? "")

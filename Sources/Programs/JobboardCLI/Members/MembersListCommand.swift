@@ -35,7 +35,9 @@ struct MembersListCommand: AsyncParsableCommand {
             .init("VERSION"),
         ])
         for row in rows { table.add(row.cells) }
-        let lines = table.text.split(separator: "\n").map(String.init) + [members.progress].compactMap(\.self)
+        let lines =
+            table.text.split(separator: "\n").map(String.init) + [members.progress].compactMap(\.self)
+            + ClusterStatus.unlisted(reports)
         try output.print(lines, ids: members.nodes.filter(\.role.isMember).map { "\($0.id)" }) { json in
             json.field("phase", members.phase.name)
             json.field("waits_for", members.waitsFor)

@@ -114,7 +114,7 @@ struct ServeCommand: AsyncParsableCommand {
         let gateway = gateway(configuration, nodes, own, security, phases, connections, logger)
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
-            emptyLog: rejoin ? .lost : bootstrap ? .beginning : .unexplained,
+            emptyLog: rejoin ? .lost : try await mayBootstrap(configuration, number, logger) ? .beginning : .unexplained,
             logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
             version: RootCommand.number, observer: gateway?.observer, entered: phases.enter)
@@ -131,6 +131,15 @@ struct ServeCommand: AsyncParsableCommand {
         try await ServiceGroup(
             services: services, gracefulShutdownSignals: [.sigint, .sigterm], logger: logger
         ).run()
+    }
+
+    /// Two nodes that are to be added to a single one would otherwise be a majority of their file, and found a second cluster.
+    private func mayBootstrap(_ configuration: ClusterConfiguration, _ node: UInt64, _ logger: Logger) async throws -> Bool {
+        guard bootstrap else { return false }
+        let check = try FileCheck(configuration: configuration, node: node)
+        guard await check.findsRunningCluster(folder: folder(configuration, node)) else { return true }
+        logger.warning("ignoring --bootstrap: a node in the cluster file belongs to a running cluster")
+        return false
     }
 
     /// The node's HTTP interface; nil when the cluster file names no port for it.
@@ -218,7 +227,8 @@ struct ServeCommand: AsyncParsableCommand {
         let status = try? await client.status(of: address, timeout: .seconds(2))
         await client.shutdown()
         let isRunning = status?.node == node && status?.cluster == configuration.cluster
-        let findings = check.machine(isRunning: isRunning) + [check.folder(folder(configuration, node))] + (await check.peers())
+        var findings = check.machine(isRunning: isRunning) + [check.folder(folder(configuration, node))] + check.founding()
+        findings += await check.peers()
         for finding in findings {
             try Console.write("\(finding.verdict == .wrong ? "WRONG " : "")\(finding.line)\n")
         }

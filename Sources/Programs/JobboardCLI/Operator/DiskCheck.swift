@@ -19,6 +19,7 @@ struct DiskCheck: Check {
     func result() async throws -> CheckResult { Self.result(for: try await ClusterStatus.ask(cluster)) }
 
     static func result(for reports: [ClusterStatus.Report]) -> CheckResult {
+        let reports = ClusterStatus.ofMembers(reports)
         let answers = reports.compactMap(\.status)
         guard let least = answers.map(\.headroom).min() else { return CheckResult(.unknown, "no node answered") }
         var parts = reports.map { "\($0.name): \($0.trouble?.rawValue ?? $0.status?.headroom.description ?? "")" }

@@ -25,16 +25,18 @@ struct LagCheck: Check {
 
     func result(for reports: [ClusterStatus.Report]) -> CheckResult {
         if let failure = ClusterStatus.failure(reports) { return CheckResult(.critical, failure.message) }
+        let reports = ClusterStatus.ofMembers(reports)
         let serving = ClusterStatus.serving(reports)
         let commit = serving.map(\.commit).max() ?? 0
         let lag = serving.map { commit - min(commit, $0.applied) }.max() ?? 0
-        let absent = reports.compactMap { report in
+        var absent = reports.compactMap { report in
             let idle = report.status.flatMap { status in
                 status.role == .repairing
                     ? "repairing" : status.generation != serving.first?.generation ? "other generation" : nil
             }
             return (idle ?? report.trouble?.rawValue).map { "; \(report.name): \($0)" }
         }
+        absent += ClusterStatus.unlisted(reports).map { "; \($0)" }
         return CheckResult(
             absent.isEmpty ? .ok : .warning, "\(serving.count) of \(reports.count) nodes serve, lag \(lag)" + absent.joined(),
             [

@@ -40,6 +40,7 @@ struct LeaderTransfer {
         let ids = status.members.map(\.node)
         guard ids.count > 1 else { throw .usage("cluster \"\(status.cluster)\" has only one node") }
         if let wanted, !ids.contains(wanted) {
+            guard status.membership?.role(of: wanted).isMember != true else { throw .usage("node \(wanted) is not a voter") }
             let known = ids.map { "\($0)" }.joined(separator: ", ")
             throw .usage("node \(wanted) is not in cluster \"\(status.cluster)\"; its ids are \(known)")
         }

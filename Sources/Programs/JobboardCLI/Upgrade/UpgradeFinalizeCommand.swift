@@ -52,7 +52,7 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         // A node accepts other nodes in its cluster file only once its folder has the format.
         let addresses = try cluster.addresses().addresses
         while .now < deadline {
-            let reports = await ClusterStatus.ask(addresses, through: client, timeout: .seconds(1))
+            let reports = ClusterStatus.ofMembers(await ClusterStatus.ask(addresses, through: client, timeout: .seconds(1)))
             guard reports.contains(where: { $0.status?.formats.folder ?? format < format }) else { return }
             try await Task.sleep(for: .milliseconds(10))
         }

@@ -6,6 +6,10 @@ import WireFormat
 struct UpgradeProgress {
     let reports: [ClusterStatus.Report]
 
+    init(reports: [ClusterStatus.Report]) {
+        self.reports = ClusterStatus.ofMembers(reports)
+    }
+
     private var formats: [FormatStatus] { reports.compactMap(\.status?.formats) }
 
     /// The cluster's format.
