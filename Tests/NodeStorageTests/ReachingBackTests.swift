@@ -22,10 +22,7 @@ import WireFormat
         let log = try EventLog.open(on: disk, identity: LogIdentity(cluster: "three", node: 1), options: Self.options).0
         for _ in 0..<8 {
             let last = entries.last?.summary ?? .beforeFirst
-            let next = BlockCodec.seal(
-                EntryDraft(
-                    kind: .termStart, term: 1, index: last.index + 1, time: last.time + 1, firstCommand: last.nextCommand,
-                    commandCount: 0, parent: last.digest, payload: []), cluster: Self.tag)
+            let next = Self.entry(after: last)
             let vote = entries.isEmpty ? HardState(term: 1, vote: nil) : nil
             try log.append([LogWrite(number: 1, hardState: vote, truncateFrom: nil, entries: [next], commit: last.index)])
             entries.append(next)
@@ -33,6 +30,13 @@ import WireFormat
         log.close()
         try disk.remove("segment-00000001")
         try disk.syncFolder()
+    }
+
+    private static func entry(after last: EntrySummary) -> Entry {
+        BlockCodec.seal(
+            EntryDraft(
+                kind: .termStart, term: 1, index: last.index + 1, time: last.time + 1, firstCommand: last.nextCommand,
+                commandCount: 0, parent: last.digest, payload: []), cluster: tag)
     }
 
     /// Overwrites both copies with zeros.
@@ -93,6 +97,23 @@ import WireFormat
 
         let found = try whole()
         #expect(found.base == .beforeFirst && found.entries == entries.map(\.summary))
+    }
+
+    @Test func `a snapshot that ends with the missing last entry still fits after an append`() throws {
+        let identity = LogIdentity(cluster: "three", node: 1)
+        var state = AppliedState()
+        let ninth = Self.entry(after: entries[7].summary)
+        let tenth = Self.entry(after: ninth.summary)
+        for entry in entries + [ninth] { _ = try state.replay(entry, blockDecoder: BlockDecoder { _ in [] }) }
+        let log = try EventLog.open(on: disk, identity: identity, options: Self.options).0
+        try log.adopt(end: ninth.summary, hardState: HardState(term: 1, vote: nil))
+        log.close()
+        let snapshots = SnapshotService(on: disk, settings: EngineSettings(cluster: "three", clientAddresses: [:]))
+        _ = try snapshots.write(state, upTo: ninth.summary)
+        guard case .whole(let node) = try start() else { throw EventLogError(.damaged, "something is missing") }
+        try node.log.append([LogWrite(number: 1, hardState: nil, truncateFrom: nil, entries: [tenth], commit: 9)])
+        node.log.close()
+        #expect(try whole().last == tenth.summary)
     }
 
     /// Blocks that were repaired before are found in the patch file.

@@ -70,6 +70,7 @@ package struct NodeRecovery {
                 return .damaged(
                     FolderRepair(repair, log: log, snapshots: snapshotService, candidates: settings.combinedCandidates))
             }
+            if recovery.missing?.indexes.last == recovery.last.index { try reset(log) }
             let engine = try recover(
                 suffix, start.snapshot, log, node: node, voters: founders, settings: settings, journal: journal, seed: seed,
                 now: now)
@@ -82,6 +83,18 @@ package struct NodeRecovery {
         } catch {
             log.close()
             throw error
+        }
+    }
+
+    /// Empties a log whose last block is missing and whose snapshot ends with it. After the next append only that entry's digest
+    /// would be known, and the snapshot would no longer be found to fit.
+    private static func reset(_ log: EventLog) throws(EventLogError) {
+        let write = LogWrite(number: 0, hardState: nil, truncateFrom: nil, reset: log.last, entries: [], commit: log.lastIndex)
+        do {
+            try log.append([write])
+        } catch {
+            // A node with a full disk must still start.
+            guard error.code == .noSpace else { throw error }
         }
     }
 
