@@ -43,7 +43,9 @@ enum ClusterStatus {
     /// Leaves out the nodes that were removed or are yet to be added.
     static func ofMembers(_ reports: [Report]) -> [Report] {
         guard let members = bestInformed(serving(reports))?.memberAddresses.map(\.node), !members.isEmpty else { return reports }
-        return reports.filter { $0.node.map(members.contains) ?? true }
+        // An address that no node knows can only be a member's if one is unaccounted for.
+        let lacksMember = !Set(members).isSubset(of: reports.compactMap(\.node))
+        return reports.filter { $0.node.map(members.contains) ?? lacksMember }
     }
 
     /// A line for each voter that has no address for a member, and so can't reach it.
