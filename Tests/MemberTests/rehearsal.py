@@ -46,7 +46,7 @@ class Rivals:
             finally:
                 connection.close()
         record = {"client": client, "op": op, "called": called, "returned": time.monotonic_ns() // 1000, **fields}
-        record["answer"] = "ok" if response.status < 300 else answer["code"]
+        record["answer"] = "ok" if response.status < 300 else answer["error"]["code"]
         self.history.append(record)
         return record, answer
 
