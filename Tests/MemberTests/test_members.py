@@ -92,7 +92,7 @@ class Growing(unittest.TestCase):
     def test_a_new_cluster_needs_an_odd_number_of_nodes(self):
         with Changing(2) as cluster:
             cluster.launch(1)
-            done = cluster.run(cluster.serve_arguments(2) + ["--bootstrap"])
+            done = cluster.run([*cluster.serve_arguments(2), "--bootstrap"])
             self.assertEqual(done.returncode, 2)
             self.assertIn("a new cluster must have 1, 3, 5 or 7 nodes", done.stderr)
             cluster.launch(2)
