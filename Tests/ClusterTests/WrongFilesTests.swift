@@ -18,6 +18,14 @@ import WireFormat
         return path.path
     }
 
+    /// Three nodes in format 2, in which the log names the members.
+    private static func finalized() async throws -> TestCluster {
+        let cluster = try await TestCluster(nodes: 3)
+        let file = cluster.folder.appending(path: "cluster.json").path
+        try await eventually("format 2") { try TestCluster.run(["upgrade", "finalize", "--yes", "--config", file]).status == 0 }
+        return cluster
+    }
+
     private static func serve(
         _ cluster: TestCluster, _ file: String, node: Int, _ options: [String] = []
     ) throws -> (status: Int32, output: String, errors: String) {
@@ -25,24 +33,16 @@ import WireFormat
             ["serve", "--config", file, "--node", "\(node)", "--data", cluster.dataFolder(node).path] + options)
     }
 
-    @Test(.timeLimit(.minutes(3))) func `a node started alone by mistake is refused, and the cluster goes on with it`()
+    @Test(.timeLimit(.minutes(3))) func `a node started alone by mistake does not lead, and rejoins later`()
         async throws
     {
-        let cluster = try await TestCluster(nodes: 3)
+        let cluster = try await Self.finalized()
         let client = try JobboardClient(nodes: cluster.addresses)
         for number in 0..<20 { _ = try await client.post(NewJob(name: "job-\(number)"), timeout: .seconds(30)) }
         #expect(cluster.stop(3) == 0)
-        for (file, list) in [
-            (try Self.file(cluster, ids: [3]), "node 3"),
-            (try Self.file(cluster, ids: [1, 2, 3], adding: [4, 5]), "nodes 1, 2, 3, 4, 5"),
-        ] {
-            let refused = try Self.serve(cluster, file, node: 3)
-            #expect(refused.status == 2)
-            #expect(
-                refused.errors.contains("it belongs to a cluster of nodes 1, 2, 3, but this node's cluster file lists \(list);"),
-                "\(refused.errors)")
-            #expect(refused.errors.contains("start node 3 with the same cluster file as the other nodes"))
-        }
+        try cluster.start(3, file: try Self.file(cluster, ids: [3]))
+        try await eventually("node 3 misses its peers") { cluster.words(of: 3).contains("the cluster file lacks members") }
+        cluster.kill(3)
         try cluster.start(3)
         try await client.awaitNode(cluster.addresses[2], withJobs: 20)
         for node in 1...2 { #expect(cluster.process(of: node) != nil, "node \(node) has stopped") }
@@ -50,24 +50,17 @@ import WireFormat
     }
 
     /// The node's folder is empty, so nothing on its disk contradicts the file.
-    @Test(.timeLimit(.minutes(3))) func `a node of five among three is refused by name on both sides`() async throws {
-        let cluster = try await TestCluster(nodes: 3)
+    @Test(.timeLimit(.minutes(3))) func `a node of five among three takes the members from its peers`() async throws {
+        let cluster = try await Self.finalized()
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "one"), timeout: .seconds(30))
         cluster.kill(3)
         try FileManager.default.removeItem(at: cluster.dataFolder(3))
         let file = try Self.file(cluster, ids: [1, 2, 3], adding: [4, 5])
         let checked = try Self.serve(cluster, file, node: 3, ["--check"])
-        #expect(checked.status == 2)
-        #expect(checked.output.contains("WRONG node 1 at 127.0.0.1:"), "\(checked.output)")
         #expect(checked.output.contains("node 4 at 127.0.0.1:22908: no response"))
         try cluster.start(3, file: file)
-        try await eventually("node 1 names node 3") {
-            cluster.words(of: 1).contains("the cluster file of node 3 differs from the majority's")
-        }
-        try await eventually("node 3 names the difference") {
-            cluster.words(of: 3).contains("the cluster files of node 1 and this node (3) differ")
-        }
+        try await client.awaitNode(cluster.addresses[2], withJobs: 1)
         cluster.kill(3)
         _ = try await client.post(NewJob(name: "two"), timeout: .seconds(30))
         await client.shutdown()
@@ -93,7 +86,7 @@ import WireFormat
     }
 
     @Test(.timeLimit(.minutes(3))) func `a check disturbs no running node`() async throws {
-        let cluster = try await TestCluster(nodes: 3)
+        let cluster = try await Self.finalized()
         let client = try JobboardClient(nodes: cluster.addresses)
         _ = try await client.post(NewJob(name: "one"), timeout: .seconds(30))
         let right = cluster.folder.appending(path: "cluster.json").path
