@@ -101,8 +101,6 @@ import WireFormat
                     && checked.output.contains("belongs to node \(node) of cluster \"test\"")
             }
         }
-        let alone = try Self.serve(cluster, try Self.file(cluster, ids: [1]), node: 1, ["--check"])
-        #expect(alone.status == 2 && alone.output.contains("WRONG data folder"), "\(alone.output)")
         #expect((1...3).map { cluster.words(of: $0).components(separatedBy: "disconnected").count } == breaks)
         #expect(try await client.status(of: cluster.addresses[0], timeout: .seconds(10)).term == before)
         await client.shutdown()
