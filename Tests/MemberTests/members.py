@@ -6,7 +6,7 @@ import urllib.error
 import urllib.request
 
 from backups import Board
-from cluster import PATIENCE, free_port, wait_for
+from cluster import PATIENCE, ending, free_port, wait_for
 
 
 class Changing(Board):
@@ -46,7 +46,7 @@ class Changing(Board):
         """Waits until these nodes have learned of their removal, unless they are dead, and deletes them from the file."""
         for node in nodes:
             if process := self.running.pop(node, None):
-                assert process.wait(PATIENCE) == 2 and "was removed from the cluster" in self.log(node), self.log(node)[-2000:]
+                assert process.wait(PATIENCE) == 2 and "was removed from the cluster" in self.log(node), ending(self.log(node))
             del self.nodes[node]
         self.write_file()
 

@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import random
+import re
 import socket
 import subprocess
 import tarfile
@@ -42,6 +43,12 @@ def wait_for(what, condition):
             raise AssertionError(f"timed out waiting for {what}")
         time.sleep(0.02)
     return result
+
+
+def ending(log):
+    """The end of a log; after a crash, its message and the start of its backtrace."""
+    crash = re.search(r"^.*(Fatal error|\*\*\* Signal|Program crashed)", log, re.MULTILINE)
+    return log[max(0, crash.start() - 1000):crash.start() + 8000] if crash else log[-2000:]
 
 
 def contents(folder):
@@ -140,4 +147,4 @@ class Cluster:
 
     def _failure(self, node, process):
         log = (self.folder / f"n{node}.log").read_text()
-        return AssertionError(f"node {node} exited with {process.returncode}:\n{log[-2000:]}")
+        return AssertionError(f"node {node} exited with {process.returncode}:\n{ending(log)}")

@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from cluster import Cluster, contents, wait_for
+from cluster import Cluster, contents, ending, wait_for
 
 # Jobs that each client must get through between two restarts.
 ROUNDS = 3
@@ -73,7 +73,7 @@ class Load:
 
     def _read(self, path):
         log = (self.cluster.folder / f"{self.name}.log").read_text()
-        require(all(process.poll() is None for process in self._processes), f"a {self.name} client has exited:\n{log[-2000:]}")
+        require(all(process.poll() is None for process in self._processes), f"a {self.name} client has exited:\n{ending(log)}")
         return json_lines(path.read_text())
 
     def consumed(self):

@@ -317,7 +317,8 @@ extension Replica {
 
     func medianClockOffset(_ leadership: Leadership) -> Int64 {
         let offsets = members.voterOffsets.compactMap { members.all[$0] == id ? 0 : leadership.followers[$0].clockOffset }
-        return offsets.isEmpty ? leadership.medianClockOffset : Self.median(offsets)
+        // Until another voter answers a heartbeat, the median from the election is better than this node's clock alone.
+        return offsets.count < min(2, members.voterOffsets.count) ? leadership.medianClockOffset : Self.median(offsets)
     }
 
     private func acknowledge(

@@ -91,6 +91,7 @@ final class AttackScene: Sendable {
     private struct State {
         var isOver = false
         var leader = 0
+        var begun = 0
         var tallies: [AttackKind: AttackTally] = [:]
     }
 
@@ -126,6 +127,9 @@ final class AttackScene: Sendable {
     var isOver: Bool { state.withLock { $0.isOver } }
     func end() { state.withLock { $0.isOver = true } }
 
+    /// The number of attacks that have taken their first step.
+    var begun: Int { state.withLock { $0.begun } }
+
     var tallies: [AttackKind: AttackTally] { state.withLock { $0.tallies } }
 
     /// Runs one attack on its own thread until the attacks are over.
@@ -135,12 +139,13 @@ final class AttackScene: Sendable {
                 // Strangers have computers of their own. Here they get the CPU time that the nodes leave. On Linux this changes
                 // the calling thread alone.
                 _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, 19)
-                if let attack = kind.make(self, SplitMix64(seed: seed)) {
-                    while !isOver {
-                        attack.step()
-                        state.withLock { $0.tallies[kind] = attack.tally }
-                        usleep(AttackPace.stepMicroseconds)
-                    }
+                let attack = kind.make(self, SplitMix64(seed: seed))
+                attack?.step()
+                state.withLock { $0.begun += 1 }
+                while let attack, !isOver {
+                    attack.step()
+                    state.withLock { $0.tallies[kind] = attack.tally }
+                    usleep(AttackPace.stepMicroseconds)
                 }
                 finished.resume()
             }

@@ -87,7 +87,6 @@ struct StrangersRun: Sendable {
     private func attack(
         _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: StrangersNodes, _ honest: HonestClient
     ) async throws -> Duration {
-        let start = ContinuousClock.now
         honest.begin(.attack)
         notes.tell("attacking for \(Int(duration.inSeconds)) s: \(attacks.map(\.rawValue).joined(separator: ", "))")
         let strangers = Task {
@@ -97,6 +96,9 @@ struct StrangersRun: Sendable {
                 }
             }
         }
+        // On a busy machine an attack may need longer than a short run to prepare its requests.
+        while scene.begun < attacks.count, nodes.lost.isEmpty, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(10)) }
+        let start = ContinuousClock.now
         while ContinuousClock.now - start < duration, nodes.lost.isEmpty, !Task.isCancelled {
             try? await Task.sleep(for: .milliseconds(100))
         }

@@ -26,7 +26,7 @@ struct MembersCheck: Sendable {
         let expected = inForce[replica.log.lastDigest] ?? founders
         guard replica.configuration != expected else { return }
         throw Violation(
-            "node \(replica.id) has the configuration of entry \(replica.configuration.index), its log that of \(expected.index)")
+            "node \(replica.id) uses configuration \(replica.configuration.index), but its log has \(expected.index)")
     }
 
     mutating func commit(_ next: Configuration) throws(Violation) {
@@ -46,7 +46,7 @@ struct MembersCheck: Sendable {
             default: false
             }
         guard isInOrder, Set(new.removed) == gone.union(old.removed), !new.members.contains(where: old.removed.contains) else {
-            throw Violation("the configuration of entry \(new.index) can't follow that of entry \(old.index)")
+            throw Violation("configuration \(new.index) can't follow configuration \(old.index)")
         }
     }
 

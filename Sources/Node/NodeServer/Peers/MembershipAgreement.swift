@@ -53,7 +53,7 @@ final class MembershipAgreement: Sendable {
             return state.agreeing
         }
         guard !theirs.knowsFounders, !ours.knowsFounders else {
-            return "the data folder of node \(peer) belongs to a cluster founded by \(theirs.members.asNodes), and that of this "
+            return "the data folder of node \(peer) belongs to a cluster founded by \(theirs.members.asNodes), and this "
                 + "node to one founded by \(ours.members.asNodes); a node that is to be added must start with a new data folder"
         }
         let lists = "node \(peer) lists \(theirs.members.asNodes), this node lists \(ours.members.asNodes)"
