@@ -1,7 +1,9 @@
 """Rehearses the runbooks in Docs/Members.md, and what can go wrong in them."""
 
 import shutil
+import socket
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from cluster import contents, wait_for
 from members import Changing
@@ -42,6 +44,21 @@ class Growing(unittest.TestCase):
             cluster.stop(3)
             cluster.start(3)
             self.assertEqual([job for job in cluster.jobs() if job["board"] != "later"], jobs)
+
+    def test_removed_nodes_exit_cleanly_while_http_clients_connect(self):
+        def connect(port):
+            try:
+                while True:
+                    socket.create_connection(("127.0.0.1", port)).close()
+            except ConnectionError:
+                pass
+
+        with ThreadPoolExecutor() as pool, Changing(3) as cluster:
+            cluster.start().succeed("upgrade", "finalize", "--yes")
+            for node in (2, 3):
+                pool.submit(connect, cluster.nodes[node]["http_port"])
+            cluster.change("remove", 2, 3)
+            cluster.forget(2, 3)
 
     def test_growing_with_tls(self):
         tls = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}

@@ -133,7 +133,7 @@ package final class Gateway: Service {
     /// `closed`: told when its port is.
     private func server(
         _ services: Services, _ group: MultiThreadedEventLoopGroup, _ closed: AsyncStream<Void>.Continuation
-    ) -> Server<HTTP1Channel> {
+    ) -> Server<RetainedChannel> {
         let responder = Responder(RouteTable.all, services: services, logger: logger)
         let (limits, unsent, security) = (settings.limits, self.unsent, settings.security)
         let pacer = HandshakePacer(loop: group.next())
@@ -155,7 +155,7 @@ package final class Gateway: Service {
                 try await responder.respond(to: request, writer, handler.connection)
             }, configuration: configuration)
         return Server(
-            childChannelSetup: child,
+            childChannelSetup: RetainedChannel(http: child),
             // A long backlog and large bursts of accepts let honest clients through a flood of connections.
             configuration: ServerConfiguration(address: .hostname(settings.host, port: port ?? settings.port), backlog: 4096),
             onServerRunning: { [bound, logger, settings] channel in
