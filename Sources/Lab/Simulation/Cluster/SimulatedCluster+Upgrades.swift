@@ -58,8 +58,10 @@ extension SimulatedCluster {
             write.entries.contains(where: { $0.kind == .configuration && $0.term == leader.term })
         else { return }
         report.coverage.add(.formatsRaised)
-        for peer in nodes.indices
-        where (peer == node ? nodes[node].installed.newestFormat : faults.offers[link(node, peer)]) != .newest {
+        // Machines that wait to be added are not asked.
+        for peer in nodes.indices where leader.configuration.members.contains(nodes[peer].id) {
+            let offer = peer == node ? nodes[node].installed.newestFormat : faults.offers[link(node, peer)]
+            guard offer != .newest else { continue }
             throw Violation("node \(leader.id) raises the format, which node \(nodes[peer].id) has not offered")
         }
     }
