@@ -18,7 +18,7 @@ extension JobboardClient {
     /// Stops claims, posts or both on a board until it is resumed. Jobs that are claimed already go on, claims that wait for a
     /// job keep waiting, and follow-up jobs of a consume are let through.
     ///
-    /// What an earlier pause of the same board or name stops stays stopped; reason and end are those given last.
+    /// What an earlier pause of the same board or name stops stays stopped; the later end wins.
     /// - Parameters:
     ///   - flow: what to stop.
     ///   - name: only jobs of this name; nil for the whole board. At most 64 names can be paused on a board.

@@ -1,5 +1,6 @@
 import BoardState
 import Jobboard
+import NodeEngine
 import Primitives
 
 /// The state of an `InMemoryJobBoard`: the boards, the calls that wait for a job, and the watchers.
@@ -40,6 +41,7 @@ struct InMemoryState: Sendable {
         machine.raise(to: .newest)
         return machine
     }()
+    private var planner = SchedulePlanner(timeZoneFile: systemTimeZoneFile)
     private var now: Duration
     private var session: UInt64 = 0
     private var sequence: UInt64 = 0
@@ -68,6 +70,7 @@ struct InMemoryState: Sendable {
             now = max(now, due)
             beginBlock()
             expireSessions()
+            fireSchedules()
             serve()
         }
         now = max(now, moment)
@@ -77,8 +80,27 @@ struct InMemoryState: Sendable {
 
     /// The next time at which something ends by itself.
     private var nextDeadline: Duration? {
-        let ofMachine = machine.nextDeadline.map { Duration.milliseconds($0.milliseconds - Self.epoch) }
-        return ([ofMachine] + owningSessions.map(\.deadline)).compactMap { $0 }.min()
+        let times = [machine.nextDeadline, machine.nextScheduleTime].compactMap { $0 }
+        return (times.map { .milliseconds($0.milliseconds - Self.epoch) } + owningSessions.map(\.deadline)).min()
+    }
+
+    private mutating func fireSchedules() {
+        var (steps, planner) = ([ScheduleStep](), planner)
+        machine.forEachSchedule(dueBy: machine.now) { board, status in
+            // The planner has accepted the timing before, and keeps its time zone.
+            if let step = try? planner.step(of: status, on: board, at: machine.now) { steps.append(step) }
+            return true
+        }
+        for step in steps { _ = apply(.stepSchedule(step)) }
+    }
+
+    mutating func answer(_ query: FlowQuery, on board: String) -> Result<FlowAnswer, JobboardError> {
+        guard !isClosed else { return .failure(Self.closed) }
+        do {
+            return .success(try planner.answer(query, on: board, in: machine, at: machine.now))
+        } catch {
+            return .failure(error.reworded)
+        }
     }
 
     /// Ends the sessions that were silent for too long, as a cluster's leader does.
@@ -115,7 +137,12 @@ struct InMemoryState: Sendable {
 
     mutating func run(_ command: Command) -> Result<Outcome, JobboardError> {
         guard !isClosed else { return .failure(Self.closed) }
+        if case .flow = command, let error = machine.validate(command) ?? planner.refusal(ofTimingIn: command) {
+            return .failure(error.reworded)
+        }
         let outcome = apply(command)
+        // A cluster spreads the dependants of a job over several entries.
+        while let due = machine.nextDeadline, due <= machine.now { beginBlock() }
         serve()
         if case .refused(let error) = outcome { return .failure(error.reworded) }
         return .success(outcome)

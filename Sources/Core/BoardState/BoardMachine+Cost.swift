@@ -1,3 +1,5 @@
+import Primitives
+
 extension BoardMachine {
     /// The accounted size of the outcomes that sessions keep.
     package var retainedBytes: Int { sessions.keptBytes }
@@ -7,9 +9,13 @@ extension BoardMachine {
     package var idempotencyBytes: Int { idempotencyKeys.bytes }
 
     /// The accounted size of the whole state: jobs in all states, kept outcomes, sessions, entities, idempotency keys,
-    /// bulk operations and boards.
+    /// bulk operations, boards, groups and schedules.
     package var accountedBytes: Int {
         StateCost.empty + slots.bytes + sessions.accountedBytes + owningSessions.bytes + boardCount * StateCost.board
-            + boards.policies.bytes + timedKeys.bytes + idempotencyKeys.bytes + bulk.bytes
+            + boards.policies.bytes + timedKeys.bytes + idempotencyKeys.bytes + bulk.bytes + flowBytes
+    }
+
+    private var flowBytes: Int {
+        format == .one ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending
     }
 }

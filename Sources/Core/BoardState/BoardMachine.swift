@@ -17,6 +17,9 @@ package struct BoardMachine: Sendable {
         var owningSessions = OwningSessions()
         var idempotencyKeys = IdempotencyKeys()
         var bulk = BulkOperations()
+        var groups = GroupTable()
+        var schedules = ScheduleTable()
+        var dependencies = Dependencies()
         var format = DataFormat.one
     }
 
@@ -79,6 +82,21 @@ package struct BoardMachine: Sendable {
         _modify { yield &rare[0].bulk }
     }
 
+    var groups: GroupTable {
+        get { rare[0].groups }
+        _modify { yield &rare[0].groups }
+    }
+
+    var schedules: ScheduleTable {
+        get { rare[0].schedules }
+        _modify { yield &rare[0].schedules }
+    }
+
+    var dependencies: Dependencies {
+        get { rare[0].dependencies }
+        _modify { yield &rare[0].dependencies }
+    }
+
     /// Starts a block of the log: advances the log time, which never goes back, and fires up to `timersPerBlock` due timers.
     package mutating func beginBlock(at time: JobTimestamp, events: inout [JobEvent]) {
         spareSessions(until: time)
@@ -87,6 +105,8 @@ package struct BoardMachine: Sendable {
         if !rare[0].owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
+        if rare[0].dependencies.visited > 0 { dependencies.visited = 0 }
+        if !rare[0].dependencies.endings.isEmpty { visitDependants(into: &events) }
     }
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
@@ -105,11 +125,15 @@ package struct BoardMachine: Sendable {
 
     @inline(__always)
     private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
+        defer { if !rare[0].dependencies.endings.isEmpty { visitDependants(into: &events) } }
         switch call.command {
         case .openSession(let key, let ttl): return .other(openSession(key, ttlMilliseconds: ttl, call))
         case .expireSession(let number): return .other(expireOwningSession(number, events: &events))
         case .stepBulk(let id, let changes):
             stepBulk(id, changes: changes, into: &events)
+            return .other(.done)
+        case .stepSchedule(let step):
+            apply(step, into: &events)
             return .other(.done)
         default: break
         }
@@ -154,7 +178,7 @@ package struct BoardMachine: Sendable {
     ) throws(JobboardError) -> Applied {
         if !isChecked { try check(command) }
         switch command {
-        case .openSession, .closeSession, .expireSession, .stepBulk:
+        case .openSession, .closeSession, .expireSession, .stepBulk, .stepSchedule:
             fatalError("this command is not carried out under a session")
         case .post(let board, let jobs):
             return try post(jobs, on: board, events: &events)
@@ -186,7 +210,10 @@ package struct BoardMachine: Sendable {
             return .other(try openOwningSession(key, who: who, ttlMilliseconds: ttl))
         case .closeOwningSession(let key): return .other(closeOwningSession(key, events: &events))
         case .register(let entity, let key): return .other(try register(entity, key))
-        case .pause(let want): pause(try pausable(want), want, into: &events)
+        case .pause(let want):
+            try checkPausable(want)
+            pause(want, into: &events)
+        case .flow(let board, let command): return try perform(command, on: board, events: &events)
         case .resume(let board, let name, let flow):
             if let found = try resumable(board, name: name, flow) { resume(found.board, found.pause, flow, into: &events) }
         case .configure(let board, let settings, let resets):

@@ -65,6 +65,7 @@ package struct Engine: Sendable {
         raiseFormatOfNewCluster()
         sealBatches()
         proposeBulkStep()
+        proposeScheduleSteps()
         startReads()
         answerWaits()
         answerReads()

@@ -61,6 +61,8 @@ package struct EngineSettings: Sendable {
     package var loadableBytes = UInt64.max
     /// The one-way hash of session tokens. It must be the same on all nodes of a cluster.
     package var sessionKey: @Sendable (SessionToken) -> SessionKey = { SessionKey(mixing: $0) }
+    /// Returns the TZif file of a time zone, such as `Europe/Berlin`; nil if there is none.
+    package var timeZoneFile: @Sendable (String) -> [UInt8]? = { _ in nil }
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
     package var newestFormat = DataFormat.one
     package var cluster: String

@@ -34,6 +34,8 @@ package enum Notice: Sendable, Equatable {
     case logTimeAhead(milliseconds: UInt64)
     /// Whether this leader refuses posts because the jobs take nearly all memory that the nodes have for them.
     case memoryIsShort(Bool, used: UInt64, limit: UInt64)
+    /// This leader can't compute the times of a schedule, whose runs are late until it can.
+    case scheduleStuck(board: String, name: String, reason: String)
     /// Another node has a different state at the same index, and no majority tells which one is right.
     case snapshotsDiffer(NodeID, index: LogIndex)
 }

@@ -36,7 +36,7 @@ struct RootCommand: AsyncParsableCommand {
                     TrashCommand.self, RestoreCommand.self, PurgeCommand.self, SetCommand.self, ReleaseCommand.self,
                     BulkCommand.self,
                 ]),
-            CommandGroup(name: "Boards", subcommands: [BoardCommand.self]),
+            CommandGroup(name: "Boards", subcommands: [BoardCommand.self, GroupCommand.self, ScheduleCommand.self]),
             CommandGroup(name: "Long-running", subcommands: [WorkCommand.self, WatchCommand.self]),
             CommandGroup(name: "Workers", subcommands: [EntitiesCommand.self, SessionsCommand.self]),
             CommandGroup(

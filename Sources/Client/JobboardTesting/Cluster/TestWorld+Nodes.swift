@@ -13,6 +13,7 @@ extension TestWorld {
         let (voters, seed, moment) = (nodes.map(\.id), nextSeed(), moment)
         var settings = settings
         settings.newestFormat = .newest
+        settings.timeZoneFile = systemTimeZoneFile
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
         step(node, voters.map { .peerOffers($0, .newest) })
     }

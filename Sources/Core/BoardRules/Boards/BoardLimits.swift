@@ -56,6 +56,17 @@ package struct BoardLimits: Sendable, Equatable {
     package var boardsWithPolicy = 4096
     /// The maximum number of names that are paused on one board.
     package var pausedNames = 64
+    /// The maximum length of the name of a group, in bytes.
+    package var groupBytes = 128
+    /// The maximum number of groups in the cluster. A change of a policy or a pause visits all groups of its board at once.
+    package var groups = 1 << 18
+    /// The maximum number of group policies on one board.
+    package var groupRules = 64
+    package var schedules = 10_000
+    /// The maximum number of jobs that one job waits for.
+    package var dependencies = 64
+    /// The maximum number of dependants that one block visits; the others follow in the next blocks.
+    package var dependantsPerBlock = 1000
     /// The maximum number of keys that are held until a certain time.
     package var timedKeys = 1 << 20
     /// The maximum length of the reason of a pause, in bytes.

@@ -1,5 +1,20 @@
 /// What can be set for a board. A property that is nil has the cluster's default.
 public struct BoardSettings: Sendable, Equatable {
+    /// Where a job lines up after its backoff.
+    @nonexhaustive public enum RetryOrder: UInt8, Sendable, CaseIterable {
+        /// At its place in the posting order.
+        case posted = 0
+        /// Behind the jobs that are ready, so that jobs which keep failing can't starve others.
+        case last = 1
+
+        /// The name in the command line and in JSON.
+        public var name: String { self == .posted ? "posted" : "last" }
+    }
+
+    /// The maximum number of unclaimed and claimed jobs. Further posts are refused with `quota_exceeded`.
+    public var maxJobs: Int?
+    /// Where a job lines up after its backoff; by default at its place in the posting order.
+    public var retryOrder: RetryOrder?
     package var completeJobs: UInt32?
     package var completeBytes: UInt64?
     package var completeMilliseconds: UInt64?
@@ -22,6 +37,8 @@ public struct BoardSettings: Sendable, Equatable {
         all.trashedMilliseconds = trashedMilliseconds ?? other.trashedMilliseconds
         all.firstBackoffMilliseconds = firstBackoffMilliseconds ?? other.firstBackoffMilliseconds
         all.longestBackoffMilliseconds = longestBackoffMilliseconds ?? other.longestBackoffMilliseconds
+        all.maxJobs = maxJobs ?? other.maxJobs
+        all.retryOrder = retryOrder ?? other.retryOrder
         return all
     }
 }

@@ -1,6 +1,6 @@
 /// A board with its counters, and what was set for it.
 public struct BoardStatus: Sendable, Equatable {
-    package let summary: BoardsPage.Board
+    package var summary: BoardsPage.Board
     /// What is paused: first the whole board, then jobs of single names.
     public let pauses: [BoardPause]
     /// What differs from the cluster's defaults.
@@ -16,7 +16,7 @@ public struct BoardStatus: Sendable, Equatable {
     public var name: String { summary.name }
     /// The number of jobs on the board that are not claimed.
     public var unclaimed: Int { Int(summary.unclaimed) }
-    /// How many of them can be claimed now. Jobs whose name is paused count, too.
+    /// How many of them can be claimed now. Jobs whose name is paused, or whose group is at a limit, count too.
     public var ready: Int { Int(summary.ready) }
     /// The number of claimed jobs.
     public var claimed: Int { Int(summary.claimed) }

@@ -16,10 +16,23 @@ package struct BoardsPage: Sendable, Equatable {
         package var stopped: BoardFlow = []
         /// How many names have jobs that are paused on their own.
         package var pausedNames: UInt64 = 0
+        package var flow = FlowCounts()
 
         package init(name: String) {
             self.name = name
         }
+    }
+
+    /// What flow control does on a board.
+    package struct FlowCounts: Sendable, Equatable {
+        package var groups: UInt64 = 0
+        /// Ready jobs that their groups hold back.
+        package var limited: UInt64 = 0
+        /// Unclaimed jobs that wait for other jobs.
+        package var dependent: UInt64 = 0
+        package var schedules: UInt64 = 0
+
+        package init() {}
     }
 
     package var boards: [Board]

@@ -48,6 +48,9 @@ package indirect enum Command: Sendable, Equatable {
     case register(NewEntity, SessionKey)
     /// Ends the owning session with this number, since it was silent for too long. Only a leader proposes it.
     case expireSession(UInt64)
+    case flow(board: String, FlowCommand)
+    /// Posts the runs of a schedule that are due. Only a leader proposes it.
+    case stepSchedule(ScheduleStep)
 }
 
 extension Command {
@@ -63,7 +66,7 @@ extension Command {
             case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
             // No default: a command that is left out would put its token in the log.
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
-                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession:
+                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession, .flow, .stepSchedule:
                 nil
             }
         }
@@ -79,7 +82,7 @@ extension Command {
             case .closeOwningSession: self = .closeOwningSession(newValue)
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
-                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession:
+                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession, .flow, .stepSchedule:
                 break
             }
         }

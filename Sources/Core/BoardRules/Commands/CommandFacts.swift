@@ -25,6 +25,7 @@ package struct CommandFacts: Sendable {
         /// Boards with pauses or settings, and what they remember.
         case settings
         case bulkOperations
+        case schedules
         /// Jobs, boards and keys.
         case jobs
     }
@@ -106,15 +107,18 @@ extension Command {
                 jsonBytes: entity.details.count,
                 fixedGrowth: StateCost.entity + entity.textBytes - entity.details.count)
         case .expireSession: CommandFacts(answer: .session)
+        case .flow(let board, let command): command.facts(on: board)
+        case .stepSchedule(let step): CommandFacts(answer: .done, board: step.board)
         }
     }
 
     /// Only a leader proposes it, and it is refused from clients. There is no `default`, so that a new command must decide.
     package var isInternal: Bool {
         switch self {
-        case .expireSession, .stepBulk: true
+        case .expireSession, .stepBulk, .stepSchedule: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
-            .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register:
+            .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
+            .flow:
             false
         }
     }
@@ -148,7 +152,7 @@ extension CommandFacts {
     /// The most bytes that the command adds to the state, without claims and kept outcomes.
     package var growth: Int {
         newJobs.indices.reduce(fixedGrowth + textBytes + jsonBytes + newJobs.count * (StateCost.job + StateCost.rareFields)) {
-            $0 + newJobs[$1].textBytes + (newJobs[$1].hasTimedKey ? StateCost.timedKey + (newJobs[$1].key?.utf8.count ?? 0) : 0)
+            $0 + newJobs[$1].textBytes + (newJobs[$1].options == nil ? 0 : newJobs[$1].indexGrowth)
         }
     }
 
@@ -158,10 +162,18 @@ extension CommandFacts {
         for offset in newJobs.indices {
             longest = max(longest, newJobs[offset].name.utf8.count, newJobs[offset].key?.utf8.count ?? 0)
             longest = max(longest, newJobs[offset].book?.name.utf8.count ?? 0, newJobs[offset].traceparent?.utf8.count ?? 0)
+            longest = max(longest, newJobs[offset].group?.utf8.count ?? 0, newJobs[offset].afterGroup?.utf8.count ?? 0)
             for tag in newJobs[offset].tags { longest = max(longest, tag.utf8.count) }
         }
         for tag in tags { longest = max(longest, tag.utf8.count) }
         return longest
+    }
+}
+
+extension NewJob {
+    /// The most bytes that the job's key and group add to the state, apart from the job.
+    fileprivate var indexGrowth: Int {
+        (hasTimedKey ? StateCost.timedKey + (key?.utf8.count ?? 0) : 0) + (group.map { StateCost.group + $0.utf8.count } ?? 0)
     }
 }
 

@@ -36,6 +36,8 @@ public struct JobboardError: Error, Sendable {
         public static let notTrashed = Code(rawValue: "not_trashed")
         /// The board takes no posts until it is resumed.
         public static let paused = Code(rawValue: "paused")
+        /// The board or the job's group has as many jobs as its `maxJobs` allows.
+        public static let quotaExceeded = Code(rawValue: "quota_exceeded")
         /// The session has expired or was closed, and its claims were given back.
         public static let sessionExpired = Code(rawValue: "session_expired")
         /// The cluster had no leader or no quorum in time.
@@ -78,6 +80,10 @@ public struct JobboardError: Error, Sendable {
         public static let complete = Reason(rawValue: "complete")
         /// The board, or the jobs of this name, are paused.
         public static let paused = Reason(rawValue: "paused")
+        /// The policy of the job's group holds it back.
+        public static let limited = Reason(rawValue: "limited")
+        /// The job waits for other jobs.
+        public static let after = Reason(rawValue: "after")
         /// For `session_expired`: the session that owns claims, or was to own one, is gone.
         public static let owningSession = Reason(rawValue: "owning_session")
     }

@@ -163,7 +163,7 @@ extension JobEvent {
         public static var paused: Kind { Kind(rawValue: 11) }
         /// A pause has ended.
         public static var resumed: Kind { Kind(rawValue: 12) }
-        /// Priority, delay, tags or limits of the job were changed, or the settings of the board.
+        /// Priority, delay, tags or limits of the job were changed, or the settings, policies or schedules of the board.
         public static var changed: Kind { Kind(rawValue: 13) }
         /// Another post with the job's key gave it new details.
         public static var replaced: Kind { Kind(rawValue: 14) }
@@ -171,11 +171,13 @@ extension JobEvent {
         public static var bulkStarted: Kind { Kind(rawValue: 15) }
         /// A bulk operation has ended. If it was ended early, `failure` is "cancelled".
         public static var bulkDone: Kind { Kind(rawValue: 16) }
+        /// A schedule has left out runs; `failure` says which schedule, how many and why.
+        public static var missed: Kind { Kind(rawValue: 17) }
 
         /// The names of the known kinds, by number; the first has the number 1.
         private static let names = [
             "POSTED", "CLAIMED", "EXTENDED", "ABANDONED", "FAILED", "LEASE_EXPIRED", "CONSUMED", "TRASHED", "RESTORED", "PURGED",
-            "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE",
+            "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE", "MISSED",
         ]
 
         /// The kinds that this version knows.

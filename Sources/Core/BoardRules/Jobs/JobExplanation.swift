@@ -96,10 +96,12 @@ public struct WaitReason: Sendable, Equatable {
     public var fence: UInt64?
     /// For `claimed`: the number of the session that owns the claim, if one does. Then there is no lease.
     public var session: UInt64?
-    /// For `trashed` and `paused`: why.
+    /// For `trashed` and `paused`: why. For the reasons about a group, and for `after` a group: its name.
     public var text: String?
-    /// For a claim: how many jobs of the board this concerns.
+    /// For a claim: how many jobs of the board this concerns. For `group_limit` and `after`: how many jobs the group has.
     public var jobs: Int?
+    /// Up to 64 jobs to wait for: those that run for `group_limit`, the oldest for `group_order`, the missing ones for `after`.
+    public var waitsFor: [JobID] = []
 
     /// Creates a reason.
     public init(
@@ -124,6 +126,14 @@ extension WaitReason.Kind {
     public static let backoff = Self(rawValue: "backoff")
     /// Claims are stopped on the board, or for jobs of this name. For a claim of any job, it may concern some names only.
     public static let paused = Self(rawValue: "paused")
+    /// The job's group has as many claimed jobs as it may; for a claim, groups hold ready jobs back for any reason.
+    public static let groupLimit = Self(rawValue: "group_limit")
+    /// The job's group has used up its rate.
+    public static let groupRate = Self(rawValue: "group_rate")
+    /// The job's group is `fifo`, and has an older unclaimed job.
+    public static let groupOrder = Self(rawValue: "group_order")
+    /// The job waits for other jobs, or for a group to be empty.
+    public static let after = Self(rawValue: "after")
     /// A worker has the job; for a claim, workers have the jobs of the board.
     public static let claimed = Self(rawValue: "claimed")
     /// The job was consumed.

@@ -23,6 +23,11 @@ public struct JobID: Hashable, Sendable {
         return random(using: &generator)
     }
 
+    /// A UUID of version 8, whose other bits have no fixed meaning (RFC 9562, section 5.8).
+    package init(derivedFrom digest: ContentDigest) {
+        self.init(high: digest.high & 0xffff_ffff_ffff_0fff | 0x8000, low: digest.low & (1 << 62 - 1) | 1 << 63)
+    }
+
     /// Parses the 36-character form, in upper or lower case; nil for anything else.
     public init?(_ text: some StringProtocol) {
         var halves: (UInt64, UInt64) = (0, 0)

@@ -31,7 +31,7 @@ extension JobTimestamp: CustomStringConvertible {
 
     /// Converts days since 1970-01-01 to a Gregorian date. Years start in March, so that the leap day is the last day of a year.
     /// Eras of 400 years all have 146,097 days.
-    private static func civil(days: Int64) -> (year: Int64, month: Int64, day: Int64) {
+    package static func civil(days: Int64) -> (year: Int64, month: Int64, day: Int64) {
         let shifted = days + 719_468  // Days since 0000-03-01.
         let era = (shifted >= 0 ? shifted : shifted - 146_096) / 146_097
         let ofEra = shifted - era * 146_097

@@ -14,8 +14,8 @@
     case same = 0
     /// It is refused with `duplicate`.
     case refuse = 1
-    /// It gives the other job its details, priority and delay. The job keeps its id, its name and its place in the posting
-    /// order. Refused with `duplicate` if the job is not unclaimed any more.
+    /// It gives the other job its details, priority, delay and expiry, and clears its failures and progress. The job keeps its
+    /// id, its name and its place in the posting order. Refused with `duplicate` unless the job is unclaimed.
     case replace = 2
     /// It makes the other job wait as long as the new one would have; refused like `replace`. So a series of posts makes one
     /// job, which can be claimed when there was no post for a while.

@@ -88,6 +88,10 @@ extension NewJob {
         get { options?.values.lostClaimLimit }
         set { changeOptions { $0.lostClaimLimit = newValue } }
     }
+    package var flow: JobFlow? {
+        get { options?.values.flow }
+        set { changeOptions { $0.flow = newValue } }
+    }
 
     private mutating func changeOptions(_ change: (inout PostOptions.Values) -> Void) {
         var values = options?.values ?? PostOptions.Values()
@@ -163,6 +167,7 @@ extension NewJob {
         let bytes = name.utf8.count + details.count
         guard options != nil else { return bytes }
         return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
+            + (flow?.cost ?? 0)
     }
 
     /// Whether the job holds its key until a certain time.

@@ -39,6 +39,8 @@ package struct FilterMatcher: Sendable {
         case .position(let most): job.position <= most
         case .failure: true
         case .key(let key): job.key == key
+        case .group(let group): job.group == group
+        case .schedule(let schedule): job.schedule == schedule
         }
     }
 
@@ -63,7 +65,7 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): event.owner == owner
         case .position(let most): event.position <= most
         case .failure: true
-        case .tag, .priority, .failures, .claims, .age, .key: false
+        case .tag, .priority, .failures, .claims, .age, .key, .group, .schedule: false
         }
     }
 }
@@ -71,7 +73,7 @@ package struct FilterMatcher: Sendable {
 extension JobFilter {
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
-        let unknown = terms.first { [.tag, .priority, .failures, .claims, .age, .key].contains($0.field) }
+        let unknown = terms.first { [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule].contains($0.field) }
         return unknown.map {
             JobboardError(
                 .invalidArgument,

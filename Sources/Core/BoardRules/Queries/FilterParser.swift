@@ -118,6 +118,8 @@ struct FilterParser {
         case .tag: .tag(try checked(value))
         case .failure: .failure(containing: try checked(value))
         case .key: .key(try checked(value))
+        case .group: .group(try checked(value))
+        case .schedule: .schedule(try checked(value))
         }
     }
 

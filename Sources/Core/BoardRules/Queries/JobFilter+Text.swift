@@ -13,7 +13,7 @@ extension JobFilter.Term: CustomStringConvertible {
             case .failures(let number), .claims(let number), .position(let number): String(number)
             case .age(let milliseconds): FilterAge.text(of: milliseconds)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-                .key(let text):
+                .key(let text), .group(let text), .schedule(let text):
                 Self.quotedIfNecessary(text)
             }
         return field.symbol + value
@@ -44,18 +44,20 @@ extension JobFilter.Field {
         case .position: "position<="
         case .failure: "failure~"
         case .key: "key="
+        case .group: "group="
+        case .schedule: "schedule="
         }
     }
 }
 
 /// Ages in filters: a whole number and a unit, such as `90s` or `7d`.
-enum FilterAge {
+package enum FilterAge {
     /// The largest unit first.
     private static let units: [(name: String, milliseconds: UInt64)] = [
         ("d", 86_400_000), ("h", 3_600_000), ("m", 60_000), ("s", 1000), ("ms", 1),
     ]
 
-    static func text(of milliseconds: UInt64) -> String {
+    package static func text(of milliseconds: UInt64) -> String {
         let unit = units.first { milliseconds.isMultiple(of: $0.milliseconds) && milliseconds > 0 } ?? ("s", 1000)
         return String(milliseconds / unit.milliseconds) + unit.name
     }

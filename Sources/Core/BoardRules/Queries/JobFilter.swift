@@ -30,6 +30,10 @@ public struct JobFilter: Sendable, Equatable {
         case failure(containing: String)
         /// The job has this key.
         case key(String)
+        /// The job is in this group.
+        case group(String)
+        /// This schedule posted the job.
+        case schedule(String)
     }
 
     /// The conditions, in the order of `Field`, each once.
@@ -87,6 +91,8 @@ extension JobFilter {
         case position = 11
         case failure = 12
         case key = 13
+        case group = 14
+        case schedule = 15
 
         /// Whether a job can meet several different conditions about it.
         var takesSeveral: Bool { self == .tag || self == .failure }
@@ -136,6 +142,8 @@ extension JobFilter.Term {
         case .position: .position
         case .failure: .failure
         case .key: .key
+        case .group: .group
+        case .schedule: .schedule
         }
     }
 
@@ -143,7 +151,7 @@ extension JobFilter.Term {
     package var value: String? {
         switch self {
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-            .key(let text):
+            .key(let text), .group(let text), .schedule(let text):
             text
         case .state, .priority, .failures, .claims, .age, .position: nil
         }

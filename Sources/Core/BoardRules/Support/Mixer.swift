@@ -62,6 +62,21 @@ package struct Mixer {
         combine(book.name)
     }
 
+    package mutating func combine(_ flow: JobFlow) {
+        let values = flow.values
+        combine(values.group)
+        combine(UInt64(values.after.count) << 8 | UInt64(values.afterFailed.rawValue))
+        for dependency in values.after {
+            combine(dependency.id)
+            combine(dependency.position)
+        }
+        combine(values.afterGroup)
+        combine(values.maxDelayMilliseconds)
+        combine(values.schedule)
+        combine(values.scheduledFor)
+        combine(values.turn)
+    }
+
     /// Starts with the length, so that moving bytes between adjacent texts changes the hash.
     private mutating func combine(_ bytes: UnsafeRawBufferPointer) {
         combine(UInt64(bytes.count))
@@ -109,6 +124,7 @@ extension NewJob {
         for tag in tags { mixer.combine(tag) }
         if keyUntil != .ended { mixer.combine(keyUntil) }
         if let keyMilliseconds { mixer.combine(keyMilliseconds) }
+        if let flow { mixer.combine(flow) }
         return mixer.value
     }
 }

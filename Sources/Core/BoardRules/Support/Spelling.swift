@@ -54,7 +54,8 @@ package enum Spelling {
 }
 
 /// An enum whose cases have names.
-package protocol NamedCase: CaseIterable {
+public protocol NamedCase: CaseIterable {
+    /// The name in the command line and in JSON.
     var name: String { get }
 }
 

@@ -7,6 +7,15 @@ package enum StateCost {
     package static let job = 384
     /// The fields that most jobs leave empty, without their texts.
     package static let rareFields = 224
+    /// A job's group, schedule or dependencies without their texts, and each dependency.
+    static let flow = 256
+    static let dependency = 64
+    /// A group, a pattern with its policy, and a schedule; the first and the last without their texts.
+    package static let group = 512
+    package static let groupRule = 512
+    static let schedule = 768
+    /// A job whose dependants have yet to learn of its end.
+    package static let ending = 32
     package static let session = 320
     package static let owningSession = 384
     /// A claim that such a session owns, besides its job.

@@ -1,11 +1,20 @@
 /// A board's name and counters, and the index of its ready jobs by name.
 struct Board: Sendable {
+    struct FlowCounts: Sendable, Equatable {
+        var (groups, schedules) = (0, 0)
+        /// Ready jobs that their groups hold back.
+        var limited = 0
+        /// Unclaimed jobs that wait for other jobs.
+        var dependent = 0
+    }
+
     let name: String
     var counts = StateCounts()
     /// The number of complete jobs that are still remembered.
     var remembered = 0
-    /// The number of jobs that can be claimed now.
+    /// The number of jobs that wait neither for a time nor for other jobs.
     var ready = 0
+    var flow = FlowCounts()
     /// The number of keys that are held until a certain time.
     var timedKeys = 0
     /// When a job of the board was last claimed.
@@ -31,7 +40,7 @@ struct Board: Sendable {
     /// it.
     var isEmpty: Bool {
         remembered == 0 && counts.unclaimed == 0 && counts.claimed == 0 && counts.trashed == 0
-            && timedKeys == 0 && !(policy?.values.keepsBoard ?? false)
+            && timedKeys == 0 && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
     }
 
     /// The value at an unused index. No board has an empty name.
@@ -77,7 +86,7 @@ extension StateCounts {
 
 /// The jobs of one board and priority, in the orders that claims and listings need.
 struct Lane: Sendable {
-    /// The jobs that can be claimed now.
+    /// The ready jobs without a group, by their turns.
     var ready = JobOrder()
     /// The unclaimed and claimed jobs.
     var onBoard = JobOrder()

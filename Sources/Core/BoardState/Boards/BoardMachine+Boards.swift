@@ -39,17 +39,26 @@ extension BoardMachine {
         summary.claimed = UInt64(counts.claimed)
         summary.complete = UInt64(counts.complete)
         summary.trashed = UInt64(counts.trashed)
+        let flow = boards[index].flow
+        (summary.flow.groups, summary.flow.schedules) = (UInt64(flow.groups), UInt64(flow.schedules))
+        (summary.flow.limited, summary.flow.dependent) = (UInt64(flow.limited), UInt64(flow.dependent))
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
+            var left = Self.mostExaminedForAge
+            _ = groups.open.first(Int32(index), priority) { turn in
+                if let slot = next(in: turn.group, priority, named: nil) {
+                    summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
+                }
+                left -= 1
+                return left == 0
+            }
             var walk = JobWalk(lanes[lane(Int32(index), priority)].ready, after: 0, wanted: true)
             for _ in 0..<Self.mostExaminedForAge {
                 guard let next = walk.take() else { break }
                 let job = slots[next.slot]
                 // The rest were posted even later, so none of them has waited longer.
                 if let longest = summary.readySince, job.createdOn >= longest { break }
-                // A job is ready since it was posted or given back, or since its delay ended.
-                let since = max(job.lastModified, job.notBefore ?? job.lastModified)
-                summary.readySince = min(summary.readySince ?? since, since)
+                summary.readySince = min(summary.readySince ?? job.readySince, job.readySince)
             }
         }
         return summary

@@ -1,19 +1,22 @@
+import Primitives
+
 /// Pauses of boards, and of the jobs of one name.
 extension BoardMachine {
-    /// The index of the board to pause. Throws `not_found`, `invalid_argument` or `overloaded`.
-    func pausable(_ want: PauseRequest) throws(JobboardError) -> Int32 {
-        let board = try existing(want.board)
+    /// Throws `invalid_argument` or `overloaded`, and in format 1 `not_found`.
+    func checkPausable(_ want: PauseRequest) throws(JobboardError) {
+        let board = format == .one ? try existing(want.board) : boards.indexes[want.board]
+        if board == nil { try checkRoomForBoard() }
         if let until = want.until, until <= now {
             throw JobboardError(.invalidArgument, "the pause would be over already, since until is \(until)")
         }
-        if let old = pause(of: board, named: want.name), !old.flow.isSubset(of: want.flow), let end = end(of: want),
-            old.until.map({ end < $0 }) ?? true
+        if let board, let old = pause(of: board, named: want.name), !old.flow.isSubset(of: want.flow), let end = end(of: want),
+            old.until.map({ end < $0 }) ?? true, format == .one || !want.flow.isSubset(of: old.flow)
         {
             throw JobboardError(
                 .invalidArgument, "this would shorten the pause of the other direction; pause both, or give no end")
         }
         try checkRoomForPolicy(board)
-        let pauses = boards[Int(board)].policy?.values.pauses ?? []
+        let pauses = board.flatMap { boards[Int($0)].policy?.values.pauses } ?? []
         guard
             want.name == nil || pauses.contains(where: { $0.name == want.name })
                 || pauses.count(where: { $0.name != nil }) < limits.pausedNames
@@ -21,20 +24,24 @@ extension BoardMachine {
             throw JobboardError(
                 .invalidArgument, "at most \(limits.pausedNames) names can be paused on board \(want.board); resume one first")
         }
-        return board
     }
 
     private func end(of want: PauseRequest) -> JobTimestamp? {
         want.milliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? want.until
     }
 
-    /// Stops posts or claims, in addition to what is stopped already. Reason and end are those given last.
-    mutating func pause(_ board: Int32, _ want: PauseRequest, into events: inout [JobEvent]) {
+    /// Stops posts or claims, in addition to what is stopped already. The later end wins; in format 1, the one given last.
+    mutating func pause(_ want: PauseRequest, into events: inout [JobEvent]) {
+        let board = boardForPost(want.board)
         let old = pause(of: board, named: want.name)
         if let old { disarm(old, of: board) }
+        var (until, reason) = (end(of: want), want.reason)
+        if format >= .two, let old, let end = until, old.until.map({ end < $0 }) ?? true {
+            (until, reason) = (old.until, old.reason ?? reason)
+        }
         emit(.paused, ofBoard: board, name: want.name, flow: want.flow, reason: want.reason, into: &events)
         let new = BoardPause(
-            name: want.name, flow: want.flow.union(old?.flow ?? []), reason: want.reason, since: now, until: end(of: want),
+            name: want.name, flow: want.flow.union(old?.flow ?? []), reason: reason, since: now, until: until,
             position: lastPosition)
         changePolicy(of: board) { values in
             values.pauses.removeAll { $0.name == want.name }

@@ -24,8 +24,16 @@ extension BoardMachine {
         if let new { boards.policies.count(new, 1, limits) }
         boards[Int(board)].policy = new
         let names = new?.unclaimableNames ?? []
-        if names != old?.unclaimableNames ?? [] { startUnpaused(of: board, without: names) }
-        if new?.values.pauses != old?.values.pauses, !boards.reopened.contains(board) { boards.reopened.append(board) }
+        if names != old?.unclaimableNames ?? [] {
+            startUnpaused(of: board, without: names)
+            for entry in groups.names.on(board) { offer(entry.index) }
+        }
+        if new?.values.pauses != old?.values.pauses { reopen(board) }
+    }
+
+    /// Has the claims that wait on this board tried again.
+    mutating func reopen(_ board: Int32) {
+        if !boards.reopened.contains(board) { boards.reopened.append(board) }
     }
 
     /// The board is dropped, and with it what was set for it.

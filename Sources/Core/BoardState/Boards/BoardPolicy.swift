@@ -6,6 +6,8 @@ final class BoardPolicy: Sendable {
         /// That of the whole board first, then the others by name.
         var pauses: [BoardPause] = []
         var settings = BoardSettings()
+        /// By the bytes of their patterns.
+        var groups: [GroupRule] = []
         /// The board remembers its complete jobs apart from those of other boards. It does so from the first settings for them
         /// on until it is dropped.
         var hasOwnMemory = false
@@ -13,7 +15,7 @@ final class BoardPolicy: Sendable {
         var position: UInt64
 
         /// Whether the board must stay although it has no jobs.
-        var keepsBoard: Bool { !pauses.isEmpty || settings != BoardSettings() }
+        var keepsBoard: Bool { !pauses.isEmpty || settings != BoardSettings() || !groups.isEmpty }
         var isEmpty: Bool { !keepsBoard && !hasOwnMemory }
     }
 
@@ -22,11 +24,14 @@ final class BoardPolicy: Sendable {
     let stopped: BoardFlow
     /// The names whose jobs are not given out.
     let unclaimableNames: Set<String>
+    /// By pattern. Only looked up, never walked.
+    let groupRules: [String: Group.Rule]
 
     init(_ values: Values) {
         self.values = values
         stopped = values.pauses.first { $0.name == nil }?.flow ?? []
         unclaimableNames = Set(values.pauses.filter { $0.flow.contains(.claims) }.compactMap(\.name))
+        groupRules = Dictionary(values.groups.map { ($0.pattern, Group.Rule($0)) }) { first, _ in first }
     }
 
     var settings: BoardSettings { values.settings }
@@ -42,7 +47,7 @@ final class BoardPolicy: Sendable {
     }
 
     /// The accounted size in bytes.
-    var cost: Int { values.pauses.reduce(StateCost.policy) { $0 + $1.cost } }
+    var cost: Int { values.pauses.reduce(StateCost.policy + values.groups.count * StateCost.groupRule) { $0 + $1.cost } }
 }
 
 /// The sums over the policies of all boards.

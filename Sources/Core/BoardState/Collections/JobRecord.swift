@@ -81,7 +81,8 @@ struct JobRecord: Sendable {
 
     // MARK: The machine's own data
 
-    /// Whether the job can be claimed now. An unclaimed job that is not ready waits for its `notBefore`.
+    /// Whether only a pause or its group can keep the job from being claimed. Other unclaimed jobs wait for their dependencies,
+    /// or else for their `notBefore`.
     var isReady: Bool {
         get { marks[.isReady] }
         set { marks[.isReady] = newValue }
@@ -145,6 +146,13 @@ extension JobRecord {
     var maxLostClaims: Int? { rare?.values.maxLostClaims.map(Int.init) }
     var progress: [UInt8]? { rare?.values.progress }
     var lastProgress: [UInt8]? { rare?.values.lastProgress }
+    var flow: JobFlow? { rare?.values.flow }
+    /// Whether the job waits for other jobs. It then has no timer for its delay.
+    var isDependent: Bool { flow?.values.isWaiting ?? false }
+    /// The job's place among the ready ones.
+    var turn: UInt64 { flow?.values.turn ?? position }
+    /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.
+    var readySince: JobTimestamp { max(lastModified, notBefore ?? lastModified) }
 
     /// Whether the job holds its key while it is on the board, and not until a certain time.
     var holdsKeyOnBoard: Bool {

@@ -74,8 +74,8 @@ struct StateHash: Sendable {
         mixer.combine(UInt64(accountedBytes))
         mixer.combine(UInt64(jobCount))
         for part in [jobs, completed.value, sessions.value, keys.value] { mixer.combine(part) }
-        let named = machine.boards.enumerated().filter { !$0.element.name.isEmpty }
-        for (index, board) in named.sorted(by: { $0.element.name < $1.element.name }) {
+        let named = machine.boards.enumerated().filter { !$0.element.name.isEmpty }.sorted { $0.element.name < $1.element.name }
+        for (index, board) in named {
             let board = whole(board, at: index)
             mixer.combine(board.name)
             mixer.combine(UInt64(board.ready))
@@ -88,6 +88,7 @@ struct StateHash: Sendable {
             if let slot = machine.owningSessions.slot(of: number) { mixer.combine(machine.owningSessions[slot]) }
         }
         for operation in machine.bulk.all { mixer.combine(operation) }
+        for part in machine.savedFlow(of: named.map { Int32($0.offset) }) { mixer.combine(part) }
         if machine.format > .one { mixer.combine(UInt64(machine.format.rawValue)) }
         return mixer.value
     }
@@ -244,6 +245,7 @@ extension Mixer {
         combine(rare.lastProgress == nil ? 0 : 1 as UInt64)
         if let progress = rare.lastProgress { combine(progress) }
         combine(rare.traceparent)
+        if let flow = rare.flow { combine(flow) }
         guard let followUps = rare.followUps else { return }
         combine(followUps.content)
         for id in followUps.jobs { combine(id) }

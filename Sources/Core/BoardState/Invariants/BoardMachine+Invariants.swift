@@ -18,6 +18,7 @@ extension BoardMachine {
     func inspect(isWhole: Bool = true) throws(BrokenInvariant) {
         try checkJobs()
         try checkBoards(isWhole: isWhole)
+        if format >= .two { try checkFlow(isWhole: isWhole) }
         try checkTimers()
         try checkSessions()
         try checkOwningSessions()
@@ -105,11 +106,13 @@ extension BoardMachine {
         var counted: [StateCounts] = Array(repeating: StateCounts(), count: boards.count)
         var ready = Array(repeating: 0, count: lanes.count)
         var remembered = Array(repeating: 0, count: boards.count)
+        var allReady = Array(repeating: 0, count: boards.count)
         var keyed = 0
         for slot in 0..<slots.capacity where slots[slot].position != 0 {
             counted[Int(slots[slot].board)][slots[slot].state] += 1
             if slots[slot].state == .complete { remembered[Int(slots[slot].board)] += 1 }
-            if slots[slot].isReady { ready[lane(of: slot)] += 1 }
+            if slots[slot].isReady { allReady[Int(slots[slot].board)] += 1 }
+            if slots[slot].isReady, slots[slot].flow?.values.group == nil { ready[lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
         }
         var sum = StateCounts()
@@ -124,6 +127,7 @@ extension BoardMachine {
             counted[index].complete = board.counts.complete
             try require(counted[index] == board.counts, "board \(board.name): counters differ from a recount")
             for state in JobState.allCases { sum[state] += board.counts[state] }
+            try require(allReady[index] == board.ready, "the count of ready jobs differs from a recount")
             try checkLanes(of: Int32(index), ready: ready, counts: counted[index])
         }
         try require(keyed == keys.count, "a key is held by no job")
@@ -132,33 +136,30 @@ extension BoardMachine {
     }
 
     private func checkLanes(of board: Int32, ready: [Int], counts: StateCounts) throws(BrokenInvariant) {
-        var total = 0
         var listed = StateCounts()
         for priority in JobPriority.allCases {
             let index = lane(board, priority)
             let lane = lanes[index]
-            try check(lane.ready, of: index) { slots[$0].isReady }
+            try check(lane.ready, of: index, byTurn: true) { slots[$0].isReady && slots[$0].flow?.values.group == nil }
             try check(lane.onBoard, of: index) { slots[$0].isOnBoard }
             try check(lane.trash, of: index) { slots[$0].state == .trashed }
             try check(lane.complete, of: index) { slots[$0].state == .complete }
             try require(lane.ready.count == ready[index], "a ready job is not in the order of claims")
-            total += ready[index]
             listed.unclaimed += lane.onBoard.count
             listed.trashed += lane.trash.count
             listed.complete += lane.complete.count
         }
         for index in Board.Index.allCases { try check(index, of: board) }
-        try require(total == boards[Int(board)].ready, "the count of ready jobs differs from a recount")
         try require(listed.unclaimed == counts.unclaimed + counts.claimed, "a job on the board is not listed")
         try require(listed.complete == boards[Int(board)].remembered, "a remembered job is not listed")
         try require(listed.trashed == counts.trashed, "a job in the trash is not listed")
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, _ belongs: (Int32) -> Bool) throws(BrokenInvariant) {
+    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Int32) -> Bool) throws(BrokenInvariant) {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
-            isRight = isRight && job.position > last && slots[job.slot].position == job.position
+            isRight = isRight && job.position > last && (byTurn ? slots[job.slot].turn : slots[job.slot].position) == job.position
             isRight = isRight && self.lane(of: job.slot) == lane && belongs(job.slot)
             (last, count) = (job.position, count + 1)
         }
@@ -177,7 +178,8 @@ extension BoardMachine {
         for priority in JobPriority.allCases {
             lanes[lane(board, priority)].ready.forEach { entry in
                 guard !paused.contains(slots[entry.slot].name) else { return }
-                if entry.position > index.began || index.hasPassed(priority, entry.position) { expected.insert(entry.slot) }
+                let position = slots[entry.slot].position
+                if position > index.began || index.hasPassed(priority, position) { expected.insert(entry.slot) }
             }
         }
         var found: [Int32] = []
@@ -190,7 +192,7 @@ extension BoardMachine {
             jobs.forEach { entry in
                 let job = slots[entry.slot]
                 isRight =
-                    isRight && (kind == .unpaused || job.name == name) && job.position == entry.position
+                    isRight && (kind == .unpaused || job.name == name) && job.turn == entry.position
                     && job.priority == entry.priority
                 if let last, last >= entry { isRight = false }
                 last = entry
@@ -210,7 +212,7 @@ extension BoardMachine {
         for slot in 0..<slots.capacity where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
-            if record.state == .unclaimed, !record.isReady {
+            if record.state == .unclaimed, !record.isReady, !record.isDependent {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(timer(.delay, end, of: slot))
             }

@@ -53,6 +53,7 @@ extension BoardMachine {
     var expectedBoardTimers: [Timer] {
         var expected: [Timer] = []
         timedKeys.order.forEach { expected.append($0.timer) }
+        expected += groups.names.all.compactMap { timer(ofGroup: $0.index) }
         for index in boards.indices {
             let board = Int32(index)
             expected += boards[index].policy?.values.pauses.compactMap { timer(of: $0, on: board) } ?? []

@@ -17,6 +17,7 @@ extension Mixer {
             combine(key.job)
             combine(UInt64(bitPattern: key.end))
             combine(key.key)
+            if key.wasTrashed { combine(1 as UInt64) }
         }
     }
 
@@ -38,5 +39,8 @@ extension Mixer {
         combine(values.settings.trashedMilliseconds)
         combine(values.settings.firstBackoffMilliseconds)
         combine(values.settings.longestBackoffMilliseconds)
+        if let most = values.settings.maxJobs { combine(number: most) }
+        if let order = values.settings.retryOrder { combine(order.name) }
+        for rule in values.groups { combine(rule) }
     }
 }

@@ -7,9 +7,10 @@ extension BoardMachine {
         var explanation = JobExplanation(reasons: [], lastClaim: boards[Int(index)].lastClaim)
         switch job.state {
         case .unclaimed:
-            if !slots[slot].isReady { explanation.reasons.append(delay(of: slot)) }
-            explanation.reasons += pauses(of: job.name, on: index)
-            (explanation.ahead, explanation.isAheadExact) = jobsAhead(of: job, index)
+            explanation.reasons = dependencyReasons(of: slot)
+            if !job.isReady, !job.isDependent || job.notBefore ?? now > now { explanation.reasons.append(delay(of: slot)) }
+            explanation.reasons += pauses(of: job.name, on: index) + groupReasons(of: slot)
+            (explanation.ahead, explanation.isAheadExact) = jobsAhead(of: slot, index)
         case .claimed:
             explanation.reasons = [
                 WaitReason(.claimed, until: job.leaseUntil, owner: job.owner, fence: job.fence, session: job.session)
@@ -31,11 +32,13 @@ extension BoardMachine {
             if want.name == nil, board.unpaused != nil { explanation.reasons.append(WaitReason(.paused)) }
             // A claim that takes any job leaves only those with a paused name.
             let takesAny = want.name == nil && want.priorities.isEmpty
-            if board.ready > 0, !takesAny, explanation.isComplete {
-                explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready))
+            if board.ready > board.flow.limited, !takesAny, explanation.isComplete {
+                explanation.reasons.append(WaitReason(.otherJobs, jobs: board.ready - board.flow.limited))
             }
         }
-        let delayed = board.counts.unclaimed - board.ready
+        if board.flow.limited > 0 { explanation.reasons.append(WaitReason(.groupLimit, jobs: board.flow.limited)) }
+        if board.flow.dependent > 0 { explanation.reasons.append(WaitReason(.after, jobs: board.flow.dependent)) }
+        let delayed = board.counts.unclaimed - board.ready - board.flow.dependent
         if delayed > 0 { explanation.reasons.append(WaitReason(.delayed, until: firstDelayEnd(index), jobs: delayed)) }
         if board.counts.claimed > 0 { explanation.reasons.append(WaitReason(.claimed, jobs: board.counts.claimed)) }
         if explanation.reasons.isEmpty, explanation.isComplete { explanation.reasons = [WaitReason(.noJobs)] }
@@ -60,13 +63,20 @@ extension BoardMachine {
         return WaitReason(.delayed, until: job.notBefore)
     }
 
-    /// How many ready jobs a claim of any job takes before this one, and whether the number is exact.
-    private func jobsAhead(of job: JobRecord, _ board: Int32) -> (count: Int, isExact: Bool) {
+    /// How many ready jobs a claim of any job takes before this one, and whether the number is exact. Since groups take turns,
+    /// only those of the job's own group are certain.
+    private func jobsAhead(of slot: Int32, _ board: Int32) -> (count: Int, isExact: Bool) {
+        let job = slots[slot]
+        if let index = group(of: slot) {
+            guard case .several(let queue)? = groups.queues[queueKey(of: slot, in: index)]?.jobs else { return (0, false) }
+            let before = NamedEntry(position: job.turn - 1, slot: slot, priority: job.priority)
+            return (queue.count(before: queue.location(after: before), pages: limits.pageScan).count, false)
+        }
         var higher = 0
         for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
         let order = lanes[lane(board, job.priority)].ready
-        let (count, isExact) = order.count(before: order.location(after: job.position - 1), pages: limits.pageScan)
-        return (higher + count, isExact)
+        let (count, isExact) = order.count(before: order.location(after: job.turn - 1), pages: limits.pageScan)
+        return (higher + count, isExact && boards[Int(board)].flow.groups == 0)
     }
 
     /// The first claimable job that fits, and whether all were examined.
@@ -75,14 +85,15 @@ extension BoardMachine {
         var left = limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
             let order = lanes[lane(board, priority)].ready
-            var location = order.start
-            while let ready = order.element(from: &location) {
-                guard left > 0 else { return (nil, false) }
-                let job = job(in: ready.slot)
-                if want.name == nil ? !paused.contains(job.name) : job.name == want.name { return (job, true) }
-                left -= 1
+            var (location, found) = (order.start, nil as Int32?)
+            while found == nil, left > 0, let ready = order.element(from: &location) {
+                let name = slots[ready.slot].name
+                if want.name == nil ? !paused.contains(name) : name == want.name { found = ready.slot } else { left -= 1 }
                 location.moveOn()
             }
+            if let turn = openGroup(on: board, priority, named: want.name) { found = job(of: turn, named: want.name, or: found) }
+            if let found { return (job(in: found), true) }
+            if order.element(from: &location) != nil { return (nil, false) }
         }
         return (nil, true)
     }

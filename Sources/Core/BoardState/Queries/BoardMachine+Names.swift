@@ -102,12 +102,12 @@ extension BoardMachine {
                 looked += 1
                 location.moveOn()
                 passed.position = entry.position
-                guard slots[entry.slot].isReady else { continue }
+                guard slots[entry.slot].isReady, slots[entry.slot].flow?.values.group == nil else { continue }
                 let name = slots[entry.slot].name
                 // Text that is not ASCII is normalised to be hashed, which is slow for combining marks.
                 looked += name.utf8.count { $0 >= 0x80 } / 4
-                let named = NamedEntry(position: entry.position, slot: entry.slot, priority: walked.priority)
-                boards[Int(board)][index]?.pass(named, of: name)
+                let named = namedEntry(entry.slot)
+                boards[Int(board)][index]?.pass(named, of: name, postedAt: entry.position)
             }
             guard isAtEnd else {
                 boards[Int(board)][index]?.walked = passed
@@ -118,7 +118,7 @@ extension BoardMachine {
             boards[Int(board)][index]?.walked =
                 next < JobPriority.allCases.count ? NameIndex.OrderKey(priority: JobPriority.allCases[next], position: 0) : nil
             // Claims that were judged by a part of the index are tried again.
-            if next == JobPriority.allCases.count, !boards.reopened.contains(board) { boards.reopened.append(board) }
+            if next == JobPriority.allCases.count { reopen(board) }
         }
         return looked
     }

@@ -42,7 +42,7 @@ extension BoardMachine {
     package func claimableCount(board: String) -> Int {
         guard let board = boards.indexes[board] else { return 0 }
         if let policy = boards[Int(board)].policy, policy.stopsClaims(of: nil) { return 0 }
-        return boards[Int(board)].ready
+        return boards[Int(board)].ready - boards[Int(board)].flow.limited
     }
 
     /// Whether any job on the board can be claimed now. May be true although the names of all ready jobs are paused, while this
@@ -50,7 +50,7 @@ extension BoardMachine {
     package func hasClaimableJob(board: String) -> Bool {
         guard claimableCount(board: board) > 0, let board = boards.indexes[board] else { return false }
         guard let unpaused = boards[Int(board)].unpaused, unpaused.isComplete else { return true }
-        return !unpaused.names.isEmpty
+        return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.open.first(board, $0) != nil }
     }
 
     /// The names of all boards, sorted.

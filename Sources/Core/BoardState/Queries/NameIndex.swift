@@ -4,7 +4,7 @@
 ///
 /// The index is built in steps, by a walk through the board's jobs in the order of priority and position. It contains the ready
 /// jobs that the walk has passed, and those posted since the walk began. So if the walk has passed the first entry of a name,
-/// that entry is the board's first ready job with this name.
+/// that entry is the board's first ready job with this name: no job's turn is before its position. Jobs of groups are left out.
 struct NameIndex: Sendable {
     /// A position in the order of claims.
     struct OrderKey: Sendable, Comparable {
@@ -58,20 +58,20 @@ struct NameIndex: Sendable {
     func first(_ name: String, _ priority: JobPriority) -> NamedEntry? { names[name]?.first(priority) }
 
     /// Adds a job that became ready, unless the walk will reach it later.
-    mutating func insert(_ entry: NamedEntry, of name: String) {
+    mutating func insert(_ entry: NamedEntry, of name: String, postedAt position: UInt64) {
         guard let name = key(name) else { return }
-        if entry.position > began || hasPassed(entry.priority, entry.position) { names[name].insert(entry) }
+        if position > began || hasPassed(entry.priority, position) { names[name].insert(entry) }
     }
 
     /// Removes a job that is no longer ready.
-    mutating func remove(_ entry: NamedEntry, of name: String) {
+    mutating func remove(_ entry: NamedEntry, of name: String, postedAt position: UInt64) {
         guard let name = key(name) else { return }
-        if entry.position > began || hasPassed(entry.priority, entry.position) { names[name].remove(entry) }
+        if position > began || hasPassed(entry.priority, position) { names[name].remove(entry) }
     }
 
     /// Adds a ready job that the walk has reached.
-    mutating func pass(_ entry: NamedEntry, of name: String) {
-        walked = OrderKey(priority: entry.priority, position: entry.position)
+    mutating func pass(_ entry: NamedEntry, of name: String, postedAt position: UInt64) {
+        walked = OrderKey(priority: entry.priority, position: position)
         if let name = key(name) { names[name].insert(entry) }
     }
 }

@@ -1,5 +1,5 @@
-/// The ready jobs of one board with the same name, by priority and then posting order. Jobs that are no longer ready are removed
-/// at once. Many names have only one job, which therefore needs no allocation.
+/// The jobs that share a name, group or schedule, by priority and then position. Many such sets have only one job, which
+/// therefore needs no allocation.
 enum NamedJobs: Sendable {
     case one(NamedEntry)
     case several(SortedPages<NamedEntry>)
@@ -11,11 +11,29 @@ enum NamedJobs: Sendable {
         }
     }
 
-    /// The first job with this priority.
-    func first(_ priority: JobPriority) -> NamedEntry? {
+    /// The first job with this priority that meets a condition.
+    @inline(__always)
+    func first(_ priority: JobPriority, where fits: (NamedEntry) -> Bool = { _ in true }) -> NamedEntry? {
         switch self {
-        case .one(let entry): entry.priority == priority ? entry : nil
-        case .several(let pages): pages.first(priority)
+        case .one(let entry): return entry.priority == priority && fits(entry) ? entry : nil
+        case .several(let pages):
+            var location = pages.location(after: NamedEntry(position: 0, slot: 0, priority: priority))
+            while let entry = pages.element(from: &location), entry.priority == priority {
+                if fits(entry) { return entry }
+                location.moveOn()
+            }
+            return nil
+        }
+    }
+
+    /// Takes time in proportion to the offset.
+    func entry(at offset: Int) -> NamedEntry? {
+        switch self {
+        case .one(let entry): return offset == 0 ? entry : nil
+        case .several(let pages):
+            var location = pages.start
+            for _ in 0..<offset where pages.element(from: &location) != nil { location.moveOn() }
+            return pages.element(from: &location)
         }
     }
 
@@ -74,11 +92,5 @@ extension SortedPages<NamedEntry> {
         self.init()
         insert(first)
         insert(second)
-    }
-
-    /// The first job with this priority.
-    fileprivate func first(_ priority: JobPriority) -> NamedEntry? {
-        var location = location(after: NamedEntry(position: 0, slot: 0, priority: priority))
-        return element(from: &location).flatMap { $0.priority == priority ? $0 : nil }
     }
 }

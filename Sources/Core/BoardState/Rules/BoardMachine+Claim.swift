@@ -7,6 +7,7 @@ extension BoardMachine {
             if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots[slot].name) {
                 throw pausedError(slot, pause)
             }
+            if slots[slot].flow != nil, let error = limitedError(slot) { throw error }
             return slot
         }
         let job = slots[slot]
@@ -18,6 +19,7 @@ extension BoardMachine {
                 .unclaimable, "job \(id) is claimed by \(owner)\(end)", owner: job.owner, fence: job.fence,
                 leaseUntil: job.leaseUntil)
         case .trashed: throw JobboardError(.unclaimable, "job \(id) is trashed", reason: .trashed)
+        case .unclaimed where job.isDependent: throw JobboardError(.unclaimable, "job \(id) waits for other jobs", reason: .after)
         case .unclaimed:
             let end = job.notBefore.map { " until \($0)" } ?? ""
             throw JobboardError(.unclaimable, "job \(id) is delayed\(end)", reason: .delayed)
@@ -41,9 +43,10 @@ extension BoardMachine {
     mutating func take(
         _ slot: Int32, who: String, leaseMilliseconds: UInt32?, session: Int32?, events: inout [JobEvent]
     ) {
+        if boards[Int(slots[slot].board)].flow.groups > 0 { charge(for: slot) }
         leaveReady(slot)
         if let rare = slots[slot].rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
-        count(slots[slot].board, from: .unclaimed, to: .claimed)
+        move(slot, from: .unclaimed, to: .claimed)
         lastFence += 1
         if let session {
             slots[slot].claim(by: who, fence: lastFence, until: .session(owningSessions[session].number), at: now)
@@ -64,8 +67,8 @@ extension BoardMachine {
         now.adding(milliseconds: Int64(asked ?? slots[slot].leaseMilliseconds ?? limits.defaultLeaseMilliseconds))
     }
 
-    /// Claims the first claimable jobs, by priority and then posting order. Stops before `want.count` if the answer gets too
-    /// large.
+    /// Claims the first claimable jobs, by priority, the turns of groups, and posting order. Stops before `want.count` if the
+    /// answer gets too large.
     mutating func claimNext(_ want: ClaimNext, events: inout [JobEvent]) throws(JobboardError) -> Applied {
         let session = try sessionToOwn(want.session)
         guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return .nothingClaimed }
@@ -90,7 +93,13 @@ extension BoardMachine {
         return claimed.isEmpty ? .nothingClaimed : .claimed(claimed[0], Array(claimed.dropFirst()))
     }
 
+    @inline(__always)
     private mutating func firstReady(_ name: String?, _ board: Int32, _ priority: JobPriority) -> Int32? {
+        let slot = firstUngrouped(name, board, priority)
+        return boards[Int(board)].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: name, ungrouped: slot)
+    }
+
+    private mutating func firstUngrouped(_ name: String?, _ board: Int32, _ priority: JobPriority) -> Int32? {
         if let name { return firstReady(named: name, in: .names, board, priority) }
         guard boards[Int(board)].hasUnpaused else { return lanes[lane(board, priority)].ready.first?.slot }
         return firstReady(named: NameIndex.unpausedName, in: .unpaused, board, priority)
@@ -102,6 +111,7 @@ extension BoardMachine {
         guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return false }
         if let policy = boards[Int(board)].policy, policy.stopsClaims(of: want.name) { return false }
         for priority in JobPriority.allCases where want.includes(priority) {
+            if boards[Int(board)].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
             if let name = want.name {
                 if boards[Int(board)].names?.first(name, priority) != nil { return true }
             } else if boards[Int(board)].hasUnpaused {

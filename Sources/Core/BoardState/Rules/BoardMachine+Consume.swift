@@ -86,7 +86,7 @@ extension BoardMachine {
             switch step {
             case .new: ids.append(job.id)
             case .known(let slot), .replace(let slot), .delay(let slot): ids.append(slots[slot].id)
-            case .same(let earlier): ids.append(ids[earlier])
+            case .same(let earlier), .amend(let earlier, _): ids.append(ids[earlier])
             case .gone: ids.append(goneHolder(of: job.key, on: board).id)
             }
         }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// The operations that need a claim.
 extension BoardMachine {
     /// The slot of a job whose current claim matches. Throws `not_found`, `not_claimed`, `not_owner` or `stale_fence`.
@@ -61,6 +63,7 @@ extension BoardMachine {
             delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].failureCount)
         }
         endClaim(slot, to: .unclaimed)
+        if failure != nil { sendToBack(slot) }
         if let delay {
             let moment = now.adding(milliseconds: Int64(clamping: delay))
             changeRare(of: slot) { $0.notBefore = moment }
@@ -72,13 +75,18 @@ extension BoardMachine {
     }
 
     /// The pause after a failure: one second, doubled after each further one, up to five minutes, unless the board has other
-    /// bounds.
+    /// bounds. From format 2 on it is up to a quarter shorter, so that jobs which fail together don't return together.
     @inline(__always)
     func backoffMilliseconds(_ slot: Int32, failures: UInt32) -> UInt64 {
         let settings = boards[Int(slots[slot].board)].policy?.settings
         let first = settings?.firstBackoffMilliseconds ?? 1000
         let doublings = min(Int(failures) - 1, first.leadingZeroBitCount)
-        return min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
+        let pause = min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
+        guard format >= .two else { return pause }
+        var jitter = Mixer()
+        jitter.combine(slots[slot].id)
+        jitter.combine(UInt64(failures))
+        return pause - jitter.value % (pause / 4 + 1)
     }
 
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.

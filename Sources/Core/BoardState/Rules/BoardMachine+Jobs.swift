@@ -43,10 +43,13 @@ extension BoardMachine {
     /// The number of jobs on boards, in the trash, and complete and remembered.
     package var jobCount: Int { slots.count }
 
-    /// Moves a job from one state's counter to another's.
-    mutating func count(_ board: Int32, from old: JobState?, to new: JobState) {
-        boards[Int(board)].counts.move(from: old, to: new)
+    /// Moves a job from one state's counter to another's, also in its group and schedule. `old` is nil for a new job.
+    mutating func move(_ slot: Int32, from old: JobState?, to new: JobState) {
+        boards[Int(slots[slot].board)].counts.move(from: old, to: new)
         boards.totals.move(from: old, to: new)
+        if slots[slot].flow != nil { moveInFlow(slot, from: old, to: new) }
+        guard old != nil, new == .complete || new == .trashed, !dependencies.edges.isEmpty else { return }
+        dependencies.ended(.job(slots[slot].position), new == .complete ? .complete : .check)
     }
 
     /// The job in the orders of its lane.
@@ -60,34 +63,37 @@ extension BoardMachine {
         }
         slots[slot].isReady = true
         newlyReadySlots.append(slot)
-        lanes[lane(of: slot)].ready.insert(ordered(slot))
         let board = Int(slots[slot].board)
         boards[board].ready += 1
+        if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
+        lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].turn, slot: slot))
         guard boards[board].hasIndexes else { return }
-        let named = namedEntry(slot)
-        boards[board].names?.insert(named, of: slots[slot].name)
-        boards[board].unpaused?.insert(named, of: slots[slot].name)
+        let (named, position) = (namedEntry(slot), slots[slot].position)
+        boards[board].names?.insert(named, of: slots[slot].name, postedAt: position)
+        boards[board].unpaused?.insert(named, of: slots[slot].name, postedAt: position)
     }
 
     /// Makes the job unclaimable.
     mutating func leaveReady(_ slot: Int32) {
         guard slots[slot].isReady else { fatalError("\(slots[slot].id) is not ready") }
         slots[slot].isReady = false
-        lanes[lane(of: slot)].ready.remove(ordered(slot))
         let board = Int(slots[slot].board)
         boards[board].ready -= 1
+        if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
+        lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].turn, slot: slot))
         guard boards[board].hasIndexes else { return }
-        let named = namedEntry(slot)
-        boards[board].names?.remove(named, of: slots[slot].name)
-        boards[board].unpaused?.remove(named, of: slots[slot].name)
+        let (named, position) = (namedEntry(slot), slots[slot].position)
+        boards[board].names?.remove(named, of: slots[slot].name, postedAt: position)
+        boards[board].unpaused?.remove(named, of: slots[slot].name, postedAt: position)
     }
 
-    private func namedEntry(_ slot: Int32) -> NamedEntry {
-        NamedEntry(position: slots[slot].position, slot: slot, priority: slots[slot].priority)
+    func namedEntry(_ slot: Int32) -> NamedEntry {
+        NamedEntry(position: slots[slot].turn, slot: slot, priority: slots[slot].priority)
     }
 
-    /// Makes an unclaimed job ready now, or after its delay.
+    /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs.
     mutating func becomeReadyOrWait(_ slot: Int32) {
+        guard !slots[slot].isDependent else { return }
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
         } else {
@@ -97,7 +103,7 @@ extension BoardMachine {
 
     /// Ends a claim. The caller then handles the job's new state. What the owner said of its progress stays for the next one.
     mutating func endClaim(_ slot: Int32, to state: JobState) {
-        count(slots[slot].board, from: .claimed, to: state)
+        move(slot, from: .claimed, to: state)
         disarmLease(slot)
         if state == .complete {
             slots[slot].complete(at: now)
@@ -121,6 +127,7 @@ extension BoardMachine {
         let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: lost)))
         changeRare(of: slot) { ($0.lostClaims, $0.notBefore) = (lost, pauseEnds) }
         endClaim(slot, to: .unclaimed)
+        sendToBack(slot)
         becomeReadyOrWait(slot)
         emit(.leaseExpired, slot, owner: owner, fence: fence, into: &events)
         if most > 0, lost >= most {

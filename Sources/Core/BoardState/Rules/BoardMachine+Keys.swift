@@ -1,3 +1,5 @@
+import Primitives
+
 /// Keys, of which one job on a board can hold each.
 extension BoardMachine {
     /// Who holds a key.
@@ -21,7 +23,7 @@ extension BoardMachine {
         guard let key, let index = boards.indexes[board], let timed = timedKeys.find(key, on: index) else {
             fatalError("a key that is free was taken for one that is held")
         }
-        return Job(goneWith: timed.job, board: board, position: timed.position, state: .complete)
+        return Job(goneWith: timed.job, board: board, position: timed.position, state: timed.wasTrashed ? .trashed : .complete)
     }
 
     /// What a post does whose key is not free. Throws `duplicate`. `which`: the beginning of the message.
@@ -84,20 +86,35 @@ extension BoardMachine {
 
     // MARK: Changes to the job that holds the key
 
-    /// Gives an unclaimed job the details, priority and delay of a new one.
+    /// Gives an unclaimed job the details, priority and delay of a new one. From format 2 on, it forgets the work on the old
+    /// details.
     mutating func replace(_ slot: Int32, with new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
         slots.bytes += new.details.count - slots[slot].details.count
         slots[slot].details = new.details
         slots[slot].priority = new.priority
-        takePlace(slot, from: new.moment(at: now))
+        if format >= .two {
+            slots[slot].failureCount = 0
+            changeRare(of: slot) { ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent) }
+            changeFlow(of: slot) { $0.turn = nil }
+        }
+        takeTimes(of: new, slot)
         emit(.replaced, slot, into: &events)
     }
 
     /// Makes an unclaimed job wait as long as a new one would.
     mutating func delay(_ slot: Int32, like new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
-        takePlace(slot, from: new.moment(at: now))
+        takeTimes(of: new, slot)
         emit(.changed, slot, into: &events)
+    }
+
+    /// From format 2 on the job also takes the post's expiry, since the old one might pass during the new delay.
+    private mutating func takeTimes(of new: NewJob, _ slot: Int32) {
+        takePlace(slot, from: new.moment(at: now, firstPosted: slots[slot].createdOn))
+        guard format >= .two else { return }
+        disarmExpiry(slot)
+        changeRare(of: slot) { [expiry = new.expiry(at: now)] in $0.expiresOn = expiry }
+        armExpiry(slot)
     }
 }

@@ -20,6 +20,7 @@ extension BoardMachine {
         guard slots[slot].isReady else { return nil }
         let job = slots[slot]
         if let policy = boards[Int(slots[slot].board)].policy, policy.stopsClaims(of: job.name) { return nil }
+        if let group = group(of: slot), !allows(slot, in: group) { return nil }
         return ReadyJob(slot: slot, board: boardName(of: slot), name: job.name, priority: job.priority)
     }
 

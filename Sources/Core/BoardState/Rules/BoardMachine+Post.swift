@@ -1,3 +1,5 @@
+import Primitives
+
 extension BoardMachine {
     /// What a post does with one of its jobs.
     enum PostStep {
@@ -11,11 +13,13 @@ extension BoardMachine {
         /// Another job that holds the key gets the new details, or waits like the new one.
         case replace(Int32)
         case delay(Int32)
+        /// The same if that job is an earlier one in this post, with this index and id.
+        case amend(Int, JobID)
 
         var isNew: Bool { if case .new = self { true } else { false } }
         var hasEffect: Bool {
             switch self {
-            case .new, .replace, .delay: true
+            case .new, .replace, .delay, .amend: true
             case .known, .same, .gone: false
             }
         }
@@ -29,6 +33,7 @@ extension BoardMachine {
             let (job, board) = (jobs[0], boards.indexes[name])
             let step = try plan(job, on: name, board: board, leaving: nil)
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
+            if job.flow != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
             if step.hasEffect { try checkNotPaused(job.name, on: board) }
             if step.isNew { return .posted(insert(job, on: board ?? boardForPost(name), events: &events), []) }
             return .other(.posted([carryOut(step, job, on: name, [], &events)], duplicates: Self.oneDuplicate))
@@ -59,6 +64,7 @@ extension BoardMachine {
         if jobs.count == 1 {
             let step = try plan(jobs[0], on: name, board: boards.indexes[name], leaving: nil)
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
+            if jobs[0].flow != nil || hasQuota(boards.indexes[name]) { try admit(jobs, [step], on: name, leaving: nil) }
             guard step.hasEffect else { return .posted([answer(step, jobs[0], on: name, [])], duplicates: Self.oneDuplicate) }
             try checkNotPaused(jobs[0].name, on: boards.indexes[name])
             return nil
@@ -95,13 +101,16 @@ extension BoardMachine {
         case .delay(let slot):
             delay(slot, like: job, into: &events)
             return self.job(in: slot)
+        case .amend(_, let id):
+            guard let slot = try? find(id, on: board) else { fatalError("job \(id) of the same post is missing") }
+            return carryOut(job.onConflict == .replace ? .replace(slot) : .delay(slot), job, on: board, earlier, &events)
         default: return answer(step, job, on: board, earlier)
         }
     }
 
     private func answer(_ step: PostStep, _ job: NewJob, on board: String, _ earlier: [Job]) -> Job {
         switch step {
-        case .new, .replace, .delay: fatalError("a job has no answer before the post is carried out")
+        case .new, .replace, .delay, .amend: fatalError("a job has no answer before the post is carried out")
         case .known(let slot): return self.job(in: slot)
         case .same(let index): return earlier[index]
         case .gone: return goneHolder(of: job.key, on: board)
@@ -125,17 +134,20 @@ extension BoardMachine {
             }
             var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
             if step.isNew, let key = job.key, let earlier = seenKeys[key] {
-                guard job.onConflict == .same else {
+                guard job.onConflict == .same || format >= .two && job.onConflict != .refuse else {
                     throw JobboardError(
                         .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
                 }
-                step = .same(earlier)
+                step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
             }
             if step.isNew, let key = job.key { seenKeys[key] = index }
             if jobs.count > 1 { seenIDs[job.id] = index }
             steps.append(step)
         }
         try checkCapacity(news: steps.count(where: \.isNew), on: name)
+        if hasQuota(board) || jobs.indices.contains(where: { jobs[$0].flow != nil }) {
+            try admit(jobs, steps, on: name, leaving: leaving)
+        }
         return steps
     }
 
@@ -151,6 +163,7 @@ extension BoardMachine {
             switch step {
             case .new, .gone: sizes.append(job.answerBytes(on: name))
             case .same(let earlier): sizes.append(sizes[earlier])
+            case .amend(let earlier, _): sizes.append(sizes[earlier] + job.answerBytes(on: name))
             case .known(let slot), .delay(let slot): sizes.append(self.job(in: slot).answerBytes + grown[slot, default: 0])
             case .replace(let slot):
                 grown[slot] = max(grown[slot, default: 0], job.details.count)
@@ -206,7 +219,7 @@ extension BoardMachine {
     }
 
     /// Which job of a post an error is about.
-    private static func which(_ index: Int, of count: Int) -> String { count == 1 ? "" : "job \(index + 1) of \(count): " }
+    static func which(_ index: Int, of count: Int) -> String { count == 1 ? "" : "job \(index + 1) of \(count): " }
 
     private static func otherContent(_ job: NewJob, _ index: Int, of count: Int) -> JobboardError {
         JobboardError(.duplicate, "\(which(index, of: count))uuid \(job.id) was posted before with other content")
@@ -216,26 +229,38 @@ extension BoardMachine {
     mutating func insert(_ new: NewJob, on board: Int32, events: inout [JobEvent]) -> Int32 {
         let content = new.content(on: boards[Int(board)].name)
         let position = lastPosition + 1
-        let rare = new.options == nil ? nil : RareFields(new.rareFields(at: now))
+        var rare = new.options == nil ? nil : RareFields(rareFields(of: new, on: board))
+        // Dependencies that are met already leave nothing behind.
+        if new.flow != nil, rare?.values == RareFields.Values() { rare = nil }
         let slot = slots.insert(JobRecord(new, rare: rare, content: content, board: board, position: position, at: now))
         slots.bytes += slots[slot].cost
         if let key = new.key { takeKey(key, for: slot) }
         lanes[lane(board, new.priority)].onBoard.insert(OrderedJob(position: position, slot: slot))
-        count(board, from: nil, to: .unclaimed)
+        move(slot, from: nil, to: .unclaimed)
+        if slots[slot].isDependent { link(slot, isNew: true) }
         becomeReadyOrWait(slot)
-        if let moment = rare?.values.expiresOn {
-            slots[slot].expiryArmed = true
-            timers.insert(timer(.expiry, moment, of: slot))
-        }
+        armExpiry(slot)
         emit(.posted, slot, into: &events)
         return slot
+    }
+
+    private func rareFields(of new: NewJob, on board: Int32) -> RareFields.Values {
+        var values = new.rareFields(at: now)
+        if let flow = new.flow { values.flow = resolved(flow, on: board) }
+        return values
     }
 }
 
 extension NewJob {
     /// When the job can be claimed if it is posted now; nil for at once.
-    func moment(at now: JobTimestamp) -> JobTimestamp? {
-        delayMilliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? notBefore
+    func moment(at now: JobTimestamp, firstPosted: JobTimestamp? = nil) -> JobTimestamp? {
+        let moment = delayMilliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) } ?? notBefore
+        guard let moment, let most = maxDelayMilliseconds else { return moment }
+        return min(moment, (firstPosted ?? now).adding(milliseconds: Int64(clamping: most)))
+    }
+
+    func expiry(at now: JobTimestamp) -> JobTimestamp? {
+        expiresAfterMilliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) }
     }
 
     fileprivate func rareFields(at now: JobTimestamp) -> RareFields.Values {
@@ -244,7 +269,7 @@ extension NewJob {
         values.key = key
         if key != nil { values.keyEnd = keyEnd(at: now) }
         values.notBefore = moment(at: now)
-        values.expiresOn = expiresAfterMilliseconds.map { now.adding(milliseconds: Int64(clamping: $0)) }
+        values.expiresOn = expiry(at: now)
         values.leaseMilliseconds = leaseMilliseconds
         values.maxFailures = failureLimit
         values.maxLostClaims = lostClaimLimit

@@ -21,6 +21,7 @@ extension BoardMachine {
         case .expireSession(let number):
             return owningSessions.slot(of: number) == nil ? .none(.refused(Self.owningSessionExpired)) : .effect
         case .stepBulk(let id, _): return bulk[id]?.isRunning ?? false ? .effect : .none(.done)
+        case .stepSchedule(let step): return schedule(of: step) == nil ? .none(.done) : .effect
         default: break
         }
         guard let slot = sessions.slot(of: call.session) else { return .none(.refused(Self.sessionExpired(call.session))) }
@@ -66,7 +67,7 @@ extension BoardMachine {
     private func noOpOutcome(_ command: Command) throws(JobboardError) -> Outcome? {
         try check(command)
         switch command {
-        case .openSession, .closeSession, .expireSession, .stepBulk: break
+        case .openSession, .closeSession, .expireSession, .stepBulk, .stepSchedule: break
         case .post(let board, let jobs): return try noOpPost(jobs, on: board)
         case .claim(let board, let id, _, _, let session):
             _ = try sessionToOwn(session)
@@ -80,7 +81,8 @@ extension BoardMachine {
         case .purge(let board, let id): _ = try purgeable(id, on: board)
         case .set(let board, let id, _): _ = try changeable(id, on: board)
         case .release(let board, let id, _, _): _ = try claimed(id, on: board)
-        case .pause(let want): _ = try pausable(want)
+        case .pause(let want): try checkPausable(want)
+        case .flow(let board, let command): return try hasEffect(command, on: board) ? nil : .done
         case .resume(let board, let name, let flow): return try resumable(board, name: name, flow) == nil ? .done : nil
         case .configure(let board, let settings, let resets):
             return try settingsToBe(of: board, settings, resets: resets) == currentSettings(of: board) ? .done : nil

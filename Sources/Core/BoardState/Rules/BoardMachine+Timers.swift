@@ -3,7 +3,8 @@ extension BoardMachine {
     /// later entry, since no client waits for that, unless the sessions take much room. So an idle cluster writes nothing for
     /// idle clients.
     package var nextDeadline: JobTimestamp? {
-        firstTimer(withSessions: hasManySessions).map { JobTimestamp(milliseconds: $0.deadline) }
+        guard dependencies.endings.isEmpty else { return now }
+        return firstTimer(withSessions: hasManySessions).map { JobTimestamp(milliseconds: $0.deadline) }
     }
 
     private func firstTimer(withSessions: Bool) -> Timer? {
@@ -39,6 +40,11 @@ extension BoardMachine {
         case .lease: endLease(timer.slot, into: &events)
         case .delay:
             disarmDelay(timer.slot)
+            if slots[timer.slot].flow?.values.turn != nil {
+                // The event gives the job a position behind all that were posted during its backoff.
+                sendToBack(timer.slot)
+                if slots[timer.slot].turn > lastPosition { emit(.changed, timer.slot, into: &events) }
+            }
             becomeReady(timer.slot)
         case .expiry:
             disarmExpiry(timer.slot)
@@ -48,6 +54,7 @@ extension BoardMachine {
         case .memory: return max(1, tendMemory(of: timer.slot))
         case .trash: return max(1, sweepTrash(of: timer.slot, into: &events))
         case .key: endKey(timer)
+        case .group: reconsider(group: timer.slot)
         }
         return 1
     }
@@ -72,7 +79,15 @@ extension BoardMachine {
     /// Removes the timer of an unclaimed job that is not ready.
     @inline(__always)
     mutating func disarmDelay(_ slot: Int32) {
-        if let end = slots[slot].notBefore { timers.remove(timer(.delay, end, of: slot)) }
+        if let end = slots[slot].notBefore, !slots[slot].isDependent { timers.remove(timer(.delay, end, of: slot)) }
+    }
+
+    /// Arms the timer of a job that has an expiry time.
+    @inline(__always)
+    mutating func armExpiry(_ slot: Int32) {
+        guard let moment = slots[slot].expiresOn else { return }
+        slots[slot].expiryArmed = true
+        timers.insert(timer(.expiry, moment, of: slot))
     }
 
     /// Removes the expiry timer of a job, if it has one.

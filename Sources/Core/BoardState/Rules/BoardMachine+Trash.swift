@@ -1,3 +1,5 @@
+import Primitives
+
 /// The way to the trash, back, and out of it.
 extension BoardMachine {
     /// The slot of a job that the caller may trash: an unclaimed one, or its own. Throws `not_found`, `not_claimed`,
@@ -25,7 +27,7 @@ extension BoardMachine {
 
     mutating func trashUnclaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) {
         if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
-        count(slots[slot].board, from: .unclaimed, to: .trashed)
+        move(slot, from: .unclaimed, to: .trashed)
         slots[slot].release(to: .trashed, at: now)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, failure: reason, into: &events)
@@ -58,20 +60,21 @@ extension BoardMachine {
         return holder(of: key, on: slots[slot].board)
     }
 
-    /// Puts the job back at its old place, claimable at once. It may fail and lose claims as often as a new job, and no longer
-    /// expires.
+    /// Puts the job back at its old place, claimable as soon as its dependencies allow. It may fail and lose claims as often as
+    /// a new job, and no longer expires.
     mutating func restore(_ slot: Int32, into events: inout [JobEvent]) -> Job {
-        count(slots[slot].board, from: .trashed, to: .unclaimed)
+        move(slot, from: .trashed, to: .unclaimed)
         slots[slot].release(to: .unclaimed, at: now)
         slots[slot].failureCount = 0
         if slots[slot].rare != nil {
             changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
+            if slots[slot].flow != nil { changeFlow(of: slot) { $0.turn = nil } }
         }
         takeKeyAgain(slot)
         let lane = lane(of: slot)
         lanes[lane].trash.remove(ordered(slot))
         lanes[lane].onBoard.insert(ordered(slot))
-        becomeReady(slot)
+        becomeReadyOrWait(slot)
         emit(.restored, slot, into: &events)
         return job(in: slot).withoutBody
     }
@@ -94,6 +97,9 @@ extension BoardMachine {
         } else {
             let board = slots[slot].board
             lanes[lane(of: slot)].trash.remove(ordered(slot))
+            moveInFlow(slot, from: .trashed, to: nil)
+            dependencies.ended(.job(job.position), .check)
+            if format >= .two, !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
             boards[Int(board)].counts.trashed -= 1
             boards.totals.trashed -= 1

@@ -13,12 +13,13 @@ extension BoardMachine {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
+        if format == .one, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
             guard limits.sessionTTLMilliseconds.contains(ttl) else {
                 throw Self.outside("the session's time to live", limits.sessionTTLMilliseconds)
             }
-        case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk: break
+        case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk, .stepSchedule: break
         case .openOwningSession(_, let who, let ttl):
             try check(who: who)
             guard limits.owningTTLMilliseconds.contains(ttl) else {
@@ -76,6 +77,9 @@ extension BoardMachine {
             }
             try check(settings)
         case .startBulk(let want): try check(want)
+        case .flow(let board, let command):
+            try check(board: board)
+            try check(command)
         }
     }
 
@@ -112,6 +116,7 @@ extension BoardMachine {
         try check(delay: settings.trashedMilliseconds, "the time for which trashed jobs are kept")
         try check(delay: settings.firstBackoffMilliseconds, "the first pause after a failure")
         try check(delay: settings.longestBackoffMilliseconds, "the longest pause after a failure")
+        try check(maxJobs: settings.maxJobs)
         try checkOrder(of: settings)
     }
 

@@ -40,6 +40,14 @@ struct TimedKeys: Sendable {
         bytes += key.cost
     }
 
+    /// The job is purged from the trash, so it will never be complete.
+    mutating func notePurge(ofJobAt position: UInt64, on board: Int32) {
+        guard var key = key(of: position, on: board) else { return }
+        order.remove(key)
+        key.wasTrashed = true
+        order.insert(key)
+    }
+
     mutating func remove(_ key: TimedKey) {
         order.remove(key)
         positions[BoardKey(board: key.board, key: key.key)] = nil
@@ -56,6 +64,8 @@ struct TimedKey: Sendable, Comparable {
     /// In milliseconds of log time.
     let end: Int64
     let key: String
+    /// Whether the job was purged from the trash. Format 1 does not record that.
+    var wasTrashed = false
 
     var cost: Int { StateCost.timedKey + key.utf8.count }
     var timer: Timer { Timer(deadline: end, position: position, slot: board, kind: .key) }

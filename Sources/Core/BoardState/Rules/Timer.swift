@@ -15,6 +15,8 @@ struct Timer: Sendable, Comparable {
         case trash = 6
         /// A key is free again.
         case key = 7
+        /// A group may claim again, or has paid for its claims.
+        case group = 8
     }
 
     /// In milliseconds of log time.

@@ -49,7 +49,7 @@ package struct BoardRestorer: Sendable {
         machine.boards.totals.complete = machine.boards.completeElsewhere
     }
 
-    private func requireWithinCount() throws(BrokenInvariant) {
+    func requireWithinCount() throws(BrokenInvariant) {
         let bytes = machine.accountedBytes + (check?.earlierBytes ?? 0)
         try require(bytes <= accountedBytes, "the state is larger than the \(accountedBytes) bytes in its counters")
     }
@@ -77,6 +77,7 @@ package struct BoardRestorer: Sendable {
     private mutating func restore(_ saved: SavedPolicy, of board: Int32) throws(BrokenInvariant) {
         var values = BoardPolicy.Values(position: saved.position)
         (values.pauses, values.settings, values.hasOwnMemory) = (saved.pauses, saved.settings, saved.hasOwnMemory)
+        values.groups = saved.groups
         try require(!values.isEmpty, "a board has a policy that says nothing")
         try require(machine.boards.policies.boards < machine.limits.boardsWithPolicy, "too many boards have a policy")
         try check(values, of: machine.boards[Int(board)].name)
@@ -112,6 +113,7 @@ package struct BoardRestorer: Sendable {
         if let error = machine.validate(.configure(board: board, values.settings, resets: true)) {
             throw BrokenInvariant(error.message)
         }
+        try check(values.groups, of: board)
         try require(values.hasOwnMemory || !values.settings.hasOwnMemory, "a board lacks its memory")
     }
 
@@ -125,6 +127,7 @@ package struct BoardRestorer: Sendable {
         let isNew = machine.timedKeys.key(of: saved.position, on: board) == nil && machine.holder(of: saved.key, on: board) == nil
         try require(isNew, "a key is held twice")
         machine.hold(TimedKey(board: board, position: saved.position, job: saved.job, end: saved.end, key: saved.key))
+        if saved.wasTrashed { machine.timedKeys.notePurge(ofJobAt: saved.position, on: board) }
         try requireWithinCount()
     }
 
@@ -138,7 +141,8 @@ package struct BoardRestorer: Sendable {
         lastPlace = offset
         let slot = try insert(saved)
         let board = machine.slots[slot].board
-        machine.count(board, from: nil, to: job.state)
+        machine.move(slot, from: nil, to: job.state)
+        machine.link(slot, isNew: false)
         let lane = machine.lane(of: slot)
         guard job.state != .trashed else {
             try require(!saved.isReady && !saved.expiryArmed && !saved.hasLostKey, "\(job.id) is in the trash and active")
@@ -173,7 +177,7 @@ package struct BoardRestorer: Sendable {
             }
         } else if saved.isReady {
             machine.becomeReady(slot)
-        } else {
+        } else if !machine.slots[slot].isDependent {
             guard let moment = job.notBefore else { throw BrokenInvariant("\(job.id) is delayed without a time") }
             try start(.delay, moment, slot)
         }
@@ -223,6 +227,7 @@ package struct BoardRestorer: Sendable {
         // A record can't express these faults, so `inspect` would not find them.
         try require((job.owner != nil) == (job.fence != nil), "\(job.id): owner and fence differ")
         try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
+        try checkFlow(of: saved)
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
         machine.slots.bytes += record.cost
         try requireWithinCount()
@@ -319,20 +324,5 @@ package struct BoardRestorer: Sendable {
         try require(!isCounted || machine.accountedBytes == accountedBytes, "the size of the state differs from its counters")
         try machine.inspect()
         return machine
-    }
-}
-
-extension BoardLimits {
-    /// Whether all texts of a job are within the limits for commands.
-    fileprivate func allow(_ job: Job) -> Bool {
-        guard (1...nameBytes).contains(job.name.utf8.count), job.details.count <= jsonBytes else { return false }
-        guard (job.owner?.utf8.count ?? 0) <= nameBytes else { return false }
-        guard let rare = job.rare?.values else { return true }
-        return (1...nameBytes).contains(rare.key?.utf8.count ?? 1) && (rare.book?.name.utf8.count ?? 0) <= nameBytes
-            && (rare.lastFailure?.utf8.count ?? 0) <= max(failureBytes, BoardMachine.claimsLost.utf8.count)
-            && (rare.result?.count ?? 0) <= jsonBytes && (rare.progress?.count ?? 0) <= progressBytes
-            && (rare.lastProgress?.count ?? 0) <= progressBytes && (rare.traceparent?.utf8.count ?? 0) <= nameBytes
-            && (rare.followUps?.jobs.count ?? 0) <= postJobs && rare.tags.count <= tags
-            && rare.tags.allSatisfy { (1...tagBytes).contains($0.utf8.count) }
     }
 }

@@ -29,6 +29,8 @@ package struct BoardSaver: Sendable {
     private var owningLocation = SortedPages<UInt64>.Location(page: 0, index: 0)
     private var (owningSlot, entitiesDone) = (-1 as Int32, 0)
     private var (keysDone, operationsDone) = (0, 0)
+    /// The parts of groups, schedules and dependencies that are left; nil before the first one.
+    private var flow: ArraySlice<SavedFlow>?
     /// Where to continue with the jobs: the board's number, the priority, whether in the trash, and the position in that order.
     private var (jobBoard, jobPriority, jobTrashed) = (0, 0, false)
     private var jobLocation: JobOrder.Location?
@@ -75,7 +77,7 @@ package struct BoardSaver: Sendable {
         guard let values = board.policy?.values else { return saved }
         var policy = SavedPolicy(
             pauses: values.pauses, settings: values.settings, hasOwnMemory: values.hasOwnMemory, position: values.position)
-        (policy.memoryEnd, policy.sweep) = (board.memoryEnd, board.sweep)
+        (policy.memoryEnd, policy.sweep, policy.groups) = (board.memoryEnd, board.sweep, values.groups)
         saved.policy = policy
         return saved
     }
@@ -87,7 +89,9 @@ package struct BoardSaver: Sendable {
         else { return nil }
         location.moveOn()
         keyLocation = location
-        return SavedTimedKey(key: key.key, job: key.job, position: key.position, end: key.end)
+        var saved = SavedTimedKey(key: key.key, job: key.job, position: key.position, end: key.end)
+        saved.wasTrashed = key.wasTrashed
+        return saved
     }
 
     package mutating func nextJob() -> SavedJob? {
@@ -180,6 +184,13 @@ package struct BoardSaver: Sendable {
         guard keysDone < keyCount else { return nil }
         defer { keysDone += 1 }
         return machine.idempotencyKeys[keysDone]
+    }
+
+    package var flowCount: Int { machine.savedFlowCount }
+
+    package mutating func nextFlow() -> SavedFlow? {
+        if flow == nil { flow = machine.savedFlow(of: boards)[...] }
+        return flow?.popFirst()
     }
 
     package mutating func nextBulk() -> BulkOperation? {

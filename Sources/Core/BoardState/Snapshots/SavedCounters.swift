@@ -63,6 +63,7 @@ package struct SavedPolicy: Sendable, Equatable {
     /// In milliseconds of log time.
     package var memoryEnd: Int64?
     package var sweep: TrashSweep?
+    package var groups: [GroupRule] = []
 
     package init(pauses: [BoardPause], settings: BoardSettings, hasOwnMemory: Bool, position: UInt64) {
         self.pauses = pauses
@@ -80,6 +81,8 @@ package struct SavedTimedKey: Sendable, Equatable {
     package var position: UInt64
     /// In milliseconds of log time.
     package var end: Int64
+    /// Whether the job was purged from the trash.
+    package var wasTrashed = false
 
     package init(key: String, job: JobID, position: UInt64, end: Int64) {
         self.key = key

@@ -5,7 +5,7 @@ extension Budget {
     static let sessions = [
         presentedSessions, clusterSessions, sessionAnswers, sessionBytes, retainedBytes, owningSessions, sessionClaims,
         watchedSessions, entities, entityBytes, idempotencyKeys, idempotencyBytes, boards, boardsWithSettings, rememberedJobs,
-        timedKeys, jobs, memory,
+        timedKeys, groups, schedules, jobs, memory,
     ]
 
     package static let owningSessions = Budget(
@@ -92,6 +92,14 @@ extension Budget {
         "remembered_jobs", per: .cluster, BoardLimits().ownCompletedJobs, .count,
         meaning: "Complete jobs that all boards together are configured to keep, up to 1 GiB.",
         whenExceeded: "The settings are refused as `overloaded`.")
+
+    package static let groups = Budget(
+        "groups", per: .cluster, BoardLimits().groups, .count, meaning: "Groups that have jobs on a board or in the trash.",
+        whenExceeded: "A post to a new group is refused as `overloaded`.")
+
+    package static let schedules = Budget(
+        "schedules", per: .cluster, BoardLimits().schedules, .count, meaning: "Schedules, paused or not.",
+        whenExceeded: "A new schedule is refused as `overloaded`.")
 
     package static let timedKeys = Budget(
         "timed_keys", per: .cluster, BoardLimits().timedKeys, .count, meaning: "Job keys held until a fixed time.",

@@ -28,9 +28,11 @@ extension Engine {
         case .entities: return .entities
         case .claimsOfSession: return .sessionClaims
         case .bulkOperations: return .bulkOperations
+        case .schedules: return machine.scheduleCount >= limits.schedules ? .schedules : .boards
         case .settings: return machine.policyCount >= limits.boardsWithPolicy ? .boardsWithSettings : .rememberedJobs
         case .jobs:
             if machine.jobCount + facts.newJobs.count > limits.jobs { return .jobs }
+            if machine.groupCount + facts.newJobs.count(where: { $0.group != nil }) > limits.groups { return .groups }
             return machine.boardCount >= limits.boards ? .boards : .timedKeys
         }
     }

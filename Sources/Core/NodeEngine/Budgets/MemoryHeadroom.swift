@@ -49,6 +49,9 @@ struct MemoryHeadroom: Sendable {
     /// Whether a command of the leader itself may add `growth` bytes. It does not count as in flight.
     func hasRoom(for growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= $0 } ?? true }
 
+    /// The same for jobs that the leader posts, which must leave room to work others off.
+    func hasRoomForPost(of growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= Self.part($0, 900) } ?? true }
+
     /// A command that can add `growth` bytes was applied, or will not be.
     mutating func settled(_ growth: UInt64) {
         invariant(growth <= inFlight, "more memory is settled than was in flight")

@@ -4,11 +4,16 @@ import WireFormat
 
 /// Bulk operations: the leader proposes one step after another.
 extension Engine {
+    /// Whether this leader may propose a command of its own.
+    var mayProposeStep: Bool {
+        replica.isTermStartCommitted && turn.acceptsWrites && !replica.isTransferringLeadership && headroom.disk > .exhausted
+            && replica.log.lastIndex - replica.commit < settings.uncommittedBlocks
+    }
+
     /// Proposes the next step if an operation runs and it is time for one. Called once a turn, after the clients' writes.
     mutating func proposeBulkStep() {
         guard leader.term > 0, state.machine.runningBulkOperations > 0 else { return }
-        guard replica.isTermStartCommitted, turn.acceptsWrites, !replica.isTransferringLeadership, headroom.disk > .exhausted,
-            replica.log.lastIndex - replica.commit < settings.uncommittedBlocks,
+        guard mayProposeStep,
             let changes = leader.bulk.nextChanges(applied: state.index, at: turn.now.monotonic, state.machine.limits),
             let operation = state.machine.nextBulk(
                 after: leader.bulk.last, at: JobTimestamp(milliseconds: Int64(clamping: replica.stamp())),

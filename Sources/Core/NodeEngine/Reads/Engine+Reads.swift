@@ -114,7 +114,7 @@ extension Engine {
         if case .boards(let page) = response { return page.next != nil ? settings.limits.pageScan : page.boards.count + 1 }
         switch (query, response) {
         case (.job(board: nil, _), _): return state.machine.boardCount
-        case (.explainClaim, _), (.bulkPreview, _): return settings.limits.pageScan
+        case (.explainClaim, _), (.bulkPreview, _), (.flow, _): return settings.limits.pageScan
         case (.sessions, .sessions(let page)): return page.sessions.count + 1
         case (.entities(_, _, let limit), _): return Int(min(limit, settings.limits.pageSessions))
         default: break
@@ -159,6 +159,7 @@ extension Engine {
         case .bulkOperations:
             return .bulkOperations(state.machine.bulkOperations, position: state.machine.lastPosition)
         case .bulkPreview(let want, let cursor): return preview(want, from: cursor)
+        case .flow(let board, let query): return answer(query, on: board)
         case .status:
             return .status(status)
         // A node with an access file answers this before the engine sees it.
@@ -219,7 +220,8 @@ extension Read.Kind {
     fileprivate var mayBeLong: Bool {
         switch self {
         case .query(.job), .query(.jobs), .query(.boards), .query(.board), .query(.sessions), .query(.entities),
-            .query(.explainClaim), .query(.history), .query(.bulkOperations), .query(.bulkPreview), .query(.backup):
+            .query(.explainClaim), .query(.history), .query(.bulkOperations), .query(.bulkPreview), .query(.backup),
+            .query(.flow):
             true
         case .settled(let outcome): outcome.answerBytes > 4096
         case .repeated, .again, .park(.end, _): true
@@ -247,6 +249,7 @@ extension Response {
         case .history(let page): page.events.reduce(64) { $0 + $1.byteCount }
         case .bulkOperations(let operations, _): operations.reduce(64) { $0 + $1.cost }
         case .bulkPreview(let preview): preview.sample.reduce(64) { $0 + $1.answerBytes }
+        case .flow(let answer): answer.byteCount
         case .backup(let piece): 64 + piece.count
         case .alive(_, _, _, let jobs): jobs.reduce(64) { $0 + 32 + $1.board.utf8.count }
         case .owner, .count, .ready, .watching, .failed, .elsewhere, .otherTerm, .digest, .caller: 256

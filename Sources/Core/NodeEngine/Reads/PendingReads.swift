@@ -173,7 +173,7 @@ extension Read.Kind {
     var isLarge: Bool {
         switch self {
         case .query(.jobs), .query(.boards), .query(.sessions), .query(.entities), .query(.history), .query(.bulkOperations),
-            .query(.bulkPreview):
+            .query(.bulkPreview), .query(.flow):
             true
         default: false
         }

@@ -36,10 +36,12 @@ extension ByteWriter {
     }
 
     private mutating func saved(_ policy: SavedPolicy) {
-        varint(flag(policy.hasOwnMemory, 0) | flag(policy.memoryEnd != nil, 1) | flag(policy.sweep != nil, 2))
+        varint(flag(policy.hasOwnMemory, 0) | flag(policy.memoryEnd != nil, 1) | flag(policy.sweep != nil, 2)
+                | flag(!policy.groups.isEmpty, 3))
         varint(policy.position)
         pauses(policy.pauses)
         settings(policy.settings)
+        if !policy.groups.isEmpty { groupRules(policy.groups) }
         if let end = policy.memoryEnd { signedVarint(end) }
         guard let sweep = policy.sweep else { return }
         signedVarint(sweep.due)
@@ -53,6 +55,7 @@ extension ByteWriter {
         jobID(saved.job)
         varint(saved.position)
         signedVarint(saved.end)
+        if saved.wasTrashed { bool(true) }
     }
 
     package mutating func saved(_ saved: SavedJob) {
@@ -175,9 +178,11 @@ extension ByteReader {
     }
 
     private mutating func savedPolicy() throws(WireError) -> SavedPolicy {
-        let (flags, position) = (try flags(known: 0b111), try varint())
+        let (flags, position) = (try flags(known: 0b1111), try varint())
         var policy = SavedPolicy(
             pauses: try pauses(), settings: try settings(), hasOwnMemory: flags.has(0), position: position)
+        if flags.has(3) { policy.groups = try groupRules() }
+        guard flags.has(3) != policy.groups.isEmpty else { throw WireError("an empty list of group policies") }
         if flags.has(1) { policy.memoryEnd = try signedVarint() }
         guard flags.has(2) else { return policy }
         var sweep = TrashSweep(due: try signedVarint())
@@ -187,7 +192,10 @@ extension ByteReader {
     }
 
     package mutating func savedTimedKey() throws(WireError) -> SavedTimedKey {
-        SavedTimedKey(key: try string(), job: try jobID(), position: try varint(), end: try signedVarint())
+        var key = SavedTimedKey(key: try string(), job: try jobID(), position: try varint(), end: try signedVarint())
+        key.wasTrashed = remaining > 0
+        if key.wasTrashed, try !bool() { throw WireError("a field for a job that was not trashed") }
+        return key
     }
 
     package mutating func savedJob() throws(WireError) -> SavedJob {

@@ -230,6 +230,7 @@ package struct SnapshotDecoder: Sendable {
         case .completed: try restorer?.addCompleted(try reader.savedJob())
         case .keys: try restorer?.add(try reader.savedKey())
         case .bulkOperations: try restorer?.add(try reader.bulkOperation())
+        case .flow: try restorer?.add(try reader.savedFlow())
         case .sessions:
             try restorer?.add(try reader.savedSession())
             return goOnWithOutcomes(try reader.varint(), sessions: left)

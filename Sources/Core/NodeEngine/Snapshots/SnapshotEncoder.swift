@@ -115,6 +115,7 @@ package struct SnapshotEncoder: Sendable {
         case .events: history.count
         case .keys: saver.keyCount
         case .bulkOperations: saver.bulkCount
+        case .flow: saver.flowCount
         }
     }
 
@@ -156,6 +157,11 @@ package struct SnapshotEncoder: Sendable {
             guard let operation = saver.nextBulk() else { return false }
             let frame = begin(&writer)
             writer.bulkOperation(operation)
+            writer.endFrame(frame)
+        case .flow:
+            guard let part = saver.nextFlow() else { return false }
+            let frame = begin(&writer)
+            writer.saved(part)
             writer.endFrame(frame)
         }
         return true

@@ -9,6 +9,8 @@
 ///                   posting positions of their jobs
 ///       6 owning    sessions that own claims, by number; each with the number of its entities, which follow it
 ///       8 bulk      operations, by id; the section is left out if there are none
+///       9 flow      by board: its groups by name, their clock, its schedules by name; then the ends of dependencies that are
+///                   not yet applied; left out if there are none
 ///       2 jobs      on a board or in the trash: by board, priority, and posting order
 ///       3 complete  jobs, in the order in which they will be forgotten; after them those of each board with a memory of its
 ///                   own
@@ -38,16 +40,18 @@ enum SnapshotFormat {
         case owningSessions = 6
         case keys = 7
         case bulkOperations = 8
+        case flow = 9
 
         /// It is left out if it has no items.
-        var isOptional: Bool { self == .keys || self == .bulkOperations }
+        var isOptional: Bool { self == .keys || self == .bulkOperations || self == .flow }
 
         /// nil after the last one.
         var next: Section? {
             switch self {
             case .boards: .owningSessions
             case .owningSessions: .bulkOperations
-            case .bulkOperations: .jobs
+            case .bulkOperations: .flow
+            case .flow: .jobs
             case .jobs: .completed
             case .completed: .sessions
             case .sessions: .events

@@ -26,6 +26,9 @@ extension Engine {
         case .answered: return answerAgain(write)
         }
         if answeredAsNoOp(write, waited: waited) { return }
+        if facts.table == .schedules, let refusal = refusal(ofTimingIn: write.call.command) {
+            return answerNoOp(write, .refused(refusal))
+        }
         // During a leadership transfer the write waits for the next leader's decision. The rare condition is tested first,
         // since the replica's computed properties copy the replica.
         if headroom.disk.isShort, !replica.isTransferringLeadership,

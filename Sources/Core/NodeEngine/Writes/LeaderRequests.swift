@@ -11,6 +11,7 @@ struct LeaderRequests: Sendable {
     var noOpAnswers = NoOpAnswers()
     var heartbeats = Heartbeats()
     var bulk = BulkSteps()
+    var schedules = ScheduleSteps()
 
     /// Whose requests ended with the leadership, in the order in which they are told.
     struct Ended {
@@ -35,6 +36,7 @@ struct LeaderRequests: Sendable {
         noOpAnswers.removeAll()
         heartbeats = Heartbeats()
         bulk = BulkSteps()
+        schedules = ScheduleSteps()
         let (unproposed, proposed) = writes.loseLeadership()
         var ended = Ended()
         for write in unproposed { ended.unproposed += clients(of: write) }

@@ -54,6 +54,7 @@ extension Query {
         case .history(let query): AccessRule("read histories", .read, .board(query.board))
         case .bulkPreview(let want, _): AccessRule("preview bulk operations", .read, .board(want.board))
         case .entities(let board, _, _): AccessRule("list workers", .read, .init(board))
+        case .flow(let board, _): AccessRule("read groups and schedules", .read, .board(board))
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
         case .bulkOperations: AccessRule("list bulk operations", .read, .cluster)
@@ -89,7 +90,9 @@ extension Command {
         case .configure(let board, _, _): AccessRule("configure boards", .admin, .board(board))
         case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .cluster)
-        case .stepBulk, .expireSession: AccessRule("send internal commands", .admin, .cluster)
+        case .flow(let board, .revive): AccessRule("restore jobs", .admin, .board(board))
+        case .flow(let board, _): AccessRule("change groups and schedules", .admin, .board(board))
+        case .stepBulk, .stepSchedule, .expireSession: AccessRule("send internal commands", .admin, .cluster)
         }
     }
 }

@@ -68,7 +68,7 @@ package struct Grant: Sendable, Equatable {
     private static func forPoster(_ original: Job, isDuplicate: Bool) -> Job {
         var job = changing(original) { rare in
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
-            if isDuplicate { rare.tags = [] }
+            if isDuplicate { (rare.tags, rare.flow) = ([], nil) }
         }
         if isDuplicate { (job.details, job.owner, job.fence, job.claimEnd, job.isPartial) = ([], nil, nil, nil, true) }
         return job

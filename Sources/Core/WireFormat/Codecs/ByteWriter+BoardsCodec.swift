@@ -2,13 +2,16 @@ package import BoardRules
 
 extension ByteWriter {
     mutating func boards(_ page: BoardsPage) {
-        varint(flag(page.next != nil, 0))
+        let hasFlow = page.boards.contains { $0.flow != BoardsPage.FlowCounts() }
+        varint(flag(page.next != nil, 0) | flag(hasFlow, 1))
         varint(page.position)
         if let name = page.next { string(name) }
         varint(UInt64(page.boards.count))
         for board in page.boards {
             self.board(board)
         }
+        // At the end, where clients of 0.1.0 skip it.
+        if hasFlow { for board in page.boards { flowCounts(board.flow) } }
     }
 
     private mutating func board(_ board: BoardsPage.Board) {
@@ -27,6 +30,7 @@ extension ByteWriter {
         board(status.summary)
         pauses(status.pauses)
         settings(status.settings)
+        if status.summary.flow != BoardsPage.FlowCounts() { flowCounts(status.summary.flow) }
     }
 
     package mutating func pauses(_ pauses: [BoardPause]) {
@@ -46,13 +50,16 @@ extension ByteWriter {
         varint(
             flag(settings.completeJobs != nil, 0) | flag(settings.completeBytes != nil, 1)
                 | flag(settings.completeMilliseconds != nil, 2) | flag(settings.trashedMilliseconds != nil, 3)
-                | flag(settings.firstBackoffMilliseconds != nil, 4) | flag(settings.longestBackoffMilliseconds != nil, 5))
+                | flag(settings.firstBackoffMilliseconds != nil, 4) | flag(settings.longestBackoffMilliseconds != nil, 5)
+                | flag(settings.maxJobs != nil, 6) | flag(settings.retryOrder != nil, 7))
         if let value = settings.completeJobs { varint(UInt64(value)) }
         if let value = settings.completeBytes { varint(value) }
         if let value = settings.completeMilliseconds { varint(value) }
         if let value = settings.trashedMilliseconds { varint(value) }
         if let value = settings.firstBackoffMilliseconds { varint(value) }
         if let value = settings.longestBackoffMilliseconds { varint(value) }
+        if let value = settings.maxJobs { signedVarint(Int64(value)) }
+        if let value = settings.retryOrder { u8(value.rawValue) }
     }
 }
 
@@ -61,12 +68,13 @@ extension ByteReader {
     private static let smallestBoard = 7
 
     mutating func boards() throws(WireError) -> BoardsPage {
-        let flags = try flags(known: 0b1)
+        let flags = try flags(known: 0b11)
         var page = BoardsPage(boards: [], next: nil, position: try varint())
         if flags.has(0) { page.next = try string() }
         for _ in 0..<(try count(minimumSize: Self.smallestBoard, maximum: AnswerBounds.boards)) {
             page.boards.append(try board())
         }
+        if flags.has(1) { for index in page.boards.indices { page.boards[index].flow = try flowCounts() } }
         return page
     }
 
@@ -85,7 +93,9 @@ extension ByteReader {
     }
 
     mutating func boardStatus() throws(WireError) -> BoardStatus {
-        BoardStatus(summary: try board(), pauses: try pauses(), settings: try settings())
+        var status = BoardStatus(summary: try board(), pauses: try pauses(), settings: try settings())
+        if remaining > 0 { status.summary.flow = try flowCounts() }
+        return status
     }
 
     package mutating func pauses() throws(WireError) -> [BoardPause] {
@@ -103,7 +113,7 @@ extension ByteReader {
     }
 
     package mutating func settings() throws(WireError) -> BoardSettings {
-        let flags = try flags(known: 0b11_1111)
+        let flags = try flags(known: 0b1111_1111)
         var settings = BoardSettings()
         if flags.has(0) { settings.completeJobs = try varint32() }
         if flags.has(1) { settings.completeBytes = try varint() }
@@ -111,6 +121,8 @@ extension ByteReader {
         if flags.has(3) { settings.trashedMilliseconds = try varint() }
         if flags.has(4) { settings.firstBackoffMilliseconds = try varint() }
         if flags.has(5) { settings.longestBackoffMilliseconds = try varint() }
+        if flags.has(6) { settings.maxJobs = Int(try signedVarint()) }
+        if flags.has(7) { settings.retryOrder = try tag("retry order") }
         return settings
     }
 }

@@ -166,11 +166,4 @@ extension ByteReader {
     private mutating func cursor() throws(WireError) -> BulkPreview.Cursor {
         BulkPreview.Cursor(after: try varint(), last: try varint())
     }
-
-    /// A number of jobs. Adding to it can't overflow.
-    private mutating func number() throws(WireError) -> Int {
-        let number = try varint()
-        guard number < 1 << 62 else { throw WireError("\(number) is not a valid job count") }
-        return Int(number)
-    }
 }

@@ -27,7 +27,7 @@ extension ByteWriter {
             varint(
                 flag(reason.until != nil, 0) | flag(reason.failures != nil, 1) | flag(reason.owner != nil, 2)
                     | flag(reason.fence != nil, 3) | flag(reason.text != nil, 4) | flag(reason.jobs != nil, 5)
-                    | flag(reason.session != nil, 6))
+                    | flag(reason.session != nil, 6) | flag(!reason.waitsFor.isEmpty, 7))
             string(reason.kind.rawValue)
             if let until = reason.until { timestamp(until) }
             if let failures = reason.failures { varint(UInt64(failures)) }
@@ -36,6 +36,7 @@ extension ByteWriter {
             if let text = reason.text { string(text) }
             if let jobs = reason.jobs { varint(UInt64(jobs)) }
             if let session = reason.session { varint(session) }
+            if !reason.waitsFor.isEmpty { jobIDs(reason.waitsFor) }
             endFrame(item)
         }
     }
@@ -68,7 +69,7 @@ extension ByteReader {
         var reasons: [WaitReason] = []
         for _ in 0..<count {
             var item = try item()
-            let flags = try item.flags(known: 0b111_1111)
+            let flags = try item.flags(known: 0b1111_1111)
             var reason = WaitReason(WaitReason.Kind(rawValue: try item.string()))
             if flags.has(0) { reason.until = try item.timestamp() }
             if flags.has(1) { reason.failures = try item.number() }
@@ -77,16 +78,17 @@ extension ByteReader {
             if flags.has(4) { reason.text = try item.string() }
             if flags.has(5) { reason.jobs = try item.number() }
             if flags.has(6) { reason.session = try item.varint() }
+            if flags.has(7) { reason.waitsFor = try item.jobIDs() }
             try item.finish()
             reasons.append(reason)
         }
         return reasons
     }
 
-    /// A number of jobs, claims or failures.
-    private mutating func number() throws(WireError) -> Int {
+    /// A number of jobs, claims or failures. Adding to it can't overflow.
+    mutating func number() throws(WireError) -> Int {
         let value = try varint()
-        guard let number = Int(exactly: value) else { throw WireError("\(value) is not a valid job count") }
-        return number
+        guard value < 1 << 62 else { throw WireError("\(value) is not a valid job count") }
+        return Int(value)
     }
 }

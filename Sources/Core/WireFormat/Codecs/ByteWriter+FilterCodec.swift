@@ -12,7 +12,7 @@ extension ByteWriter {
             case .priority(let priorities): u8(priorities.mask)
             case .failures(let number), .claims(let number), .age(let number), .position(let number): varint(number)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-                .key(let text):
+                .key(let text), .group(let text), .schedule(let text):
                 string(text)
             }
         }
@@ -45,6 +45,8 @@ extension ByteReader {
         case .position: .position(atMost: try varint())
         case .failure: .failure(containing: try name())
         case .key: .key(try name())
+        case .group: .group(try name())
+        case .schedule: .schedule(try name())
         }
     }
 }

@@ -35,7 +35,7 @@ extension ByteWriter {
             | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
             | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
             | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
-            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12)
+            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12) | flag(job.flow != nil, 13)
     }
 
     private mutating func postOptions(_ job: PostOptions.Values) {
@@ -52,6 +52,7 @@ extension ByteWriter {
         if job.keyUntil != .ended { keyEnd(job.keyUntil) }
         if let value = job.keyMilliseconds { varint(value) }
         if job.onConflict != .same { u8(job.onConflict.rawValue) }
+        if let value = job.flow { jobFlow(value, isPosted: true) }
     }
 
     /// Only for keys that are held until the job is claimed, or until a certain time.
@@ -111,6 +112,7 @@ extension ByteWriter {
             jobIDs(value.jobs)
             varint(value.content)
         }
+        if let value = rare.flow { jobFlow(value, isPosted: false) }
     }
 
     package mutating func jobIDs(_ ids: [JobID]) {
@@ -131,7 +133,7 @@ extension ByteWriter {
             | flag(rare.lastFailure != nil, 9) | flag(rare.result != nil, 10)
             | flag(rare.lostClaims > 0, 12) | flag(rare.maxLostClaims != nil, 13) | flag(!rare.tags.isEmpty, 14)
             | flag(rare.progress != nil, 15) | flag(rare.lastProgress != nil, 16) | flag(rare.traceparent != nil, 17)
-            | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19)
+            | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19) | flag(rare.flow != nil, 22)
     }
 
     /// A job in an answer. It follows its length, so that a reader can skip what a newer node adds at the end.
@@ -167,7 +169,7 @@ extension ByteReader {
     static let smallestJob = 31
 
     /// The flags of a job's rare fields.
-    private static let rareFlags: UInt64 = 0xf_f7f8
+    private static let rareFlags: UInt64 = 0x4f_f7f8
 
     package mutating func jobID() throws(WireError) -> JobID {
         let (high, low) = try pair()
@@ -192,7 +194,7 @@ extension ByteReader {
     }
 
     mutating func newJob() throws(WireError) -> NewJob {
-        let flags = try flags(known: 0x1fff)
+        let flags = try flags(known: 0x3fff)
         let priority = try priority()
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
         if flags != 0 { job.options = try postOptions(flags) }
@@ -220,6 +222,7 @@ extension ByteReader {
             job.onConflict = try tag("conflict of keys")
             guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
         }
+        if flags.has(13) { job.flow = try jobFlow(isPosted: true) }
         return PostOptions(job)
     }
 
@@ -241,7 +244,7 @@ extension ByteReader {
 
     /// `known`: the board, if the bytes don't contain it.
     package mutating func job(on known: String? = nil) throws(WireError) -> Job {
-        let flags = try flags(known: 0x3f_ffff)
+        let flags = try flags(known: 0x7f_ffff)
         let state: JobState = try tag("job state")
         let priority = try priority()
         let id = try jobID()
@@ -293,6 +296,7 @@ extension ByteReader {
         if flags.has(17) { values.traceparent = try string() }
         if flags.has(18) { values.keyEnd = try keyEnd() }
         if flags.has(19) { values.followUps = FollowUps(jobs: try jobIDs(), content: try varint()) }
+        if flags.has(22) { values.flow = try jobFlow(isPosted: false) }
         return RareFields(values)
     }
 

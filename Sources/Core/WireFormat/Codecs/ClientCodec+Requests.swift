@@ -29,6 +29,7 @@ extension ClientCodec {
         case changeMembers = 72
         case caller = 80
         case backup = 90
+        case flow = 100
     }
 
     /// Appends a request's whole frame.
@@ -149,6 +150,7 @@ extension ClientCodec {
         case .read(.digest, _): .digest
         case .read(.caller, _): .caller
         case .read(.backup, _): .backup
+        case .read(.flow, _): .flow
         case .waitForClaimable: .waitForClaimable
         case .waitForEnd: .waitForEnd
         case .watch: .watch
@@ -174,7 +176,7 @@ extension ClientCodec {
                 term: try reader.varint(), isRepeated: flags.has(0), waitMilliseconds: try reader.varint32())
             return .write(try CommandCodec.decodeOne(&reader), sending)
         case .job, .owner, .jobs, .count, .boards, .board, .sessions, .entities, .history, .explain, .explainClaim, .status,
-            .digest, .bulkOperations, .bulkPreview, .caller, .backup:
+            .digest, .bulkOperations, .bulkPreview, .caller, .backup, .flow:
             let fresh = try reader.bool()
             return .read(try decodeQuery(tag, &reader), fresh: fresh)
         case .waitForClaimable:
@@ -237,6 +239,9 @@ extension ClientCodec {
         case .history(let query): writer.history(query)
         case .bulkPreview(let want, let cursor): writer.bulkPreview(want, from: cursor)
         case .backup(let step): writer.backupStep(step)
+        case .flow(let board, let query):
+            writer.string(board)
+            writer.flowQuery(query)
         case .status, .digest, .bulkOperations, .caller:
             break
         }
@@ -274,6 +279,7 @@ extension ClientCodec {
         case .bulkOperations: return .bulkOperations
         case .caller: return .caller
         case .backup: return .backup(try reader.backupStep())
+        case .flow: return .flow(board: try reader.name(), try reader.flowQuery())
         case .bulkPreview: return try reader.bulkPreviewQuery()
         case .status:
             return .status

@@ -35,6 +35,7 @@ extension ClientCodec {
         case bulkPreview = 62
         case caller = 80
         case backup = 90
+        case flow = 100
     }
 
     /// Appends a response's whole frame.
@@ -79,6 +80,7 @@ extension ClientCodec {
             writer.u64(digest)
         case .caller(let grant): writer.grant(grant)
         case .backup(let piece): writer.byteString(piece)
+        case .flow(let answer): writer.flowAnswer(answer)
         case .ready(let ready): writer.bool(ready)
         case .watching(let cursor): writer.string(cursor.text)
         case .events(let batch): writer.events(batch)
@@ -132,6 +134,7 @@ extension ClientCodec {
         case .digest: .digest
         case .caller: .caller
         case .backup: .backup
+        case .flow: .flow
         case .ready: .ready
         case .watching: .watching
         case .events: .events
@@ -172,6 +175,7 @@ extension ClientCodec {
         case .digest: return .digest(index: try reader.varint(), try reader.u64())
         case .caller: return .caller(try reader.grant())
         case .backup: return .backup(try reader.byteString())
+        case .flow: return .flow(try reader.flowAnswer())
         case .ready: return .ready(try reader.bool())
         case .watching: return .watching(after: JobEvent.Cursor(text: try reader.string()))
         case .events: return .events(try reader.events())

@@ -26,6 +26,7 @@ package enum CommandCodec {
         case configure = 32
         case startBulk = 40
         case cancelBulk = 41
+        case flow = 50
         case release = 128
         case openOwningSession = 20
         case closeOwningSession = 21
@@ -33,6 +34,7 @@ package enum CommandCodec {
         /// Only leaders propose it.
         case expireSession = 140
         case stepBulk = 141
+        case stepSchedule = 142
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -139,6 +141,10 @@ package enum CommandCodec {
         case .stepBulk(let id, let changes):
             writer.varint(id)
             writer.varint(UInt64(changes))
+        case .flow(let board, let command):
+            writer.string(board)
+            writer.flowCommand(command)
+        case .stepSchedule(let step): writer.scheduleStep(step)
         }
     }
 
@@ -182,6 +188,8 @@ package enum CommandCodec {
         case .startBulk: .startBulk
         case .cancelBulk: .cancelBulk
         case .stepBulk: .stepBulk
+        case .flow: .flow
+        case .stepSchedule: .stepSchedule
         }
     }
 
@@ -255,6 +263,8 @@ package enum CommandCodec {
         case .startBulk: return .startBulk(try reader.bulkRequest())
         case .cancelBulk: return .cancelBulk(try reader.varint())
         case .stepBulk: return .stepBulk(try reader.varint(), changes: try reader.varint32())
+        case .flow: return .flow(board: try reader.name(), try reader.flowCommand())
+        case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
         }
     }
 

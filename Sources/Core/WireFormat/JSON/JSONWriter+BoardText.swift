@@ -33,10 +33,17 @@ extension JSONWriter {
         field("ready_since", board.readySince.map(RFC3339.text))
         field("paused_names", board.pausedNames)
         key("paused")
-        guard !board.stopped.isEmpty else { return null() }
-        beginObject()
-        write(board.stopped)
-        endObject()
+        if board.stopped.isEmpty {
+            null()
+        } else {
+            beginObject()
+            write(board.stopped)
+            endObject()
+        }
+        field("groups", board.flow.groups)
+        field("limited", board.flow.limited)
+        field("dependent", board.flow.dependent)
+        field("schedules", board.flow.schedules)
     }
 
     private mutating func write(_ pause: BoardPause) {
@@ -57,6 +64,8 @@ extension JSONWriter {
         field("keep_trashed_ms", settings.trashedMilliseconds)
         field("first_backoff_ms", settings.firstBackoffMilliseconds)
         field("longest_backoff_ms", settings.longestBackoffMilliseconds)
+        field("max_jobs", settings.maxJobs.map(UInt64.init(clamping:)))
+        field("retry_order", settings.retryOrder?.name)
         endObject()
     }
 }

@@ -39,6 +39,7 @@ extension JSONWriter {
             if let session = reason.session { field("session", session) }
             if let text = reason.text { field("text", text) }
             if let jobs = reason.jobs { field("jobs", UInt64(jobs)) }
+            if !reason.waitsFor.isEmpty { array("waits_for", reason.waitsFor) { $0.string($1.description) } }
             endObject()
         }
         endArray()

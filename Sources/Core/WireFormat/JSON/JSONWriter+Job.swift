@@ -12,7 +12,7 @@ extension JSONWriter {
         endObject()
     }
 
-    private mutating func write(_ value: JobField.Value) {
+    mutating func write(_ value: JobField.Value) {
         switch value {
         case .text(nil), .number(nil), .time(nil), .json(nil), .book(nil): null()
         case .text(let text?): string(text)

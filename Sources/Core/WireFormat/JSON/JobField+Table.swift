@@ -59,6 +59,21 @@ extension JobField {
         JobField(
             "lease_ms", .bounded(leases), "The lease of claims that name none. Omitted unless the post set it.",
             get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 }),
+        JobField(
+            "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
+            get: .ifSet { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }),
+        JobField(
+            "after", .uuids, "Up to 64 jobs that must be consumed first. In a response, those that the job still waits for.",
+            get: .ifSet { $0.after.isEmpty ? nil : .uuids($0.after) }, set: .uuids { $0.after = $1 }),
+        JobField(
+            "after_group", .group, "Another group, all of whose jobs must have left the board first.",
+            get: .ifSet { $0.afterGroup.map { .text($0) } }, set: .text { $0.afterGroup = $1 }),
+        JobField(
+            "after_failed", .failedDependency, "What happens to the job if one that it waits for is trashed. Default: trash.",
+            get: .ifSet { $0.flow?.values.isWaiting == true ? .text($0.afterFailed.name) : nil },
+            set: .failedDependency { $0.afterFailed = $1 }),
+        JobField("schedule", .name, "The schedule that posted the job.", get: .ifSet { $0.schedule.map { .text($0) } }),
+        JobField("scheduled_for", .time, "The time of that run.", get: .ifSet { $0.scheduledFor.map { .time($0) } }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(
@@ -73,6 +88,10 @@ extension JobField {
             "on_conflict", .keyConflict, "What to do if another job holds the key.", set: .keyConflict { $0.onConflict = $1 }),
         JobField("delay_ms", .bounded(0...limits.delayMilliseconds), set: .uint64 { $0.delayMilliseconds = $1 }),
         JobField("expires_after_ms", .bounded(1...limits.delayMilliseconds), set: .uint64 { $0.expiresAfterMilliseconds = $1 }),
+        JobField(
+            "max_delay_ms", .bounded(0...limits.delayMilliseconds),
+            "With replace or extend_delay: the longest that the job is delayed after its first post.",
+            set: .uint64 { $0.maxDelayMilliseconds = $1 }),
     ]
 
     /// The fields that a post can set.

@@ -7,7 +7,7 @@ package import BoardRules
 package final class JobField: Sendable {
     /// Selects the field's schema.
     package enum Kind: Sendable {
-        case uuid, uuids, board, name, text, state, priority, json, book, time, keyEnd, keyConflict, tags, flag
+        case uuid, uuids, board, name, text, state, priority, json, book, time, keyEnd, keyConflict, tags, flag, group, failedDependency
         case number
         /// A number that must be in this range when it is posted.
         case bounded(ClosedRange<UInt64>)
@@ -53,6 +53,8 @@ package final class JobField: Sendable {
         case keyEnd(@Sendable (inout NewJob, KeyEnd) -> Void)
         case keyConflict(@Sendable (inout NewJob, KeyConflict) -> Void)
         case texts(@Sendable (inout NewJob, [String]) -> Void)
+        case uuids(@Sendable (inout NewJob, [JobID]) -> Void)
+        case failedDependency(@Sendable (inout NewJob, FailedDependency) -> Void)
     }
 
     /// The JSON key.

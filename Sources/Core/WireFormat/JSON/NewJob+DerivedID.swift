@@ -11,8 +11,6 @@ extension NewJob {
         let post = Command.post(board: "", jobs: [normalized])
         let content = CommandCodec.encode([SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: post)])
         let digest = ContentDigest(of: Array("\(consumed) \(fence) \(index) ".utf8) + content)
-        // Of version 8, whose other bits have no fixed meaning (RFC 9562, section 5.8).
-        let (high, low) = (digest.high & 0xffff_ffff_ffff_0fff | 0x8000, digest.low & (1 << 62 - 1) | 1 << 63)
-        generate(JobID(high: high, low: low))
+        generate(JobID(derivedFrom: digest))
     }
 }

@@ -55,9 +55,13 @@ package enum NewJobJSON {
         case .json(let store): store(&job, [UInt8](text[value.range]))
         case .uuid(let store): store(&job, try uuid(key, value))
         case .book(let store): store(&job, try book(value))
-        case .priority(let store): store(&job, try priority(value))
+        case .priority(let store): store(&job, try word(key, value))
         case .keyEnd(let store): store(&job, try keyEnd(value))
-        case .keyConflict(let store): store(&job, try conflict(value))
+        case .keyConflict(let store): store(&job, try word(key, value))
+        case .failedDependency(let store): store(&job, try word(key, value))
+        case .uuids(let store):
+            guard let items = value.items else { throw invalid("\"\(key)\" must be an array of UUIDs") }
+            store(&job, try items.map { item throws(JobboardError) in try uuid(key, item) })
         case .texts(let store): store(&job, try strings(key, value))
         case nil: break
         }
@@ -98,12 +102,11 @@ package enum NewJobJSON {
         return id
     }
 
-    private static func priority(_ value: JSONValue) throws(JobboardError) -> JobPriority {
-        guard let text = value.string, let priority = JobPriority(spelled: text) else {
-            let words = JobPriority.allCases.map(\.name).joined(separator: ", ")
-            throw invalid("\"priority\" must be one of \(words)")
+    private static func word<Value: NamedCase>(_ key: String, _ value: JSONValue) throws(JobboardError) -> Value {
+        guard let found = value.string.flatMap({ Value(spelled: $0) }) else {
+            throw invalid("\"\(key)\" must be one of \(Value.allCases.map(\.name).joined(separator: ", "))")
         }
-        return priority
+        return found
     }
 
     private static func keyEnd(_ value: JSONValue) throws(JobboardError) -> KeyEnd {
@@ -111,14 +114,6 @@ package enum NewJobJSON {
             throw invalid("\"key_until\" must be claimed, ended, or \(RFC3339.requirement(for: value.string ?? ""))")
         }
         return end
-    }
-
-    private static func conflict(_ value: JSONValue) throws(JobboardError) -> KeyConflict {
-        guard let conflict = value.string.flatMap({ KeyConflict(spelled: $0) }) else {
-            let words = KeyConflict.allCases.map(\.name).joined(separator: ", ")
-            throw invalid("\"on_conflict\" must be one of \(words)")
-        }
-        return conflict
     }
 
     private static func moment(_ key: String, _ value: JSONValue) throws(JobboardError) -> JobTimestamp {

@@ -41,14 +41,14 @@ package enum RFC3339 {
     }
 
     /// The day counted from 1970-01-01.
-    private static func dayNumber(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
+    package static func dayNumber(_ year: Int64, _ month: Int64, _ day: Int64) -> Int64 {
         let marchMonth = (month + 9) % 12
         let marchYear = (month < 3 ? year - 1 : year) + 400
         let leapDays = marchYear / 4 - marchYear / 100 + marchYear / 400
         return marchYear * 365 + leapDays + (153 * marchMonth + 2) / 5 + day - 1 - cycleDays - daysBeforeEpoch
     }
 
-    private static func daysOf(_ month: Int64, _ year: Int64) -> Int64 {
+    package static func daysOf(_ month: Int64, _ year: Int64) -> Int64 {
         switch month {
         case 2: year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28
         case 4, 6, 9, 11: 30

@@ -89,6 +89,8 @@ package enum Query: Sendable, Equatable {
     /// Who the caller is to this node. Answered with `.caller`.
     case caller
     case backup(BackupStep)
+    /// Answered with `.flow`.
+    case flow(board: String, FlowQuery)
 }
 
 /// A node's response to a client.
@@ -120,6 +122,7 @@ package enum Response: Sendable, Equatable {
     indirect case caller(Grant)
     /// The next piece of a backup; empty if it is not ready yet.
     case backup([UInt8])
+    indirect case flow(FlowAnswer)
     case ready(Bool)
     /// The watch has begun. The events after this cursor will follow.
     case watching(after: JobEvent.Cursor)

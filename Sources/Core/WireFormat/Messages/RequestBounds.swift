@@ -10,6 +10,8 @@ enum RequestBounds {
     static let nameBytes = 2 * limits.nameBytes
     static let failureBytes = 2 * limits.failureBytes
     static let tags = 4 * limits.tags
+    static let dependencies = 2 * limits.dependencies
+    static let rates = 16
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.
     static let cursorBytes = 255
     static let watchCursorBytes = 4096
@@ -26,7 +28,9 @@ package enum AnswerBounds {
     private static let limits = BoardLimits()
 
     package static let jobs = max(Int(limits.pageJobs), limits.postJobs, Int(limits.claimCount))
+    /// Also the maximum number of groups, schedules and times in an answer.
     static let boards = Int(limits.pageBoards)
+    static let groupRules = limits.groupRules
     /// The maximum number of pauses of one board.
     package static let pauses = 1 + limits.pausedNames
     /// The maximum number of reasons in an explanation.
@@ -73,6 +77,12 @@ extension Request {
         {
             return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")
         }
+        if facts.newJobs.contains(where: { $0.flow?.values.after.count ?? 0 > RequestBounds.dependencies }) {
+            return JobboardError(.invalidArgument, "after: at most \(BoardLimits().dependencies) jobs; use after_group for more")
+        }
+        if case .flow(_, .setGroup(_, let policy, _)) = call.command, policy.rates.count > RequestBounds.rates {
+            return JobboardError(.invalidArgument, "rate: a policy can have at most 3 rates")
+        }
         guard facts.textBytes > RequestBounds.failureBytes else { return nil }
         return JobboardError(.tooLarge, "a failure message or reason must be at most \(BoardLimits().failureBytes) bytes")
     }
@@ -114,6 +124,7 @@ extension Request {
             .read(.explain(let board, _), _),
             .waitForClaimable(let board, _), .waitForEnd(let board, _, _):
             board.utf8.count
+        case .read(.flow(let board, let query), _): max(board.utf8.count, query.longestName)
         case .read(.history(let query), _): query.board.utf8.count
         case .read(.bulkPreview(let want, _), _): Command.startBulk(want).facts.longestName
         case .write, .session, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .cancel: 0

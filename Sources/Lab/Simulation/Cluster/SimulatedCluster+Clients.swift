@@ -155,7 +155,7 @@ extension SimulatedCluster {
             try take(outcome, for: goal, client)
         case .count, .boards, .board, .bulkOperations, .bulkPreview, .explanation, .claimExplanation, .sessions, .entities,
             .status, .digest, .ready, .alive,
-            .watching, .events, .history, .caller, .backup:
+            .watching, .events, .history, .caller, .backup, .flow:
             throw Violation("client \(client) got an answer to a different request: \(response)")
         }
     }

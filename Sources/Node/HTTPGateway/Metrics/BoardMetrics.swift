@@ -31,6 +31,16 @@ enum BoardMetrics {
                 text.line("board_paused", labels + [("board", board.name), ("what", kind)], isPaused ? 1 : 0)
             }
         }
+        let flow: [(name: String, help: String, value: KeyPath<BoardsPage.FlowCounts, UInt64>)] = [
+            ("board_groups", "Groups that have jobs, by board.", \.groups),
+            ("board_limited", "Ready jobs that their groups hold back, by board.", \.limited),
+            ("board_dependent", "Jobs that wait for other jobs, by board.", \.dependent),
+            ("board_schedules", "Schedules by board.", \.schedules),
+        ]
+        for (name, help, value) in flow {
+            text.head(name, "gauge", help)
+            for board in rows { text.line(name, labels + [("board", board.name)], Double(board.flow[keyPath: value])) }
+        }
         text.head("board_oldest_ready_seconds", "gauge", "How long a board's longest-waiting ready job has been claimable.")
         for board in rows {
             let age = board.readySince.map { Double(max(0, now.milliseconds - $0.milliseconds)) / 1000 } ?? 0
@@ -53,6 +63,10 @@ enum BoardMetrics {
             rest.trashed += board.trashed
             rest.stopped.formUnion(board.stopped)
             rest.pausedNames += board.pausedNames
+            rest.flow.groups += board.flow.groups
+            rest.flow.limited += board.flow.limited
+            rest.flow.dependent += board.flow.dependent
+            rest.flow.schedules += board.flow.schedules
             if let since = board.readySince { rest.readySince = min(rest.readySince ?? since, since) }
         }
         return sorted[..<most].sorted { $0.name < $1.name } + [rest]

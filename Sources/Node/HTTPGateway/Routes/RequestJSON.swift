@@ -13,6 +13,8 @@ struct RequestJSON: Sendable {
 
     func string(_ name: String) -> String? { member(name)?.string }
     func number(_ name: String) -> UInt64? { member(name)?.unsigned }
+    func count(_ name: String) -> Int? { number(name).map(Int.init(clamping:)) }
+    func word<Value: NamedCase>(_ name: String) -> Value? { string(name).flatMap { Value(spelled: $0) } }
     func flag(_ name: String) -> Bool? { if case .bool(let flag) = member(name)?.content { flag } else { nil } }
     func has(_ name: String) -> Bool { member(name) != nil }
     func items(_ name: String) -> [JSONValue]? { member(name)?.items }

@@ -60,6 +60,8 @@ extension RouteRequest {
         settings.trashedMilliseconds = body.number("keep_trashed_ms")
         settings.firstBackoffMilliseconds = body.number("first_backoff_ms")
         settings.longestBackoffMilliseconds = body.number("longest_backoff_ms")
+        settings.maxJobs = body.count("max_jobs")
+        settings.retryOrder = body.word("retry_order")
         return settings
     }
 

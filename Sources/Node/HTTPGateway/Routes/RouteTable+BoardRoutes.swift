@@ -8,10 +8,7 @@ extension RouteTable {
         Route(
             method: .get, path: "/v1/boards", operation: "listBoards", access: .node,
             summary: "Lists boards with their counters, by name.",
-            query: [
-                Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
-                Parameter("cursor", .text(bytes: 1...128), "The cursor of the previous page."),
-            ] + reading, answers: [.json("A page.", Schemas.boardsPage)], refusals: ["unavailable"]
+            query: pageOfNames + reading, answers: [.json("A page.", Schemas.boardsPage)], refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let page = try await services.client.reader(read).boards(
@@ -80,7 +77,8 @@ extension RouteTable {
         Route(
             method: .post, path: "/v1/boards/{board}/set", operation: "setBoard", access: .node,
             summary: "Changes the settings of a board.",
-            body: Schemas.settings, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["unavailable"]
+            body: Schemas.settings, answers: [.json("The board.", Schemas.boardStatus)],
+            refusals: ["unsupported", "unavailable"]
         ) { request, services in
             try await services.client.leading.configure(
                 request.settings, resets: request.body.flag("reset") ?? false, board: request.board)

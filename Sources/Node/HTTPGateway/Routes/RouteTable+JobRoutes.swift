@@ -5,7 +5,9 @@ import WireFormat
 
 extension RouteTable {
     static let holding = ["not_found", "not_claimed", "not_owner", "stale_fence", "unavailable"]
-    private static let posting = ["duplicate", "paused", "too_large", "read_only", "unavailable"]
+    private static let posting = [
+        "not_found", "duplicate", "paused", "too_large", "quota_exceeded", "unsupported", "read_only", "unavailable",
+    ]
 
     static let jobs: [Route] = [
         Route(
@@ -90,7 +92,7 @@ extension RouteTable {
             method: .post, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob", access: .node,
             summary: "Completes a claimed job and removes it from the board.", body: Schemas.consume,
             answers: [.json("The job, with the uuids of its follow-up jobs.", Schemas.job)],
-            refusals: holding + ["duplicate", "too_large", "read_only"], handler: consume),
+            refusals: holding + ["duplicate", "too_large", "quota_exceeded", "unsupported", "read_only"], handler: consume),
     ]
 
     private static let waiting = Parameter("wait_ms", Schemas.wait, "Waits until the job is COMPLETE or TRASHED.")

@@ -2,7 +2,7 @@ import HTTPTypes
 
 /// All routes. The router, the OpenAPI document and the tests go by this table.
 enum RouteTable {
-    static let all: [Route] = ofJobs + boards + bulk + claims + sessions + events + health + node + access + console
+    static let all: [Route] = ofJobs + ofBoards + bulk + claims + sessions + events + health + node + access + console
 
     static let freshness = Parameter(
         "fresh", .bool, "If true (the default), reflects every acknowledged write. If false, allows a stale read from this node.")
@@ -15,6 +15,7 @@ enum RouteTable {
     ]
 
     private static let ofJobs = jobs + trash + histories + explanations
+    private static let ofBoards = boards + groups + schedules
 
     static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,

@@ -42,6 +42,8 @@ extension Schemas {
         case .keyEnd: keyEnd
         case .keyConflict: .word(KeyConflict.allCases.map(\.name))
         case .tags: tags
+        case .group: group
+        case .failedDependency: .word(FailedDependency.allCases.map(\.name))
         case .flag: .bool
         case .number, .bounded: anyNumber
         }

@@ -15,6 +15,7 @@ enum Schemas {
         case "operation": anyNumber
         case "code": .word(ErrorCode.all.map(\.code))
         case "token": token
+        case "schedule": scheduleName
         case "file", "kind", "name": Self.name
         default: preconditionFailure("the path parameter \(name) has no schema")
         }
@@ -152,10 +153,12 @@ enum Schemas {
     private static let setting: [(name: String, schema: Schema)] = [
         ("keep_complete", .number(0...UInt64(limits.ownCompletedJobs))),
         ("keep_complete_bytes", .number(0...UInt64(limits.ownCompletedBytes))), ("keep_complete_ms", delay),
-        ("keep_trashed_ms", delay), ("first_backoff_ms", delay), ("longest_backoff_ms", delay),
+        ("keep_trashed_ms", delay), ("first_backoff_ms", delay), ("longest_backoff_ms", delay), ("max_jobs", jobCount),
     ]
+    private static let retryOrder = Schema.word(BoardSettings.RetryOrder.allCases.map(\.name))
     static let settings = Schema.object(
         setting.map { .optional($0.name, $0.schema) } + [
+            .optional("retry_order", retryOrder, "With last, a job lines up behind the ready ones after its backoff."),
             .optional("reset", .bool, "Resets omitted settings to the cluster's defaults.")
         ])
 
@@ -169,6 +172,7 @@ enum Schemas {
                 .optional("until", moment), .optional("failures", anyNumber), .optional("owner", name),
                 .optional("fence", anyNumber), .optional("session", anyNumber), .optional("text", anyText),
                 .optional("jobs", anyNumber, "The number of jobs on the board that this applies to."),
+                .optional("waits_for", .array(uuid, count: 0...limits.dependencies), "Jobs that must end or start first."),
             ])), count: 0...(.max))
     static let jobExplanation = Schema.object([
         .required("verdict", .word(JobExplanation.Verdict.allCases.map(\.rawValue))),
@@ -196,6 +200,8 @@ enum Schemas {
         .required("complete", anyNumber, "The total number of jobs ever consumed."), .required("trashed", anyNumber),
         .required("ready_since", .nullable(moment), "Since when the longest-waiting ready job is claimable."),
         .required("paused_names", anyNumber, "The number of job names that are paused individually."),
+        .required("groups", anyNumber), .required("limited", anyNumber, "Ready jobs that their groups hold back."),
+        .required("dependent", anyNumber, "Unclaimed jobs that wait for other jobs."), .required("schedules", anyNumber),
         .required("paused", .nullable(.object(flow)), "What is paused for the whole board; null if nothing is."),
     ]
     private static let pausesAndSettings: [Schema.Field] = [
@@ -208,7 +214,10 @@ enum Schemas {
                         .required("until", .nullable(moment)),
                     ]), count: 0...(.max))),
         .required(
-            "settings", .object(setting.map { .required($0.name, .nullable(anyNumber), "Null for the cluster's default.") })),
+            "settings",
+            .object(
+                setting.map { .required($0.name, .nullable(anyNumber), "Null for the cluster's default.") }
+                    + [.required("retry_order", .nullable(retryOrder))])),
     ]
     static let boardCounters = Schema.named("Board", .object(counters))
     static let boardStatus = Schema.object(counters + pausesAndSettings)

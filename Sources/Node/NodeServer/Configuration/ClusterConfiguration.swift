@@ -1,5 +1,6 @@
 import Consensus
 import EventLog
+import FoundationEssentials
 package import Logging
 package import NodeEngine
 import NodeStorage
@@ -127,6 +128,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
         var settings = EngineSettings(cluster: cluster, clientAddresses: clientAddressesByNode)
         settings.snapshotBytes = snapshotBytes
         settings.newestFormat = .newest
+        let zones = ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
+        settings.timeZoneFile = { FileManager.default.contents(atPath: zones + "/" + $0).map(Array.init) }
         let machine = MemoryLimit.detected()
         settings.replica.memoryBytes = memoryBytes ?? machine.map(MemoryLimit.part) ?? 0
         // A state larger than the machine's memory can't be loaded.

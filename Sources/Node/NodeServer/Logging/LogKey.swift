@@ -45,5 +45,6 @@ enum LogKey {
     static let action = "action"
     static let board = "board"
     static let job = "job"
+    static let schedule = "schedule"
     static let bulk = "bulk"
 }

@@ -65,6 +65,10 @@ struct NoticeLog {
             logger.warning(
                 "log time is over a day ahead and has slowed down: wait for the clocks, or move the jobs to a new cluster",
                 metadata: [LogKey.milliseconds: "\(milliseconds)"])
+        case .scheduleStuck(let board, let name, let reason):
+            logger.error(
+                "a schedule can't run on this leader",
+                metadata: [LogKey.board: "\(board)", LogKey.schedule: "\(name)", LogKey.reason: "\(reason)"])
         case .snapshotsDiffer(let peer, let index):
             logger.error(
                 "snapshots differ at the same entry, and no majority shows which node is right",

@@ -7,7 +7,7 @@ import Jobboard
 struct BoardSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change how long a board keeps finished jobs, and its backoff after failures.",
+        abstract: "Change how long a board keeps finished jobs, its backoff after failures, and its quota.",
         discussion: """
             Settings that you omit are unchanged. The board is created if necessary, and exists as long as it has settings. Asks \
             for confirmation if a lower limit may delete jobs.
@@ -40,6 +40,15 @@ struct BoardSetCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("The maximum backoff after a failure.", valueName: "duration"))
     var longestBackoff: Duration?
 
+    @Option(
+        help: ArgumentHelp(
+            "Where a job lines up after its backoff: posted (its old place, the default) or last (behind the ready jobs).",
+            valueName: "order"))
+    var retryOrder: BoardSettings.RetryOrder?
+
+    @Option(help: ArgumentHelp("Refuse posts beyond this many unclaimed and claimed jobs.", valueName: "number"))
+    var maxJobs: Int?
+
     @Flag(help: "Reset omitted settings to the cluster's defaults.")
     var reset = false
 
@@ -56,6 +65,8 @@ struct BoardSetCommand: AsyncParsableCommand {
         settings.keepTrashedFor = keepTrashedFor
         settings.firstBackoff = firstBackoff
         settings.longestBackoff = longestBackoff
+        settings.retryOrder = retryOrder
+        settings.maxJobs = maxJobs
         return settings
     }
 

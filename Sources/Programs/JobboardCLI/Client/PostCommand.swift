@@ -17,6 +17,7 @@ struct PostCommand: AsyncParsableCommand {
             Examples:
               jobboard post resize --details '{"width":640}'
               jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m
+              jobboard post publish --group customer:7 --after 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
               jobboard post --from jobs.csv             JSON, CSV or TSV; "-" reads standard input
 
             The file has JSON objects, alone or in arrays, or a table with a header row. Required: \(keys(required: true)). \
@@ -33,8 +34,7 @@ struct PostCommand: AsyncParsableCommand {
     @Argument(help: ArgumentHelp("The job's name.", valueName: "name"))
     var name: String?
 
-    @Option(help: ArgumentHelp("The job's details.", valueName: "JSON|@FILE|-"))
-    var details: String?
+    @OptionGroup var fields: NewJobOptions
 
     @Option(help: ArgumentHelp("The job's id; random by default.", valueName: "uuid"))
     var uuid: JobID?
@@ -53,17 +53,9 @@ struct PostCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "What to do if another job holds the key: same (post nothing), refuse, replace (its details, priority and delay), or "
-                + "extend-delay (restart its delay).", valueName: "what"))
+            "What to do if another job holds the key: same (post nothing), refuse, replace (its details, priority, delay and "
+                + "expiry), or extend-delay (restart its delay and expiry).", valueName: "what"))
     var onConflict: KeyConflict?
-
-    @Option(
-        name: .customLong("tag"), parsing: .singleValue,
-        help: ArgumentHelp("A label to find the job by; can be repeated up to 8 times.", valueName: "tag"))
-    var tags: [String] = []
-
-    @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
-    var priority: JobPriority?
 
     @Option(help: ArgumentHelp("Delay before the job can be claimed.", valueName: "duration"))
     var delay: Duration?
@@ -71,22 +63,23 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Not claimable before this time (RFC 3339).", valueName: "time"))
     var notBefore: JobTimestamp?
 
-    @Option(help: ArgumentHelp("Trash the job if it is still unclaimed after this long.", valueName: "duration"))
-    var expiresAfter: Duration?
+    @Option(
+        help: ArgumentHelp(
+            "With replace or extend-delay: the longest that the job is delayed after its first post.", valueName: "duration"))
+    var maxDelay: Duration?
+
+    @Option(
+        parsing: .singleValue,
+        help: ArgumentHelp("A job that must be consumed first; can be repeated up to 64 times.", valueName: "uuid"))
+    var after: [JobID] = []
+
+    @Option(help: ArgumentHelp("Another group, all of whose jobs must have left the board first.", valueName: "group"))
+    var afterGroup: String?
 
     @Option(
         help: ArgumentHelp(
-            "The lease of claims that don't specify one. It has no effect under 'jobboard work'.", valueName: "duration"))
-    var lease: Duration?
-
-    @Option(help: ArgumentHelp("Trash the job after this many failures.", valueName: "number"))
-    var maxFailures: Int?
-
-    @Option(
-        help: ArgumentHelp(
-            "Trash the job after this many expired leases; 0 means never. Default: \(NewJob.defaultMaxLostClaims).",
-            valueName: "number"))
-    var maxLostClaims: Int?
+            "If one of those jobs is trashed: trash this job too (the default), run it, or wait for a restore.", valueName: "rule"))
+    var afterFailed: FailedDependency?
 
     @Option(
         help: ArgumentHelp("Post the jobs of this file (\"-\": standard input).", valueName: "file"),
@@ -118,10 +111,9 @@ struct PostCommand: AsyncParsableCommand {
     func validate() throws {
         if from != nil {
             let single: [Any?] = [
-                name, details, uuid, book, key, priority, delay, notBefore, expiresAfter, lease, maxFailures, maxLostClaims,
-                keyUntil, onConflict, idempotency.key,
+                name, uuid, book, key, delay, notBefore, maxDelay, afterGroup, afterFailed, keyUntil, onConflict, idempotency.key,
             ]
-            if !tags.isEmpty || single.contains(where: { $0 != nil }) {
+            if !fields.isEmpty || !after.isEmpty || single.contains(where: { $0 != nil }) {
                 throw ValidationError("--from can't be combined with options for a single job; set them in the file")
             }
         } else if skipBad != nil {
@@ -131,8 +123,6 @@ struct PostCommand: AsyncParsableCommand {
         } else if name == nil {
             throw ValidationError("missing job name; specify one, or a file with --from")
         }
-        if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
-        if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
         if skip < 0 { throw ValidationError("--skip can't be negative") }
         if let encoding, TextDecoder.Encoding(name: encoding) == nil, !encoding.lowercased().hasPrefix("utf") {
             throw ValidationError("--encoding must be utf-8, windows-1252 or latin1; convert others with iconv")
@@ -170,8 +160,7 @@ struct PostCommand: AsyncParsableCommand {
     }
 
     private func newJob() throws -> NewJob {
-        var job = NewJob(id: uuid, name: name ?? "", priority: priority ?? .normal)
-        if let details { job.details = try JSONArgument.read(details, option: "--details") }
+        var job = try fields.newJob(named: name ?? "", id: uuid)
         job.book = book
         job.key = key
         switch keyUntil {
@@ -182,11 +171,10 @@ struct PostCommand: AsyncParsableCommand {
         job.onConflict = onConflict ?? .same
         job.delay = delay
         job.notBefore = notBefore
-        job.expiresAfter = expiresAfter
-        job.lease = lease
-        job.maxFailures = maxFailures
-        job.maxLostClaims = maxLostClaims
-        job.tags = tags
+        job.maxDelay = maxDelay
+        job.after = after
+        job.afterGroup = afterGroup
+        job.afterFailed = afterFailed ?? .trash
         job.traceparent = ProcessInfo.processInfo.environment["TRACEPARENT"].flatMap { $0.isEmpty ? nil : $0 }
         return job
     }

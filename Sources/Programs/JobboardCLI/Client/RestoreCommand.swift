@@ -18,9 +18,17 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
 
     @OptionGroup var jobs: JobSelection
 
-    func validate() throws { try jobs.refuseReasonForOneJob() }
+    @Flag(help: "Also restore the jobs that were trashed because this one had failed.")
+    var withDependants = false
+
+    func validate() throws {
+        try jobs.refuseReasonForOneJob()
+        if withDependants, jobs.job == nil { throw ValidationError("--with-dependants requires a job id") }
+    }
 
     func run() async throws {
-        try await jobs.run(.restore) { client, job in try await client.restore(job) }
+        try await jobs.run(.restore) { client, job in
+            try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)
+        }
     }
 }

@@ -123,8 +123,9 @@ struct JobTable {
             }
             job.number(number)
         case .book: job.raw(try checked(Array(text.utf8), key))
-        case .tags where text.hasPrefix("["): job.raw(try checked(Array(text.utf8), key))
-        case .tags:
+        case .tags where text.hasPrefix("["), .uuids where text.hasPrefix("["):
+            job.raw(try checked(Array(text.utf8), key))
+        case .tags, .uuids:
             job.beginArray()
             for tag in text.split(whereSeparator: { $0.isWhitespace || ",;|".contains($0) }) { job.string(String(tag)) }
             job.endArray()

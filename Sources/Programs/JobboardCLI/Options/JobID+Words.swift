@@ -11,36 +11,17 @@ extension JobID: ExpressibleByArgument {
     }
 }
 
-extension JobState: ExpressibleByArgument {
-    /// Reads a word such as `claimed`.
-    public init?(argument: String) {
-        self.init(spelled: argument)
-    }
+extension JobState: ExpressibleByArgument {}
+extension JobPriority: ExpressibleByArgument {}
+extension KeyConflict: ExpressibleByArgument {}
+extension FailedDependency: ExpressibleByArgument {}
+extension GroupPolicy.Order: ExpressibleByArgument {}
+extension Schedule.Overlap: ExpressibleByArgument {}
+extension Schedule.CatchUp: ExpressibleByArgument {}
+extension BoardSettings.RetryOrder: ExpressibleByArgument {}
 
-    /// All words that are accepted.
-    public static var allValueStrings: [String] { allCases.map(\.name) }
-    /// None: the words need no descriptions.
-    public static var allValueDescriptions: [String: String] { [:] }
-    /// The word for this value.
-    public var defaultValueDescription: String { name }
-}
-
-extension JobPriority: ExpressibleByArgument {
+extension ExpressibleByArgument where Self: NamedCase & RawRepresentable, RawValue == UInt8 {
     /// Reads a word such as `very-high`.
-    public init?(argument: String) {
-        self.init(spelled: argument)
-    }
-
-    /// All words that are accepted.
-    public static var allValueStrings: [String] { allCases.map(\.name) }
-    /// None: the words need no descriptions.
-    public static var allValueDescriptions: [String: String] { [:] }
-    /// The word for this value.
-    public var defaultValueDescription: String { name }
-}
-
-extension KeyConflict: ExpressibleByArgument {
-    /// Reads a word such as `extend-delay`.
     public init?(argument: String) {
         self.init(spelled: argument)
     }

@@ -19,15 +19,7 @@ enum BoardPrinter {
     }
 
     static func print(_ status: BoardStatus, _ format: OutputFormat) throws(CommandFailure) {
-        switch format {
-        case .table: try Console.write(card(of: status))
-        case .id: try Console.write(status.name + "\n")
-        case .json, .jsonl:
-            var writer = JSONWriter()
-            writer.write(status)
-            writer.endLine()
-            try Console.write(writer.bytes)
-        }
+        try RowPrinter.printOne(card(of: status), format, id: status.name) { $0.write(status) }
     }
 
     private static func paused(_ board: BoardsPage.Board) -> String {
@@ -43,12 +35,15 @@ enum BoardPrinter {
     }
 
     /// All that is known of a board, one thing per line. Settings that are the cluster's defaults are left out.
-    private static func card(of status: BoardStatus) -> String {
-        let settings = status.settings
-        var fields: [(String, String?)] = [
+    private static func card(of status: BoardStatus) -> RowPrinter.Card {
+        let (settings, flow) = (status.settings, status.summary.flow)
+        var fields: RowPrinter.Card = [
             ("board", status.name), ("unclaimed", "\(status.unclaimed), \(status.ready) ready"), ("claimed", "\(status.claimed)"),
             ("trashed", "\(status.trashed)"), ("complete", "\(status.complete)"),
             ("ready since", status.readySince.map(RFC3339.text)),
+            ("groups", flow.groups == 0 ? nil : "\(flow.groups), holding back \(flow.limited) ready jobs"),
+            ("dependent", flow.dependent == 0 ? nil : "\(flow.dependent) jobs wait for others"),
+            ("schedules", flow.schedules == 0 ? nil : "\(flow.schedules)"),
         ]
         for pause in status.pauses {
             let name = pause.name.map { " jobs named \($0)" } ?? ""
@@ -65,12 +60,10 @@ enum BoardPrinter {
             ("", settings.keepCompleteBytes.map { "\($0) bytes" }),
             ("", settings.completeMilliseconds.map(say)), ("keep trashed", settings.trashedMilliseconds.map(say)),
             ("first backoff", settings.firstBackoffMilliseconds.map(say)),
-            ("longest backoff", settings.longestBackoffMilliseconds.map(say)),
+            ("longest backoff", settings.longestBackoffMilliseconds.map(say)), ("retry order", settings.retryOrder?.name),
+            ("max jobs", settings.maxJobs.map(String.init)),
         ]
-        let width = 17
-        return fields.compactMap { name, value in
-            value.map { name + String(repeating: " ", count: width - name.count) + Console.printable($0) + "\n" }
-        }.joined()
+        return fields
     }
 
     private static func say(_ milliseconds: UInt64) -> String { DurationText.say(milliseconds: Int64(clamping: milliseconds)) }

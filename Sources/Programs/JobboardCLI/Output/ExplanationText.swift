@@ -51,7 +51,8 @@ enum ExplanationText {
 
     private static func reason(_ reason: WaitReason, _ now: JobTimestamp) -> String {
         let until = reason.until.map { " until \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
-        let jobs = reason.jobs ?? 0
+        let (jobs, group) = (reason.jobs ?? 0, reason.text ?? "")
+        let others = reason.waitsFor.isEmpty ? "" : ": " + reason.waitsFor.map(\.description).joined(separator: " ")
         switch reason.kind {
         case .delayed where reason.jobs != nil:
             return "delayed: \(jobs) of the board's jobs" + (until.isEmpty ? "" : ", the first" + until)
@@ -62,6 +63,14 @@ enum ExplanationText {
         case .claimed:
             let end = reason.session.map { " for as long as session \($0) is open" } ?? " with a lease" + until
             return "claimed: by \(reason.owner ?? "a worker"), fence \(reason.fence ?? 0)," + end
+        case .groupLimit where reason.text == nil: return "group_limit: their groups hold back \(jobs) of the board's jobs"
+        case .groupLimit: return "group_limit: group \(group) is at its limit with \(jobs) running" + others
+        case .groupRate: return "group_rate: group \(group) has used up its rate" + until
+        case .groupOrder: return "group_order: group \(group) is fifo, and an older job goes first" + others
+        case .after where reason.text != nil:
+            return "after: group \(group) has " + (jobs == 0 ? "jobs in the trash" : "\(jobs) jobs left") + others
+        case .after where reason.jobs != nil: return "after: \(jobs) of the board's jobs wait for others"
+        case .after: return "after: it waits for jobs that are not complete" + others
         case .complete: return "complete: it was consumed"
         case .trashed: return "trashed" + (reason.text.map { ": \($0)" } ?? "")
         case .noClaimWaits: return "no_claim_waits: no worker is waiting for such a job"

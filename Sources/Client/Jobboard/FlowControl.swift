@@ -1,0 +1,140 @@
+public import BoardRules
+import WireFormat
+
+/// The groups and schedules of one board. Get it from `JobboardClient.flowControl`, or in tests from an `InMemoryJobBoard`.
+///
+/// ```swift
+/// let flow = client.flowControl()
+/// try await flow.setPolicy(GroupPolicy(running: 2, rates: [.init(30, per: .seconds(60))]), for: "customer:*")
+/// try await flow.set(Schedule("nightly", .cron("0 2 * * *", timeZone: "Europe/Berlin"), job: NewJob("backup")))
+/// ```
+///
+/// Changes throw `unsupported` until the cluster has format 2.
+public struct FlowControl: Sendable {
+    private let write: @Sendable (FlowCommand) async throws(JobboardError) -> Outcome
+    private let read: @Sendable (FlowQuery) async throws(JobboardError) -> FlowAnswer
+
+    package init(
+        write: @escaping @Sendable (FlowCommand) async throws(JobboardError) -> Outcome,
+        read: @escaping @Sendable (FlowQuery) async throws(JobboardError) -> FlowAnswer
+    ) {
+        (self.write, self.read) = (write, read)
+    }
+
+    // MARK: Groups
+
+    /// Sets the limits of each group that a pattern matches. A lower limit takes effect as claims end.
+    /// - Parameters:
+    ///   - policy: what is nil stays as it is.
+    ///   - pattern: a group's name, or a prefix followed by `*`.
+    ///   - resets: true if what is nil is removed from the policy.
+    /// - Throws: `invalid_argument`, `overloaded`.
+    public func setPolicy(_ policy: GroupPolicy, for pattern: String, resets: Bool = false) async throws(JobboardError) {
+        _ = try await write(.setGroup(pattern: pattern, policy, resets: resets))
+    }
+
+    /// Deletes the policy with exactly this pattern. Jobs are not affected.
+    /// - Throws: `not_found`.
+    public func deletePolicy(for pattern: String) async throws(JobboardError) { _ = try await write(.deleteGroup(pattern: pattern)) }
+
+    /// The board's policies, and a page of the groups that match a pattern. An exact name is answered even if it has no jobs.
+    /// - Parameters:
+    ///   - pattern: a group's name, or a prefix followed by `*`.
+    ///   - limit: at most 1,000.
+    ///   - cursor: from the previous page.
+    public func groups(
+        matching pattern: String = "*", limit: Int = 1000, cursor: String? = nil
+    ) async throws(JobboardError) -> GroupsPage {
+        guard case .groups(let page) = try await read(.groups(pattern: pattern, from: cursor ?? "", limit: UInt32(clamping: limit)))
+        else { throw JobboardClient.unexpectedResponse }
+        return page
+    }
+
+    // MARK: Schedules
+
+    /// Creates or replaces a schedule. Setting the same one again changes nothing, so a program can do it at each start.
+    /// - Throws: `invalid_argument`, naming the field and column of a bad expression; `overloaded`.
+    public func set(_ schedule: Schedule) async throws(JobboardError) { _ = try await write(.setSchedule(schedule.normalized)) }
+
+    /// Deletes a schedule. The jobs that it has posted stay.
+    /// - Throws: `not_found`.
+    public func deleteSchedule(_ name: String) async throws(JobboardError) { _ = try await write(.deleteSchedule(name)) }
+
+    /// Stops a schedule until it is resumed. The runs in between are not caught up.
+    /// - Throws: `not_found`.
+    public func pauseSchedule(_ name: String) async throws(JobboardError) { _ = try await write(.pauseSchedule(name, isPaused: true)) }
+
+    /// Lets a schedule continue with its next time.
+    /// - Throws: `not_found`.
+    public func resumeSchedule(_ name: String) async throws(JobboardError) { _ = try await write(.pauseSchedule(name, isPaused: false)) }
+
+    /// Posts a schedule's job now, even if the schedule is paused.
+    /// - Throws: `not_found`; `duplicate` if the schedule's overlap rule forbids it; the errors of a post.
+    @discardableResult
+    public func runSchedule(_ name: String) async throws(JobboardError) -> Job {
+        guard case .posted(let jobs, _) = try await write(.runSchedule(name)), let job = jobs.first else {
+            throw JobboardClient.unexpectedResponse
+        }
+        return job
+    }
+
+    /// A schedule and what it has done.
+    /// - Throws: `not_found`.
+    public func schedule(_ name: String) async throws(JobboardError) -> ScheduleStatus {
+        guard case .schedules(let page) = try await read(.schedule(name)), let status = page.schedules.first else {
+            throw JobboardClient.unexpectedResponse
+        }
+        return status
+    }
+
+    /// A page of the board's schedules.
+    /// - Parameters:
+    ///   - limit: at most 1,000.
+    ///   - cursor: from the previous page.
+    public func schedules(limit: Int = 1000, cursor: String? = nil) async throws(JobboardError) -> SchedulesPage {
+        guard case .schedules(let page) = try await read(.schedules(from: cursor ?? "", limit: UInt32(clamping: limit))) else {
+            throw JobboardClient.unexpectedResponse
+        }
+        return page
+    }
+
+    /// The next times of a timing, by the cluster's time zone data; at most 1,000.
+    /// - Throws: `invalid_argument`.
+    public func times(of timing: Schedule.Timing, count: Int = 10) async throws(JobboardError) -> ScheduleTimes {
+        guard case .times(let times) = try await read(.times(timing, count: UInt32(clamping: count))) else {
+            throw JobboardClient.unexpectedResponse
+        }
+        return times
+    }
+
+    // MARK: Dependencies
+
+    /// Restores a job from the trash, and with it the jobs that were trashed because it had failed.
+    /// - Throws: the errors of `JobboardClient.restore`.
+    @discardableResult
+    public func restoreWithDependants(_ id: JobID) async throws(JobboardError) -> Job {
+        guard case .changed(let job) = try await write(.revive(id)) else { throw JobboardClient.unexpectedResponse }
+        return job
+    }
+}
+
+extension JobboardClient {
+    /// The groups and schedules of a board.
+    /// - Parameters:
+    ///   - board: nil for the client's board.
+    ///   - consistency: of its reads.
+    ///   - timeout: of each of its calls; nil for the client's.
+    public func flowControl(
+        board: String? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
+    ) -> FlowControl {
+        let board = board ?? self.board
+        return FlowControl { command throws(JobboardError) in
+            try await self.outcome(of: .flow(board: board, command), timeout: timeout)
+        } read: { query throws(JobboardError) in
+            guard case .flow(let answer) = try await self.read(.flow(board: board, query), consistency, timeout) else {
+                throw Self.unexpectedResponse
+            }
+            return answer
+        }
+    }
+}

@@ -1,0 +1,105 @@
+/// The commands about groups, schedules and dependencies. Each is for one board, and needs format 2.
+package enum FlowCommand: Sendable, Equatable {
+    /// What is nil stays as it is, or is removed if `resets` is true.
+    case setGroup(pattern: String, GroupPolicy, resets: Bool)
+    case deleteGroup(pattern: String)
+    case setSchedule(Schedule)
+    case deleteSchedule(String)
+    case pauseSchedule(String, isPaused: Bool)
+    /// Posts the schedule's job now.
+    case runSchedule(String)
+    /// Restores a job, and then the jobs that were trashed because of it.
+    case revive(JobID)
+
+    func facts(on board: String) -> CommandFacts {
+        var facts = CommandFacts(answer: .done, board: board)
+        switch self {
+        case .setGroup(let pattern, _, _):
+            (facts.table, facts.name) = (.settings, pattern)
+            facts.fixedGrowth = StateCost.board + StateCost.policy + StateCost.groupRule
+        case .setSchedule(let schedule):
+            // The job's texts are checked and counted like those of a post.
+            facts = Command.post(board: board, jobs: [schedule.job]).facts
+            (facts.answer, facts.table, facts.name) = (.done, .schedules, schedule.name)
+            facts.fixedGrowth += schedule.cost - schedule.job.textBytes
+            if case .cron(let text, let zone) = schedule.timing { facts.textBytes = text.utf8.count + zone.utf8.count }
+        case .deleteGroup(let name), .deleteSchedule(let name), .pauseSchedule(let name, _): facts.name = name
+        case .runSchedule(let name):
+            (facts.answer, facts.name, facts.onlyAddsWork) = (.posted(1), name, true)
+            facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.flow
+        case .revive(let job): (facts.answer, facts.job) = (.changed, job)
+        }
+        return facts
+    }
+}
+
+/// The runs of a schedule that a leader found due. Applying it needs neither a calendar nor time zone data, and has no effect
+/// unless the schedule is still at `revision` and `due`. So no run is posted twice.
+package struct ScheduleStep: Sendable, Equatable {
+    /// The maximum number of runs in one step.
+    package static let mostRuns = 100
+
+    package var board: String
+    package var name: String
+    package var revision: UInt64
+    package var due: JobTimestamp
+    /// The times to post a job for, ascending.
+    package var runs: [JobTimestamp] = []
+    /// The number of earlier times that are too late.
+    package var missed: UInt32 = 0
+    package var next: JobTimestamp
+
+    package init(board: String, name: String, revision: UInt64, due: JobTimestamp, next: JobTimestamp) {
+        (self.board, self.name, self.revision, self.due, self.next) = (board, name, revision, due, next)
+    }
+}
+
+/// The questions about the groups and schedules of a board.
+package enum FlowQuery: Sendable, Equatable {
+    /// The groups that match a pattern, from a name on. An exact name is answered even if the group has no jobs.
+    case groups(pattern: String, from: String, limit: UInt32)
+    case schedules(from: String, limit: UInt32)
+    case schedule(String)
+    case times(Schedule.Timing, count: UInt32)
+
+    /// The length of the longest text, in bytes.
+    package var longestName: Int {
+        switch self {
+        case .groups(let pattern, let name, _): max(pattern.utf8.count, name.utf8.count)
+        case .schedules(let name, _), .schedule(let name): name.utf8.count
+        case .times(.cron(let text, let zone), _): max(text.utf8.count, zone.utf8.count)
+        case .times: 0
+        }
+    }
+}
+
+package enum FlowAnswer: Sendable, Equatable {
+    case groups(GroupsPage)
+    /// Also for a single schedule.
+    case schedules(SchedulesPage)
+    case times(ScheduleTimes)
+
+    /// The approximate size in a frame.
+    package var byteCount: Int {
+        switch self {
+        case .groups(let page): 256 * (1 + page.rules.count + page.groups.count)
+        case .schedules(let page): page.schedules.reduce(256) { $0 + $1.schedule.cost }
+        case .times(let times): 256 + 16 * times.times.count
+        }
+    }
+}
+
+extension Command {
+    /// Whether the command has a tag or a field that format 1 lacks.
+    package var needsFormatTwo: Bool {
+        switch self {
+        case .flow, .stepSchedule: true
+        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].flow != nil }
+        case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
+        case .startBulk(let want): want.filter.terms.contains { $0.field == .group || $0.field == .schedule }
+        case .openSession, .closeSession, .claim, .claimNext, .extend, .abandon, .trash, .restore, .purge, .set, .release, .pause,
+            .resume, .cancelBulk, .stepBulk, .openOwningSession, .closeOwningSession, .register, .expireSession:
+            false
+        }
+    }
+}

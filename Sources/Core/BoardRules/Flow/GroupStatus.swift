@@ -1,0 +1,35 @@
+/// A group with its counters and the policy that applies to it.
+public struct GroupStatus: Sendable, Equatable {
+    /// The group's name.
+    public let name: String
+    /// Nil if no pattern matches the group.
+    public let rule: GroupRule?
+    /// The number of jobs on the board that are not claimed.
+    public package(set) var unclaimed = 0
+    /// How many of them wait neither for a time nor for a dependency.
+    public package(set) var ready = 0
+    /// The number of claimed jobs.
+    public package(set) var claimed = 0
+    /// The number of jobs in the trash.
+    public package(set) var trashed = 0
+    /// Why the group can't start a job now: `group_limit`, `group_rate` or `group_order`. Nil if nothing stops it.
+    public package(set) var limitedBy: WaitReason.Kind?
+    /// For `group_rate`: when the next job can be claimed.
+    public package(set) var limitedUntil: JobTimestamp?
+
+    package init(name: String, rule: GroupRule?) { (self.name, self.rule) = (name, rule) }
+}
+
+/// The policies of a board, and a page of its groups.
+public struct GroupsPage: Sendable, Equatable {
+    /// All policies of the board, by pattern.
+    public let rules: [GroupRule]
+    /// By name. A group exists while it has jobs on the board or in the trash.
+    public let groups: [GroupStatus]
+    /// Where the next page starts; nil at the end.
+    public let cursor: String?
+
+    package init(rules: [GroupRule], groups: [GroupStatus], cursor: String?) {
+        (self.rules, self.groups, self.cursor) = (rules, groups, cursor)
+    }
+}

@@ -1,0 +1,29 @@
+/// The name of a group or schedule, ordered by board and then by its bytes, which no version of Unicode changes.
+struct SortedName: Sendable, Comparable {
+    let board: Int32
+    let name: String
+    /// The number of the group.
+    var index: Int32 = -1
+
+    static func < (left: SortedName, right: SortedName) -> Bool {
+        left.board == right.board ? left.name.utf8.lexicographicallyPrecedes(right.name.utf8) : left.board < right.board
+    }
+
+    static func == (left: SortedName, right: SortedName) -> Bool {
+        left.board == right.board && left.name.utf8.elementsEqual(right.name.utf8)
+    }
+}
+
+extension SortedPages<SortedName> {
+    /// The names of a board, from one on.
+    func on(_ board: Int32, from name: String = "") -> UnfoldSequence<SortedName, Location> {
+        let first = SortedName(board: board, name: name)
+        var start = location(after: first)
+        if element(before: start) == first { start.index -= 1 }
+        return sequence(state: start) { location in
+            guard let next = element(from: &location), next.board == board else { return nil }
+            location.moveOn()
+            return next
+        }
+    }
+}

@@ -1,0 +1,146 @@
+/// Groups come and go with their jobs, and follow their board's policies.
+extension BoardMachine {
+    /// The number of groups in the cluster.
+    package var groupCount: Int { groups.count }
+
+    /// The group of a job that is on a board or in the trash; nil if it has none.
+    @inline(__always)
+    func group(of slot: Int32) -> Int32? {
+        guard let name = slots[slot].flow?.values.group else { return nil }
+        return groups.indexes[slots[slot].board, name]
+    }
+
+    func rule(for group: String, on board: Int32) -> GroupRule? {
+        boards[Int(board)].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }
+    }
+
+    private func sharedRule(for group: String, on board: Int32) -> Group.Rule? {
+        rule(for: group, on: board).flatMap { boards[Int(board)].policy?.groupRules[$0.pattern] }
+    }
+
+    mutating func addGroup(_ name: String, on board: Int32, serial: UInt64) -> Int32 {
+        var group = Group(name: name, board: board, serial: serial)
+        group.rule = sharedRule(for: name, on: board)
+        boards[Int(board)].flow.groups += 1
+        return groups.add(group)
+    }
+
+    /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
+    mutating func move(_ slot: Int32, inGroup name: String, from old: JobState?, to new: JobState?) {
+        let (board, position) = (slots[slot].board, slots[slot].position)
+        let index = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
+        let entry = NamedEntry(position: position, slot: slot, priority: .normal)
+        switch old {
+        case .unclaimed: groups[index].unclaimed.remove(entry)
+        case .claimed: groups[index].claimed.remove(entry)
+        case .trashed: groups[index].trashed -= 1
+        case .complete, nil: break
+        }
+        switch new {
+        case .unclaimed: groups[index].unclaimed.insert(entry)
+        case .claimed: groups[index].claimed.insert(entry)
+        case .trashed: groups[index].trashed += 1
+        case .complete, nil: break
+        }
+        offer(index)
+        guard old != nil, groups[index].jobCount == 0 else { return }
+        dependencies.ended(.group(groups[index].serial), .check)
+        dropGroupIfUnused(index)
+    }
+
+    /// A group stays until its claims are paid for, or a tenant could beat its rate by emptying it.
+    func isUnused(group index: Int32) -> Bool {
+        groups[index].jobCount == 0 && groups[index].trashed == 0 && groups[index].pace.due == nil
+            && !dependencies.hasDependants(.group(groups[index].serial))
+    }
+
+    mutating func dropGroupIfUnused(_ index: Int32) {
+        guard isUnused(group: index) else { return }
+        let board = groups[index].board
+        groups.remove(index)
+        boards[Int(board)].flow.groups -= 1
+        if boards[Int(board)].flow.groups == 0 { groups.clocks[board] = nil }
+    }
+
+    // MARK: Rates
+
+    func timer(ofGroup index: Int32) -> Timer? {
+        groups[index].pace.due.map { Timer(deadline: $0, position: groups[index].serial, slot: index, kind: .group) }
+    }
+
+    mutating func updatePace(of index: Int32, countingClaim: Bool = false) {
+        let rates = groups[index].rule?.value.policy.rates ?? []
+        guard !rates.isEmpty || groups[index].pace.due != nil else { return }
+        if let timer = timer(ofGroup: index) { timers.remove(timer) }
+        let now = now
+        if countingClaim { groups[index].pace.count(claimAt: now, rates) }
+        groups[index].pace.update(at: now, rates)
+        if let timer = timer(ofGroup: index) { timers.insert(timer) }
+    }
+
+    /// The group's timer has fired, or its policy has changed.
+    mutating func reconsider(group index: Int32) {
+        updatePace(of: index)
+        offer(index)
+        dropGroupIfUnused(index)
+    }
+
+    // MARK: Policies
+
+    /// The board's policies after a command; nil if it changes nothing. Throws `invalid_argument` or `overloaded`.
+    func rulesToBe(on board: String, _ pattern: String, _ policy: GroupPolicy, resets: Bool) throws(JobboardError) -> [GroupRule]? {
+        let index = boards.indexes[board]
+        var rules = groupRules(on: board)
+        if let offset = rules.firstIndex(where: { $0.pattern == pattern }) {
+            let old = rules[offset]
+            rules[offset] = GroupRule(pattern: old.pattern, policy: resets ? policy : policy.filled(from: old.policy))
+            return rules[offset] == old ? nil : rules
+        }
+        guard rules.count < limits.groupRules else {
+            throw JobboardError(.invalidArgument, "a board can have at most \(limits.groupRules) group policies; delete one first")
+        }
+        if index == nil { try checkRoomForBoard() }
+        try checkRoomForPolicy(index)
+        let offset = rules.firstIndex { pattern.utf8.lexicographicallyPrecedes($0.pattern.utf8) } ?? rules.count
+        rules.insert(GroupRule(pattern: pattern, policy: policy), at: offset)
+        return rules
+    }
+
+    /// Throws `not_found`.
+    func rules(on board: String, without pattern: String) throws(JobboardError) -> [GroupRule] {
+        let rules = groupRules(on: board)
+        guard rules.contains(where: { $0.pattern == pattern }) else {
+            throw JobboardError(.notFound, "board \(board) has no policy for groups '\(pattern)'")
+        }
+        return rules.filter { $0.pattern != pattern }
+    }
+
+    func groupRules(on board: String) -> [GroupRule] {
+        boards.indexes[board].flatMap { boards[Int($0)].policy?.values.groups } ?? []
+    }
+
+    mutating func setRules(_ rules: [GroupRule], on name: String, changing pattern: String, into events: inout [JobEvent]) {
+        let board = boardForPost(name)
+        emit(.changed, ofBoard: board, reason: "group \(pattern)", into: &events)
+        changePolicy(of: board) { $0.groups = rules }
+        for entry in matching(pattern, on: board) {
+            groups[entry.index].rule = sharedRule(for: entry.name, on: board)
+            reconsider(group: entry.index)
+        }
+        reopen(board)
+        dropIfEmpty(board)
+    }
+
+    /// The groups that a pattern matches, by name.
+    func matching(_ pattern: String, on board: Int32, from start: String = "", limit: Int = .max) -> [SortedName] {
+        guard let prefix = GroupRule.prefix(of: pattern) else {
+            return groups.indexes[board, pattern].map { [SortedName(board: board, name: groups[$0].name, index: $0)] } ?? []
+        }
+        var found: [SortedName] = []
+        for entry in groups.names.on(board, from: start.utf8.lexicographicallyPrecedes(prefix.utf8) ? prefix : start) {
+            guard found.count < limit, entry.name.utf8.starts(with: prefix.utf8) else { break }
+            found.append(entry)
+        }
+        return found
+    }
+}

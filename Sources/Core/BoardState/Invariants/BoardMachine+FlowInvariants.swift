@@ -1,0 +1,109 @@
+/// Recounts from the jobs what groups, schedules and dependencies keep in their indexes.
+extension BoardMachine {
+    func checkFlow(isWhole: Bool) throws(BrokenInvariant) {
+        var members: [Int32: [Int32]] = [:]
+        var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
+        var live: [BoardKey: Set<Int32>] = [:]
+        var edges: [Dependencies.Edge] = []
+        for slot in 0..<slots.capacity where slots[slot].position != 0 && slots[slot].state != .complete {
+            guard let values = slots[slot].flow?.values else { continue }
+            let job = slots[slot]
+            if values.group != nil { members[group(of: slot) ?? -1, default: []].append(slot) }
+            if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
+            guard values.isWaiting else { continue }
+            try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
+            if job.state == .unclaimed { counted[Int(job.board)].dependent += 1 }
+            edges += sources(of: slot).map { edge(from: $0, to: slot) }
+        }
+        var (open, serials, queues, listings) = ([GroupTurn](), Set<UInt64>(), 0, 0)
+        for index in groups.names.all.map(\.index) {
+            let (board, jobs) = (Int(groups[index].board), members.removeValue(forKey: index) ?? [])
+            try require(serials.insert(groups[index].serial).inserted, "two groups were created by one job")
+            try require(!isWhole || !isUnused(group: index), "group \(groups[index].name) is unused and was not dropped")
+            try checkMembers(of: index, jobs)
+            listings += try checkQueues(of: index, jobs.filter { slots[$0].isReady }, isWhole: isWhole)
+            open += try expectedTurns(of: index, jobs)
+            queues += groups[index].heads?.count ?? 0
+            counted[board].groups += 1
+            counted[board].limited += groups[index].ready - groups[index].offered
+        }
+        try require(members.isEmpty, "the group of a job is missing")
+        try require(groups.open.all == open.sorted(), "the open groups differ from those that have a job to claim")
+        groups.byName.forEach { listings -= $1.count }
+        try require(queues == groups.queues.count && listings == 0, "the queues of the groups differ from a recount")
+        for name in schedules.names.all { counted[Int(name.board)].schedules += 1 }
+        try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
+        let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
+        try require(isLive && live.count == schedules.live.count, "the live jobs of a schedule differ from a recount")
+        try require(dependencies.edges.all == edges.sorted(), "the dependencies differ from what the jobs wait for")
+        if isWhole { for edge in edges { try checkWillEnd(edge) } }
+    }
+
+    private static func slots(of jobs: NamedJobs?) -> Set<Int32> {
+        var found: Set<Int32> = []
+        jobs?.forEach { found.insert($0.slot) }
+        return found
+    }
+
+    private func checkMembers(of index: Int32, _ jobs: [Int32]) throws(BrokenInvariant) {
+        let group = groups[index]
+        let isRight =
+            Self.slots(of: group.unclaimed) == Set(jobs.filter { slots[$0].state == .unclaimed })
+            && Self.slots(of: group.claimed) == Set(jobs.filter { slots[$0].state == .claimed })
+            && group.trashed == jobs.count { slots[$0].state == .trashed } && group.ready == jobs.count { slots[$0].isReady }
+        try require(isRight && group.offered == offerable(in: index), "the jobs of group \(group.name) differ from a recount")
+        try require(group.rule?.value == rule(for: group.name, on: group.board), "group \(group.name) has the wrong policy")
+    }
+
+    /// Returns the number of queues that are listed by name.
+    private func checkQueues(of index: Int32, _ ready: [Int32], isWhole: Bool) throws(BrokenInvariant) -> Int {
+        let name = groups[index].name
+        var (heads, listings) = (Set<Int32>(), 0)
+        for (key, jobs) in Dictionary(grouping: ready, by: { queueKey(of: $0, in: index) }) {
+            let queue = groups.queues[key]
+            guard let head = jobs.map(namedEntry).min(), queue?.jobs?.first(key.priority) == head,
+                Self.slots(of: queue?.jobs) == Set(jobs)
+            else { throw BrokenInvariant("a queue of group \(name) differs from its ready jobs") }
+            heads.insert(head.slot)
+            if let listing = queue?.listing {
+                try require(listing <= groups[index].turn(key.priority, index: index), "group \(name) is listed too late")
+                listings += 1
+            } else {
+                try require(next(in: index, key.priority, named: key.name) == nil, "claims by name can't find group \(name)")
+            }
+        }
+        try require(Self.slots(of: groups[index].heads) == heads, "the queues of group \(name) differ from a recount")
+        for priority in JobPriority.allCases where isWhole {
+            let hasTurn = groups[index].passes[Int(priority.rawValue)] != 0
+            try require(hasTurn == heads.contains { slots[$0].priority == priority }, "group \(name): turns and jobs differ")
+        }
+        return listings
+    }
+
+    /// Decides without the indexes for which priorities the group has a job to claim.
+    private func expectedTurns(of index: Int32, _ jobs: [Int32]) throws(BrokenInvariant) -> [GroupTurn] {
+        let group = groups[index]
+        let policy = group.rule?.value.policy
+        guard jobs.count(where: { slots[$0].state == .claimed }) < policy?.running ?? .max, !group.pace.isBlocked else { return [] }
+        var candidates = jobs.filter { slots[$0].state == .unclaimed }
+        if policy?.order == .fifo { candidates = candidates.min { slots[$0].position < slots[$1].position }.map { [$0] } ?? [] }
+        let paused = boards[Int(group.board)].policy?.unclaimableNames ?? []
+        let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots[$0].name) }
+        return Set(claimable.map { slots[$0].priority }).map { group.turn($0, index: index) }
+    }
+
+    /// No job waits for something that is complete or gone, unless it is about to be visited.
+    private func checkWillEnd(_ edge: Dependencies.Edge) throws(BrokenInvariant) {
+        if let ending = dependencies.ending(of: edge.source), ending.cursor < edge.position { return }
+        let fate = fate(of: edge.source, for: edge.slot)
+        try require(fate == .pending || fate == .failed(isFinal: false), "\(slots[edge.slot].id) would wait forever")
+    }
+}
+
+extension SortedPages {
+    var all: [Element] {
+        var elements: [Element] = []
+        forEach { elements.append($0) }
+        return elements
+    }
+}

@@ -1,0 +1,52 @@
+extension Mixer {
+    mutating func combine(_ rule: GroupRule) {
+        let policy = rule.policy
+        combine(rule.pattern)
+        for number in [policy.running, policy.weight, policy.maxJobs, policy.order.map { Int($0.rawValue) }] { combine(number: number) }
+        for rate in policy.rates {
+            for number in [rate.count, Int(rate.milliseconds), rate.burst] { combine(number: number) }
+        }
+    }
+
+    mutating func combine(number: Int?) { combine(number.map { UInt64(truncatingIfNeeded: $0) }) }
+
+    mutating func combine(_ part: SavedFlow) {
+        switch part {
+        case .group(let board, let name, let serial, let passes, let pace):
+            combine(UInt64(board) << 1 | (pace.isBlocked ? 1 : 0))
+            combine(name)
+            combine(serial)
+            combine(passes)
+            for index in 0..<GroupPace.mostRates { combine(UInt64(bitPattern: pace.paidAt[index])) }
+            combine(pace.due.map(JobTimestamp.init))
+        case .clock(let board, let clock):
+            combine(UInt64(board))
+            combine(clock.now)
+            combine(clock.ungrouped)
+        case .schedule(let board, let status):
+            combine(UInt64(board) << 2 | (status.isPaused ? 2 : 0) | (status.isPlanned ? 1 : 0))
+            combine(status.schedule)
+            for number in [status.revision, status.runs, status.missed, status.skipped] { combine(number) }
+            combine(status.due)
+            combine(status.lastRun)
+        case .ending(let ending):
+            for number in [ending.source.rawValue, UInt64(ending.kind.rawValue), ending.cursor] { combine(number) }
+        }
+    }
+
+    private mutating func combine(_ passes: SIMD8<UInt64>) {
+        for priority in JobPriority.allCases { combine(passes[Int(priority.rawValue)]) }
+    }
+
+    private mutating func combine(_ schedule: Schedule) {
+        combine(schedule.job.content(on: schedule.name))
+        combine(UInt64(schedule.overlap.rawValue) << 8 | UInt64(schedule.catchUp.rawValue))
+        combine(schedule.jitterMilliseconds)
+        switch schedule.timing {
+        case .cron(let text, let zone):
+            combine(text)
+            combine(zone)
+        case .every(let interval): combine(interval.clampedMilliseconds)
+        }
+    }
+}

@@ -1,0 +1,96 @@
+/// What groups, schedules and dependencies add to the other rules.
+extension BoardMachine {
+    mutating func perform(_ command: FlowCommand, on board: String, events: inout [JobEvent]) throws(JobboardError) -> Applied {
+        switch command {
+        case .setGroup(let pattern, let policy, let resets):
+            guard let rules = try rulesToBe(on: board, pattern, policy, resets: resets) else { break }
+            setRules(rules, on: board, changing: pattern, into: &events)
+        case .deleteGroup(let pattern): setRules(try rules(on: board, without: pattern), on: board, changing: pattern, into: &events)
+        case .setSchedule(let schedule): if try isChange(schedule, on: board) { set(schedule, on: board, into: &events) }
+        case .deleteSchedule(let name): delete(schedule: try knownSchedule(name, on: board).key, into: &events)
+        case .pauseSchedule(let name, let isPaused): pause(schedule: try knownSchedule(name, on: board).key, isPaused, into: &events)
+        case .runSchedule(let name): return .posted(try runNow(name, on: board, into: &events), [])
+        case .revive(let id): return .changed(revive(try restorable(id, on: board), into: &events))
+        }
+        return .other(.done)
+    }
+
+    /// Whether the command would change anything. Throws what it would be refused with.
+    func hasEffect(_ command: FlowCommand, on board: String) throws(JobboardError) -> Bool {
+        switch command {
+        case .setGroup(let pattern, let policy, let resets): return try rulesToBe(on: board, pattern, policy, resets: resets) != nil
+        case .deleteGroup(let pattern): _ = try rules(on: board, without: pattern)
+        case .setSchedule(let schedule): return try isChange(schedule, on: board)
+        case .deleteSchedule(let name): _ = try knownSchedule(name, on: board)
+        case .pauseSchedule(let name, let isPaused): return try knownSchedule(name, on: board).status.isPaused != isPaused
+        case .runSchedule(let name): _ = try manualRun(of: name, on: board)
+        case .revive(let id): _ = try restorable(id, on: board)
+        }
+        return true
+    }
+
+    /// Follows a change of state of a job that has a flow. `old` is nil for a new job, `new` for one that is purged.
+    mutating func moveInFlow(_ slot: Int32, from old: JobState?, to new: JobState?) {
+        guard let values = slots[slot].flow?.values else { return }
+        let board = slots[slot].board
+        if values.isWaiting { boards[Int(board)].flow.dependent += (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0) }
+        let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
+        if let name = values.schedule, wasLive != isLive {
+            let (key, entry) = (BoardKey(board: board, key: name), NamedEntry(position: slots[slot].position, slot: slot, priority: .normal))
+            if isLive { schedules.live[key].insert(entry) } else { schedules.live[key].remove(entry) }
+        }
+        if let name = values.group { move(slot, inGroup: name, from: old, to: new) }
+        if new == nil { for source in sources(of: slot) { unlink(slot, from: source) } }
+    }
+
+    mutating func changeFlow(of slot: Int32, _ change: (inout JobFlow.Values) -> Void) {
+        changeRare(of: slot) { $0.flow = JobFlow.changing($0.flow, change) }
+    }
+
+    /// On a board whose `retryOrder` is `last`, the job lines up at the position of its next event. It must not be ready.
+    mutating func sendToBack(_ slot: Int32) {
+        guard boards[Int(slots[slot].board)].policy?.settings.retryOrder == .last else { return }
+        changeFlow(of: slot) { [turn = lastPosition + 1] in $0.turn = turn }
+    }
+
+    // MARK: Posts
+
+    /// Checks the dependencies and quotas of a post's new jobs. `leaving`: a job that the same command consumes. Throws
+    /// `not_found`, `quota_exceeded` or `overloaded`.
+    func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Int32?) throws(JobboardError) {
+        let board = boards.indexes[name]
+        var earlier: Set<JobID> = []
+        var added: [String: Int] = [:]
+        var newGroups = 0
+        for (index, job) in jobs.enumerated() where steps[index].isNew {
+            for id in job.after where !earlier.contains(id) && board.flatMap({ slots.find(id, on: $0) }) == nil {
+                throw JobboardError(
+                    .notFound, "\(Self.which(index, of: jobs.count))after: there is no job \(id) on board \(name), or it is forgotten")
+            }
+            earlier.insert(job.id)
+            guard let group = job.group else { continue }
+            let found = board.flatMap { groups.indexes[$0, group] }
+            if found == nil, added[group] == nil { newGroups += 1 }
+            added[group, default: 0] += 1
+            guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
+            let stays = found.map { groups[$0].jobCount - ($0 == leaving.flatMap { self.group(of: $0) } ? 1 : 0) } ?? 0
+            guard stays + added[group, default: 0] <= most else {
+                throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
+            }
+        }
+        guard newGroups == 0 || groups.count + newGroups <= limits.groups else {
+            throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
+        }
+        guard !earlier.isEmpty, let board, let most = boards[Int(board)].policy?.settings.maxJobs else { return }
+        let counts = boards[Int(board)].counts
+        guard counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count <= most else {
+            throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
+        }
+    }
+
+    @inline(__always)
+    func hasQuota(_ board: Int32?) -> Bool {
+        guard let board, let policy = boards[Int(board)].policy else { return false }
+        return policy.settings.maxJobs != nil
+    }
+}

@@ -1,0 +1,98 @@
+/// The arguments about groups, schedules and dependencies. Leaders check cron expressions and time zones before they propose.
+extension BoardMachine {
+    /// Nodes of 0.1.0 can't read such a command, so it must not reach the log before the format is raised.
+    static let flowNeedsFormatTwo = JobboardError(
+        .unsupported,
+        "groups, schedules, dependencies, quotas, max_delay and retry_order need format 2; "
+            + "upgrade all nodes and run 'jobboard upgrade finalize'")
+
+    func check(_ command: FlowCommand) throws(JobboardError) {
+        switch command {
+        case .setGroup(let pattern, let policy, _):
+            try check(pattern: pattern)
+            try check(policy)
+        case .deleteGroup(let pattern): try check(pattern: pattern)
+        case .setSchedule(let schedule): try check(schedule)
+        case .deleteSchedule(let name), .pauseSchedule(let name, _), .runSchedule(let name): try check(schedule: name)
+        case .revive: break
+        }
+    }
+
+    func checkFlow(of job: NewJob) throws(JobboardError) {
+        if let group = job.group { try check(group: group, "group") }
+        if let group = job.afterGroup { try check(group: group, "after_group") }
+        try Self.demand(job.after.count <= limits.dependencies, "after: at most \(limits.dependencies) jobs; use after_group for more")
+        try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
+        try Self.demand(job.afterFailed == .trash || job.flow?.values.isWaiting == true, "after_failed requires after or after_group")
+        try check(delay: job.maxDelayMilliseconds, "max_delay")
+        try Self.demand(
+            job.maxDelayMilliseconds == nil || job.onConflict == .replace || job.onConflict == .extendDelay,
+            "max_delay requires on_conflict replace or extend_delay")
+    }
+
+    func check(group: String, _ what: String) throws(JobboardError) {
+        try Self.demand(
+            (1...limits.groupBytes).contains(group.utf8.count),
+            "\(what) must be 1 to \(limits.groupBytes) bytes, not \(group.utf8.count)")
+        guard !group.hasControlCharacter else { throw Self.controlCharacter(in: what) }
+        guard let star = group.unicodeScalars.enumerated().first(where: { $0.element == "*" }) else { return }
+        throw JobboardError(.invalidArgument, "\(what), column \(star.offset + 1): * is only allowed at the end of a pattern")
+    }
+
+    package func check(pattern: String) throws(JobboardError) {
+        if pattern != "*" { try check(group: GroupRule.prefix(of: pattern) ?? pattern, "pattern") }
+    }
+
+    func check(_ policy: GroupPolicy) throws(JobboardError) {
+        try Self.check(policy.running, "running", 0...limits.jobs)
+        try Self.check(policy.weight, "weight", 1...1000)
+        try check(maxJobs: policy.maxJobs)
+        try Self.demand(policy.rates.count <= GroupPace.mostRates, "rate: a policy can have at most \(GroupPace.mostRates) rates")
+        for rate in policy.rates {
+            try Self.check(rate.count, "rate: the number of claims", 1...1_000_000)
+            try Self.demand((1...GroupPolicy.longestPeriod).contains(rate.milliseconds), "rate: the period must be from 1 ms to 366 days")
+            try Self.check(rate.burst, "burst", 1...1_000_000)
+            try Self.demand(
+                rate.interval / 1000 * Int64(rate.effectiveBurst) <= GroupPolicy.longestPeriod,
+                "burst must not exceed what the rate allows in 366 days")
+        }
+    }
+
+    func check(maxJobs: Int?) throws(JobboardError) { try Self.check(maxJobs, "max_jobs", 0...limits.jobs) }
+
+    func check(schedule name: String) throws(JobboardError) {
+        try Self.demand(
+            Schedule.isName(name), "a schedule's name must be 1 to 128 letters, digits or . _ : -, and not start with a dot")
+    }
+
+    package func check(_ timing: Schedule.Timing) throws(JobboardError) {
+        switch timing {
+        case .cron(let text, let zone):
+            try Self.check(text.utf8.count, "cron: the length in bytes", 1...limits.nameBytes)
+            try Self.check(zone.utf8.count, "tz: the length in bytes", 1...limits.nameBytes)
+        case .every(let interval):
+            try Self.demand((1000...GroupPolicy.longestPeriod).contains(interval.clampedMilliseconds), "every must be from 1 s to 366 days")
+        }
+    }
+
+    func check(_ schedule: Schedule) throws(JobboardError) {
+        let job = schedule.job
+        try check(schedule: schedule.name)
+        try check(schedule.timing)
+        try check([job])
+        try Self.demand(schedule.jitterMilliseconds <= GroupPolicy.longestPeriod, "jitter must be at most 366 days")
+        try Self.demand(job.moment(at: now) == nil, "a scheduled job can't have a delay or not_before; use jitter")
+        try Self.demand(job.flow?.values.isWaiting != true, "a scheduled job can't have after or after_group")
+        try Self.demand(job.onConflict == .same, "a scheduled job can't have on_conflict; use overlap")
+        try Self.demand(job.keyUntil == .ended || job.keyUntil == .claimed, "a scheduled job's key_until can't be a time")
+    }
+
+    private static func check(_ value: Int?, _ what: String, _ range: ClosedRange<Int>) throws(JobboardError) {
+        guard let value, !range.contains(value) else { return }
+        throw JobboardError(.invalidArgument, "\(what) must be from \(range.lowerBound) to \(range.upperBound), not \(value)")
+    }
+
+    private static func demand(_ condition: Bool, _ message: @autoclosure () -> String) throws(JobboardError) {
+        if !condition { throw JobboardError(.invalidArgument, message()) }
+    }
+}

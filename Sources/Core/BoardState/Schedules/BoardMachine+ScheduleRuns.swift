@@ -1,0 +1,77 @@
+/// The jobs that schedules post.
+extension BoardMachine {
+    /// The schedule that a step is for; nil if the step is void.
+    func schedule(of step: ScheduleStep) -> (key: BoardKey, status: ScheduleStatus)? {
+        guard let (key, status) = try? knownSchedule(step.name, on: step.board), !status.isPaused,
+            status.revision == step.revision, status.due == step.due, step.runs.count <= ScheduleStep.mostRuns
+        else { return nil }
+        var earliest = step.due
+        for time in step.runs {
+            guard time >= earliest, time <= now else { return nil }
+            earliest = time.adding(milliseconds: 1)
+        }
+        return step.next >= earliest ? (key, status) : nil
+    }
+
+    mutating func apply(_ step: ScheduleStep, into events: inout [JobEvent]) {
+        guard case (let key, var status)? = schedule(of: step) else { return }
+        var (refused, skipped, refusal) = (0 as UInt64, 0 as UInt64, "")
+        for time in step.runs {
+            do throws(JobboardError) {
+                let job = try run(of: status, key, at: time, seed: 0)
+                _ = insert(job, on: key.board, events: &events)
+                (status.runs, status.lastRun) = (status.runs &+ 1, time)
+            } catch {
+                if error.code == .duplicate { skipped += 1 } else { (refused, refusal) = (refused + 1, error.message) }
+            }
+        }
+        for (count, why) in [(UInt64(step.missed), "too late"), (refused, refusal), (skipped, "an earlier job has not ended")] {
+            guard count > 0 else { continue }
+            let text = "schedule \(step.name) left out \(count) \(count == 1 ? "run" : "runs"): \(why)"
+            emit(.missed, ofBoard: key.board, name: status.schedule.job.name, reason: text, into: &events)
+        }
+        status.missed &+= UInt64(step.missed) + refused
+        status.skipped &+= skipped
+        (status.due, status.isPlanned) = (step.next, true)
+        schedules[key] = status
+    }
+
+    /// The job of a run that a person asks for. Throws `not_found`, or what `run(of:)` throws.
+    func manualRun(of name: String, on board: String) throws(JobboardError) -> (key: BoardKey, job: NewJob) {
+        let (key, status) = try knownSchedule(name, on: board)
+        var job = try run(of: status, key, at: now, seed: lastPosition)
+        job.notBefore = nil
+        return (key, job)
+    }
+
+    mutating func runNow(_ name: String, on board: String, into events: inout [JobEvent]) throws(JobboardError) -> Int32 {
+        let (key, job) = try manualRun(of: name, on: board)
+        let now = now
+        schedules[key]?.runs &+= 1
+        schedules[key]?.lastRun = now
+        return insert(job, on: key.board, events: &events)
+    }
+
+    /// The job of a run. Throws `duplicate` if it would overlap, and whatever refuses a post.
+    private func run(of status: ScheduleStatus, _ key: BoardKey, at time: JobTimestamp, seed: UInt64) throws(JobboardError) -> NewJob {
+        let (schedule, board) = (status.schedule, boards[Int(key.board)].name)
+        var job = schedule.job
+        let digest = ContentDigest(of: Array("\(board) \(schedule.name) \(status.revision) \(time.milliseconds) \(seed)".utf8))
+        job.id = JobID(derivedFrom: digest)
+        if schedule.jitterMilliseconds > 0 {
+            job.notBefore = time.adding(milliseconds: Int64(digest.low % (schedule.jitterMilliseconds + 1)))
+        }
+        job.flow = JobFlow.changing(job.flow) { ($0.schedule, $0.scheduledFor) = (schedule.name, time) }
+        if schedule.overlap != .allow, let live = schedules.live[key], let earlier = live.first(.normal) {
+            guard schedule.overlap == .queueOne, live.count == 1 else {
+                throw JobboardError(.duplicate, "job \(slots[earlier.slot].id) of schedule \(schedule.name) has not ended")
+            }
+            (job.after, job.afterFailed) = ([slots[earlier.slot].id], .run)
+        }
+        guard try plan([job], on: board, leaving: nil)[0].isNew else {
+            throw JobboardError(.duplicate, "another job has the key of schedule \(schedule.name)")
+        }
+        try checkNotPaused(job.name, on: key.board)
+        return job
+    }
+}

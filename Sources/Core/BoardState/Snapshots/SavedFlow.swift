@@ -1,0 +1,112 @@
+import Primitives
+
+/// A part of the state of groups, schedules and dependencies in a snapshot. Queues, counters and edges follow from the jobs.
+package enum SavedFlow: Sendable, Equatable {
+    /// `board`: the number of the board in the snapshot.
+    case group(board: UInt32, name: String, serial: UInt64, passes: SIMD8<UInt64>, GroupPace)
+    case clock(board: UInt32, GroupClock)
+    case schedule(board: UInt32, ScheduleStatus)
+    case ending(DependencyEnding)
+}
+
+extension BoardMachine {
+    var savedFlowCount: Int { groups.count + groups.clocks.count + schedules.count + dependencies.endings.count }
+
+    /// For each board its groups, its clock and its schedules; then the endings. `order`: the indexes of the boards by name.
+    func savedFlow(of order: [Int32]) -> [SavedFlow] {
+        var parts: [SavedFlow] = []
+        for (number, board) in zip(UInt32(0)..., order) {
+            for entry in groups.names.on(board) {
+                let group = groups[entry.index]
+                parts.append(.group(board: number, name: group.name, serial: group.serial, passes: group.passes, group.pace))
+            }
+            if let clock = groups.clocks[board] { parts.append(.clock(board: number, clock)) }
+            for entry in schedules.names.on(board) {
+                if let status = schedules[BoardKey(board: board, key: entry.name)] { parts.append(.schedule(board: number, status)) }
+            }
+        }
+        dependencies.endings.forEach { parts.append(.ending($0)) }
+        return parts
+    }
+}
+
+extension BoardRestorer {
+    /// These parts must all be added before the jobs.
+    package mutating func add(_ part: SavedFlow) throws(BrokenInvariant) {
+        try require(machine.format >= .two && machine.slots.count == 0, "groups or schedules are out of place")
+        switch part {
+        case .group(let number, let name, let serial, let passes, let pace):
+            let board = try board(number)
+            try Self.accept { [machine] () throws(JobboardError) in try machine.check(group: name, "group") }
+            try require(machine.groups.count < machine.limits.groups, "there are too many groups")
+            try require(machine.groups.indexes[board, name] == nil, "there are two groups \(name)")
+            try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
+            try require(Self.arePasses(passes), "group \(name) has an impossible turn")
+            let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.mostRates] == 0
+            try require(isPaced && (pace.due.map { $0 > 0 && $0 < .max } ?? (pace == GroupPace())), "group \(name): bad rate")
+            let index = machine.addGroup(name, on: board, serial: serial)
+            machine.groups[index].passes = passes
+            machine.groups[index].pace = pace
+            if let timer = machine.timer(ofGroup: index) { machine.timers.insert(timer) }
+        case .clock(let number, let clock):
+            let board = try board(number)
+            try require(machine.boards[Int(board)].flow.groups > 0, "a board without groups has their clock")
+            try require(Self.arePasses(clock.now) && Self.arePasses(clock.ungrouped), "a board has an impossible turn")
+            try require(machine.groups.clocks.updateValue(clock, forKey: board) == nil, "a board has two clocks")
+        case .schedule(let number, let status):
+            let key = BoardKey(board: try board(number), key: status.schedule.name)
+            try Self.accept { [machine] () throws(JobboardError) in try machine.check(status.schedule) }
+            try require(machine.schedules.count < machine.limits.schedules, "there are too many schedules")
+            try require(machine.schedules[key] == nil, "there are two schedules \(key.key)")
+            let isStored = status.live == 0 && status.problem == nil && status.schedule == status.schedule.normalized
+            try require(isStored && status.due.milliseconds >= 0, "schedule \(key.key) is not as a board stores it")
+            try require(status.revision >= 1 && status.revision <= machine.lastPosition, "schedule \(key.key) was never set")
+            machine.schedules[key] = status
+            machine.boards[Int(key.board)].flow.schedules += 1
+        case .ending(let ending):
+            try require(machine.dependencies.endings.last.map { $0 < ending } ?? true, "the ends of dependencies are out of order")
+            machine.dependencies.endings.insert(ending)
+        }
+        try requireWithinCount()
+    }
+
+    /// Checks that commands could have set these policies.
+    func check(_ rules: [GroupRule], of board: String) throws(BrokenInvariant) {
+        let isSorted = zip(rules, rules.dropFirst()).allSatisfy { $0.pattern.utf8.lexicographicallyPrecedes($1.pattern.utf8) }
+        try require(isSorted && rules.count <= machine.limits.groupRules, "the group policies are too many, or out of order")
+        for rule in rules {
+            let command = Command.flow(board: board, .setGroup(pattern: rule.pattern, rule.policy, resets: true))
+            if let error = machine.validate(command) { throw BrokenInvariant(error.message) }
+        }
+    }
+
+    /// Checks what the flow of a job refers to, before the job is added to any index.
+    func checkFlow(of saved: SavedJob) throws(BrokenInvariant) {
+        guard let values = saved.job.flow?.values else { return }
+        let (job, board) = (saved.job, Int32(saved.board))
+        try require(machine.format >= .two && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
+        let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
+        try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
+        let positions = Set(values.after.map(\.position))
+        try require(
+            positions.count == values.after.count && positions.allSatisfy { $0 < job.position }, "\(job.id) waits for a later job")
+        try require(values.turn.map { $0 > job.position && $0 <= saved.lastEvent } ?? true, "\(job.id) has an impossible turn")
+        let mayWait = !saved.isReady && (job.state == .unclaimed || job.state == .trashed)
+        try require(mayWait || !values.isWaiting, "\(job.id) has not waited for its dependencies")
+        if let name = values.afterGroup { try require(machine.groups.indexes[board, name] != nil, "\(job.id) waits for no group") }
+        guard let name = values.group, job.state != .complete else { return }
+        let pass = machine.groups.indexes[board, name].map { machine.groups[$0].passes[Int(job.priority.rawValue)] }
+        try require(pass != nil && (pass != 0 || !saved.isReady), "the group of \(job.id) is missing, or has no turn")
+    }
+
+    private func board(_ number: UInt32) throws(BrokenInvariant) -> Int32 {
+        try require(Int(number) < machine.boards.count, "a group or schedule is on an unknown board")
+        return Int32(number)
+    }
+
+    private static func arePasses(_ passes: SIMD8<UInt64>) -> Bool { passes.max() <= 1 << 63 }
+
+    private static func accept(_ check: () throws(JobboardError) -> Void) throws(BrokenInvariant) {
+        do { try check() } catch { throw BrokenInvariant(error.message) }
+    }
+}

@@ -1,0 +1,80 @@
+import BoardRules
+import WireFormat
+
+/// A parsed cron expression, with the rules of Debian's cron. All times are in seconds since 1970.
+struct CronExpression: Sendable {
+    /// One bit for each value. Day 0 of the month stands for its last day, and weekday 0 is Sunday.
+    var (seconds, minutes, hours, days, months, weekdays): (UInt64, UInt64, UInt64, UInt64, UInt64, UInt64) = (1, 0, 0, 0, 0, 0)
+    /// Neither day field starts with `*`, so a day that matches either counts.
+    var takesEitherDay = false
+    /// Neither the minute nor the hour starts with `*`, so a change of the clock neither drops nor repeats a run.
+    var isFixedTime = false
+
+    private static let day: Int64 = 86_400
+    /// The longest wait is for a February 29 on a given weekday: 40 years.
+    private static let horizon = 41 * 366 * day
+
+    /// The first time at or after `start`; nil if there is none.
+    func first(from start: Int64, in zone: TimeZoneRules) -> Int64? {
+        var time = start
+        while time < start + Self.horizon {
+            let period = zone.period(at: time)
+            var local = time + period.offset
+            if isFixedTime, let change = period.start {
+                let before = change + zone.period(at: change - 1).offset
+                // A time that the clock has skipped runs right after the gap, and one that it repeats has run already.
+                if time == change, before < local, firstLocal(from: before) ?? .max < local { return time }
+                local = max(local, before)
+            }
+            guard let found = firstLocal(from: local) else { return nil }
+            guard let end = period.end, found - period.offset >= end else { return found - period.offset }
+            time = end
+        }
+        return nil
+    }
+
+    /// The same on a clock that is never changed.
+    func firstLocal(from start: Int64) -> Int64? {
+        var (number, second) = (start.floorDivided(by: Self.day), start - start.floorDivided(by: Self.day) * Self.day)
+        while number * Self.day < start + Self.horizon {
+            let (year, month, day) = JobTimestamp.civil(days: number)
+            let length = RFC3339.daysOf(month, year)
+            guard months.has(UInt64(month)) else {
+                (number, second) = (number + length - day + 1, 0)
+                continue
+            }
+            let isDay = days.has(UInt64(day)) || days.has(0) && day == length
+            let isWeekday = weekdays.has(UInt64(number.weekday))
+            if takesEitherDay ? isDay || isWeekday : isDay && isWeekday, let found = firstOfDay(from: second) {
+                return number * Self.day + found
+            }
+            (number, second) = (number + 1, 0)
+        }
+        return nil
+    }
+
+    private func firstOfDay(from start: Int64) -> Int64? {
+        func first(_ bits: UInt64, from value: Int64) -> Int64? {
+            bits >> value == 0 ? nil : value + Int64((bits >> value).trailingZeroBitCount)
+        }
+        var time = start
+        while let hour = first(hours, from: time / 3600) {
+            time = max(time, hour * 3600)
+            guard let minute = first(minutes, from: time / 60 % 60) else {
+                time = (hour + 1) * 3600
+                continue
+            }
+            let minuteStart = hour * 3600 + minute * 60
+            if let second = first(seconds, from: max(0, time - minuteStart)) { return minuteStart + second }
+            time = minuteStart + 60
+        }
+        return nil
+    }
+}
+
+extension Int64 {
+    func floorDivided(by divisor: Int64) -> Int64 { (self - (self % divisor + divisor) % divisor) / divisor }
+
+    /// The weekday of this day since 1970-01-01, a Thursday; 0 for Sunday.
+    var weekday: Int64 { (self % 7 + 11) % 7 }
+}

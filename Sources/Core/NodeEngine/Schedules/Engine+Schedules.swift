@@ -1,0 +1,65 @@
+import BoardState
+import Consensus
+import WireFormat
+
+/// Schedules: the leader computes which runs are due, and proposes them.
+extension Engine {
+    private var planner: SchedulePlanner { leader.schedules.planner ?? SchedulePlanner(timeZoneFile: settings.timeZoneFile) }
+
+    /// Called once a turn. While disks or memory are short, runs wait like other posts, and are then late.
+    mutating func proposeScheduleSteps() {
+        guard leader.term > 0, let due = state.machine.nextScheduleTime, leader.schedules.entry <= state.index else { return }
+        let now = JobTimestamp(milliseconds: Int64(clamping: replica.stamp()))
+        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort,
+            !headroom.memory.isShort
+        else { return }
+        if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
+            leader.schedules = ScheduleSteps(planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
+        }
+        let steps = dueSteps(at: now)
+        guard !steps.isEmpty else { return leader.schedules.pausedUntil = turn.now.monotonic + 100 }
+        leader.schedules.entry = replica.log.lastIndex + 1
+        let calls = steps.map { SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule($0)) }
+        drive(.propose(kind: .commands, payload: CommandCodec.encode(calls), commandCount: UInt32(calls.count)))
+    }
+
+    private mutating func dueSteps(at now: JobTimestamp) -> [ScheduleStep] {
+        var (planner, stuck, notices) = (planner, leader.schedules.stuck, [Notice]())
+        var (steps, work, growth) = ([ScheduleStep](), 0, 0)
+        state.machine.forEachSchedule(dueBy: now) { board, status in
+            guard !stuck.contains(status.revision) else { return true }
+            do throws(JobboardError) {
+                let step = try planner.step(of: status, on: board, at: now)
+                let bytes = step.runs.count * status.schedule.costOfRun
+                work += 1 + step.runs.count + Int(step.missed) / 20
+                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes)) {
+                    growth += bytes
+                    steps.append(step)
+                }
+            } catch {
+                stuck.insert(status.revision)
+                notices.append(.scheduleStuck(board: board, name: status.schedule.name, reason: error.message))
+            }
+            return work < ScheduleSteps.perEntry
+        }
+        (leader.schedules.planner, leader.schedules.stuck) = (planner, stuck)
+        effects += notices.prefix(10).map { .notice($0) }
+        return steps
+    }
+
+    /// The rules of the log know no calendar, so the leader checks expressions and time zones.
+    func refusal(ofTimingIn command: Command) -> JobboardError? {
+        var planner = planner
+        return planner.refusal(ofTimingIn: command)
+    }
+
+    func answer(_ query: FlowQuery, on board: String) -> Response {
+        var planner = planner
+        let now = max(state.machine.now, JobTimestamp(milliseconds: Int64(clamping: turn.now.wall)))
+        do {
+            return .flow(try planner.answer(query, on: board, in: state.machine, at: now))
+        } catch {
+            return .failed(error)
+        }
+    }
+}

@@ -1,0 +1,139 @@
+package import BoardState
+
+/// Computes when schedules run. Only its results go into the log, so nodes with different time zone data still agree.
+package struct SchedulePlanner: Sendable {
+    /// Where the package tzdata puts its files.
+    package static let timeZoneFolder = "/usr/share/zoneinfo"
+
+    /// A run that is at most this late is on time, whatever the schedule's catch-up rule; in milliseconds.
+    private static let grace: Int64 = 60_000
+    /// One step looks at no more times than this, so a long outage is worked off in several.
+    private static let timesPerStep = 2000
+    private static let never = BoardLimits.lastMoment.adding(milliseconds: 1)
+
+    /// A timing, ready to be asked for its times.
+    private enum Calendar {
+        case cron(CronExpression, TimeZoneRules)
+        case every(Int64)
+
+        /// The first time at or after this one.
+        func first(from start: JobTimestamp) -> JobTimestamp {
+            guard start < never else { return max(start, never) }
+            let found: Int64? =
+                switch self {
+                case .every(let interval): (start.milliseconds + interval - 1) / interval * interval
+                case .cron(let cron, let zone): cron.first(from: (start.milliseconds + 999) / 1000, in: zone).map { $0 * 1000 }
+                }
+            return min(never, found.map(JobTimestamp.init) ?? never)
+        }
+    }
+
+    private let timeZoneFile: @Sendable (String) -> [UInt8]?
+    /// Only looked up, never walked.
+    private var zones: [String: TimeZoneRules] = [:]
+
+    /// `timeZoneFile`: see `EngineSettings`.
+    package init(timeZoneFile: @escaping @Sendable (String) -> [UInt8]?) { self.timeZoneFile = timeZoneFile }
+
+    /// Precondition: the board's rules accept the timing.
+    private mutating func calendar(_ timing: Schedule.Timing) throws(JobboardError) -> Calendar {
+        switch timing {
+        case .every(let interval): return .every(Int64(interval.clampedMilliseconds))
+        case .cron(let text, let name):
+            let cron = try CronExpression(text)
+            if name.lowercased() == "utc" { return .cron(cron, .utc) }
+            guard TimeZoneRules.isName(name) else {
+                throw JobboardError(.invalidArgument, "tz must be the name of a time zone, such as Europe/Berlin or UTC")
+            }
+            guard let zone = zones[name] ?? timeZoneFile(name).flatMap(TimeZoneRules.init) else {
+                throw JobboardError(
+                    .invalidArgument, "tz: unknown time zone '\(name)'; check its spelling and case, and that the nodes have tzdata")
+            }
+            zones[name] = zone
+            return .cron(cron, zone)
+        }
+    }
+
+    /// Why the schedule that a command sets can't run; nil if it can, or if the command sets none.
+    package mutating func refusal(ofTimingIn command: Command) -> JobboardError? {
+        guard case .flow(_, .setSchedule(let schedule)) = command else { return nil }
+        do {
+            _ = try calendar(schedule.timing)
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    /// What a schedule that is due must do now. Throws `invalid_argument`.
+    package mutating func step(of status: ScheduleStatus, on board: String, at now: JobTimestamp) throws(JobboardError) -> ScheduleStep {
+        let calendar = try calendar(status.schedule.timing)
+        var next = status.isPlanned ? status.due : calendar.first(from: status.due)
+        var times: [JobTimestamp] = []
+        while next <= now, next < Self.never, times.count < Self.timesPerStep {
+            times.append(next)
+            next = calendar.first(from: next.adding(milliseconds: 1))
+        }
+        var step = ScheduleStep(board: board, name: status.schedule.name, revision: status.revision, due: status.due, next: next)
+        if next <= now, times.count == Self.timesPerStep {
+            // The last of these times may yet be among the latest.
+            step.missed = UInt32(times.count - ScheduleStep.mostRuns)
+            step.next = times[Int(step.missed)]
+            return step
+        }
+        let onTime = times.count { $0.adding(milliseconds: Self.grace) >= now }
+        let wanted =
+            switch status.schedule.catchUp {
+            case .none: onTime
+            case .once: max(onTime, 1)
+            case .all: times.count
+            }
+        step.runs = times.suffix(min(wanted, ScheduleStep.mostRuns))
+        step.missed = UInt32(times.count - step.runs.count)
+        return step
+    }
+
+    /// Throws `not_found` or `invalid_argument`.
+    package mutating func answer(
+        _ query: FlowQuery, on board: String, in machine: BoardMachine, at now: JobTimestamp
+    ) throws(JobboardError) -> FlowAnswer {
+        func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), machine.limits.pageBoards)) }
+        switch query {
+        case .groups(let pattern, let name, let limit):
+            try machine.check(pattern: pattern)
+            return .groups(machine.groups(on: board, matching: pattern, from: name, limit: bounded(limit)))
+        case .schedules(let name, let limit):
+            var page = machine.schedules(on: board, from: name, limit: bounded(limit))
+            page.schedules = page.schedules.map { completed($0) }
+            return .schedules(page)
+        case .schedule(let name):
+            return .schedules(SchedulesPage(schedules: [completed(try machine.schedule(name, on: board))], cursor: nil))
+        case .times(let timing, let count):
+            try machine.check(timing)
+            return .times(Self.times(of: try calendar(timing), after: now, count: bounded(count)))
+        }
+    }
+
+    /// Adds the next time if no leader has logged it yet, or why there is none.
+    private mutating func completed(_ status: ScheduleStatus) -> ScheduleStatus {
+        var status = status
+        do {
+            let calendar = try calendar(status.schedule.timing)
+            if !status.isPlanned { (status.due, status.isPlanned) = (calendar.first(from: status.due), true) }
+        } catch {
+            status.problem = error.message
+        }
+        return status
+    }
+
+    private static func times(of calendar: Calendar, after now: JobTimestamp, count: Int) -> ScheduleTimes {
+        let all = sequence(first: now) { calendar.first(from: $0.adding(milliseconds: 1)) }
+        let times = Array(all.dropFirst().prefix(count).prefix { $0 < never })
+        guard case .cron(let cron, let zone) = calendar else {
+            return ScheduleTimes(times: times, offsets: times.map { _ in 0 }, warning: nil)
+        }
+        return ScheduleTimes(
+            times: times, offsets: times.map { Int(zone.period(at: $0.milliseconds / 1000).offset) },
+            warning: cron.takesEitherDay ? "day of month and day of week are both set, so it runs on days that match either" : nil)
+    }
+}

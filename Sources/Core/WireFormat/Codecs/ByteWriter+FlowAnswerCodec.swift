@@ -1,0 +1,160 @@
+package import BoardRules
+
+// The encoding of the questions about groups and schedules, and of their answers.
+
+private enum FlowQueryTag: UInt8 {
+    case groups = 1
+    case schedules = 2
+    case schedule = 3
+    case times = 4
+}
+
+private enum FlowAnswerTag: UInt8 {
+    case groups = 1
+    case schedules = 2
+    case times = 4
+}
+
+extension ByteWriter {
+    mutating func flowQuery(_ query: FlowQuery) {
+        switch query {
+        case .groups(let pattern, let name, let limit):
+            u8(FlowQueryTag.groups.rawValue)
+            string(pattern)
+            string(name)
+            varint(UInt64(limit))
+        case .schedules(let name, let limit):
+            u8(FlowQueryTag.schedules.rawValue)
+            string(name)
+            varint(UInt64(limit))
+        case .schedule(let name):
+            u8(FlowQueryTag.schedule.rawValue)
+            string(name)
+        case .times(let value, let count):
+            u8(FlowQueryTag.times.rawValue)
+            timing(value)
+            varint(UInt64(count))
+        }
+    }
+
+    mutating func flowAnswer(_ answer: FlowAnswer) {
+        switch answer {
+        case .groups(let page):
+            u8(FlowAnswerTag.groups.rawValue)
+            optionalString(page.cursor)
+            items(page.rules) { $0.groupRule($1) }
+            items(page.groups) { $0.groupStatus($1) }
+        case .schedules(let page):
+            u8(FlowAnswerTag.schedules.rawValue)
+            optionalString(page.cursor)
+            items(page.schedules) { $0.scheduleStatus($1) }
+        case .times(let times):
+            u8(FlowAnswerTag.times.rawValue)
+            optionalString(times.warning)
+            varint(UInt64(times.times.count))
+            for (time, offset) in zip(times.times, times.offsets) {
+                timestamp(time)
+                signedVarint(Int64(offset))
+            }
+        }
+    }
+
+    /// Each item follows its length, so that a reader can skip what a newer node adds at its end.
+    private mutating func items<Item>(_ items: [Item], _ write: (inout ByteWriter, Item) -> Void) {
+        varint(UInt64(items.count))
+        for item in items {
+            let frame = beginFrame()
+            write(&self, item)
+            endFrame(frame)
+        }
+    }
+
+    private mutating func groupStatus(_ status: GroupStatus) {
+        varint(flag(status.limitedUntil != nil, 0) | flag(status.rule != nil, 1))
+        string(status.name)
+        for number in [status.unclaimed, status.ready, status.claimed, status.trashed] { varint(UInt64(number)) }
+        optionalString(status.limitedBy?.rawValue)
+        if let time = status.limitedUntil { timestamp(time) }
+        if let rule = status.rule { groupRule(rule) }
+    }
+
+    package mutating func scheduleStatus(_ status: ScheduleStatus) {
+        varint(flag(status.isPaused, 0) | flag(status.isPlanned, 1) | flag(status.lastRun != nil, 2))
+        for number in [status.revision, status.runs, status.missed, status.skipped, UInt64(status.live)] { varint(number) }
+        timestamp(status.due)
+        if let time = status.lastRun { timestamp(time) }
+        optionalString(status.problem)
+        schedule(status.schedule)
+    }
+
+    mutating func flowCounts(_ counts: BoardsPage.FlowCounts) {
+        for number in [counts.groups, counts.limited, counts.dependent, counts.schedules] { varint(number) }
+    }
+}
+
+extension ByteReader {
+    mutating func flowQuery() throws(WireError) -> FlowQuery {
+        switch try tag("question about groups or schedules") as FlowQueryTag {
+        case .groups: .groups(pattern: try name(), from: try name(), limit: try varint32())
+        case .schedules: .schedules(from: try name(), limit: try varint32())
+        case .schedule: .schedule(try name())
+        case .times: .times(try timing(), count: try varint32())
+        }
+    }
+
+    mutating func flowAnswer() throws(WireError) -> FlowAnswer {
+        let (tag, text) = (try tag("answer about groups or schedules") as FlowAnswerTag, try optionalString())
+        switch tag {
+        case .groups:
+            let rules = try items { reader throws(WireError) in try reader.groupRule() }
+            let groups = try items { reader throws(WireError) in try reader.groupStatus() }
+            return .groups(GroupsPage(rules: rules, groups: groups, cursor: text))
+        case .schedules:
+            let schedules = try items { reader throws(WireError) in try reader.scheduleStatus() }
+            return .schedules(SchedulesPage(schedules: schedules, cursor: text))
+        case .times:
+            var (times, offsets) = ([JobTimestamp](), [Int]())
+            for _ in 0..<(try count(minimumSize: 2, maximum: AnswerBounds.boards)) {
+                times.append(try timestamp())
+                offsets.append(Int(try signedVarint()))
+            }
+            return .times(ScheduleTimes(times: times, offsets: offsets, warning: text))
+        }
+    }
+
+    private mutating func items<Item>(_ read: (inout ByteReader) throws(WireError) -> Item) throws(WireError) -> [Item] {
+        var items: [Item] = []
+        for _ in 0..<(try count(minimumSize: 7, maximum: AnswerBounds.boards)) {
+            var item = try item()
+            items.append(try read(&item))
+            try item.finish()
+        }
+        return items
+    }
+
+    private mutating func groupStatus() throws(WireError) -> GroupStatus {
+        let (flags, name) = (try flags(known: 0b11), try string())
+        let counts = (try number(), try number(), try number(), try number())
+        let (reason, until) = (try optionalString(), try flags.has(0) ? timestamp() : nil)
+        var status = GroupStatus(name: name, rule: try flags.has(1) ? groupRule() : nil)
+        (status.unclaimed, status.ready, status.claimed, status.trashed) = counts
+        (status.limitedBy, status.limitedUntil) = (reason.map(WaitReason.Kind.init), until)
+        return status
+    }
+
+    package mutating func scheduleStatus() throws(WireError) -> ScheduleStatus {
+        let (flags, revision) = (try flags(known: 0b111), try varint())
+        let counts = (try varint(), try varint(), try varint(), try number())
+        let (due, lastRun, problem) = (try timestamp(), try flags.has(2) ? timestamp() : nil, try optionalString())
+        var status = ScheduleStatus(try schedule(), revision: revision, due: due)
+        (status.runs, status.missed, status.skipped, status.live) = counts
+        (status.isPaused, status.isPlanned, status.lastRun, status.problem) = (flags.has(0), flags.has(1), lastRun, problem)
+        return status
+    }
+
+    mutating func flowCounts() throws(WireError) -> BoardsPage.FlowCounts {
+        var counts = BoardsPage.FlowCounts()
+        (counts.groups, counts.limited, counts.dependent, counts.schedules) = (try varint(), try varint(), try varint(), try varint())
+        return counts
+    }
+}

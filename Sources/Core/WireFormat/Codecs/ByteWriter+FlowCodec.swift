@@ -1,0 +1,195 @@
+package import BoardRules
+
+// The encoding of what groups, schedules and dependencies add to jobs and to the log.
+
+private enum FlowTag: UInt8 {
+    case setGroup = 1
+    case deleteGroup = 2
+    case setSchedule = 3
+    case deleteSchedule = 4
+    case pauseSchedule = 5
+    case runSchedule = 6
+    case revive = 7
+}
+
+extension ByteWriter {
+    /// `isPosted`: it belongs to a post, which does not know the positions of its dependencies.
+    mutating func jobFlow(_ flow: JobFlow, isPosted: Bool) {
+        let values = flow.values
+        varint(
+            flag(values.group != nil, 0) | flag(!values.after.isEmpty, 1) | flag(values.afterGroup != nil, 2)
+                | flag(values.afterFailed != .trash, 3) | flag(values.maxDelayMilliseconds != nil, 4)
+                | flag(values.schedule != nil, 5) | flag(values.scheduledFor != nil, 6) | flag(values.turn != nil, 7))
+        if let value = values.group { string(value) }
+        if !values.after.isEmpty { varint(UInt64(values.after.count)) }
+        for dependency in values.after {
+            jobID(dependency.id)
+            if !isPosted { varint(dependency.position) }
+        }
+        if let value = values.afterGroup { string(value) }
+        if values.afterFailed != .trash { u8(values.afterFailed.rawValue) }
+        if let value = values.maxDelayMilliseconds { varint(value) }
+        if let value = values.schedule { string(value) }
+        if let value = values.scheduledFor { timestamp(value) }
+        if let value = values.turn { varint(value) }
+    }
+
+    mutating func flowCommand(_ command: FlowCommand) {
+        switch command {
+        case .setGroup(let pattern, let policy, let resets):
+            u8(FlowTag.setGroup.rawValue)
+            groupRule(GroupRule(pattern: pattern, policy: policy))
+            bool(resets)
+        case .deleteGroup(let pattern): tagged(.deleteGroup, pattern)
+        case .setSchedule(let value):
+            u8(FlowTag.setSchedule.rawValue)
+            schedule(value)
+        case .deleteSchedule(let name): tagged(.deleteSchedule, name)
+        case .pauseSchedule(let name, let isPaused):
+            tagged(.pauseSchedule, name)
+            bool(isPaused)
+        case .runSchedule(let name): tagged(.runSchedule, name)
+        case .revive(let job):
+            u8(FlowTag.revive.rawValue)
+            jobID(job)
+        }
+    }
+
+    private mutating func tagged(_ tag: FlowTag, _ name: String) {
+        u8(tag.rawValue)
+        string(name)
+    }
+
+    mutating func groupRule(_ rule: GroupRule) {
+        let policy = rule.policy
+        varint(
+            flag(policy.running != nil, 0) | flag(policy.weight != nil, 1) | flag(policy.maxJobs != nil, 2)
+                | flag(policy.order != nil, 3))
+        string(rule.pattern)
+        for case let number? in [policy.running, policy.weight, policy.maxJobs] { signedVarint(Int64(number)) }
+        if let order = policy.order { u8(order.rawValue) }
+        varint(UInt64(policy.rates.count))
+        for rate in policy.rates {
+            signedVarint(Int64(rate.count))
+            varint(rate.milliseconds)
+            bool(rate.burst != nil)
+            if let burst = rate.burst { signedVarint(Int64(burst)) }
+        }
+    }
+
+    package mutating func groupRules(_ rules: [GroupRule]) {
+        varint(UInt64(rules.count))
+        for rule in rules { groupRule(rule) }
+    }
+
+    mutating func timing(_ timing: Schedule.Timing) {
+        switch timing {
+        case .cron(let text, let zone):
+            bool(false)
+            string(text)
+            string(zone)
+        case .every(let interval):
+            bool(true)
+            varint(interval.clampedMilliseconds)
+        }
+    }
+
+    /// The job comes last, so that a reader can skip what a newer version adds to it.
+    mutating func schedule(_ schedule: Schedule) {
+        string(schedule.name)
+        timing(schedule.timing)
+        u8(schedule.overlap.rawValue)
+        u8(schedule.catchUp.rawValue)
+        varint(schedule.jitterMilliseconds)
+        newJob(schedule.job)
+    }
+
+    mutating func scheduleStep(_ step: ScheduleStep) {
+        string(step.board)
+        string(step.name)
+        varint(step.revision)
+        timestamp(step.due)
+        timestamp(step.next)
+        varint(UInt64(step.missed))
+        varint(UInt64(step.runs.count))
+        for time in step.runs { timestamp(time) }
+    }
+}
+
+extension ByteReader {
+    mutating func jobFlow(isPosted: Bool) throws(WireError) -> JobFlow? {
+        let flags = try flags(known: isPosted ? 0b1_1111 : 0b1110_1111)
+        var values = JobFlow.Values()
+        if flags.has(0) { values.group = try name() }
+        for _ in 0..<(flags.has(1) ? try count(minimumSize: 16, maximum: RequestBounds.dependencies) : 0) {
+            values.after.append(JobFlow.Dependency(id: try jobID(), position: try isPosted ? 0 : varint()))
+        }
+        if flags.has(2) { values.afterGroup = try name() }
+        if flags.has(3) { values.afterFailed = try tag("rule for failed dependencies") }
+        if flags.has(4) { values.maxDelayMilliseconds = try varint() }
+        if flags.has(5) { values.schedule = try name() }
+        if flags.has(6) { values.scheduledFor = try timestamp() }
+        if flags.has(7) { values.turn = try varint() }
+        guard flags != 0, flags.has(1) != values.after.isEmpty, flags.has(3) == (values.afterFailed != .trash) else {
+            throw WireError("a field for no group, no dependency or the default rule")
+        }
+        return JobFlow(values)
+    }
+
+    mutating func flowCommand() throws(WireError) -> FlowCommand {
+        switch try tag("command about groups or schedules") as FlowTag {
+        case .setGroup:
+            let rule = try groupRule()
+            return .setGroup(pattern: rule.pattern, rule.policy, resets: try bool())
+        case .deleteGroup: return .deleteGroup(pattern: try name())
+        case .setSchedule: return .setSchedule(try schedule())
+        case .deleteSchedule: return .deleteSchedule(try name())
+        case .pauseSchedule: return .pauseSchedule(try name(), isPaused: try bool())
+        case .runSchedule: return .runSchedule(try name())
+        case .revive: return .revive(try jobID())
+        }
+    }
+
+    mutating func groupRule() throws(WireError) -> GroupRule {
+        let (flags, pattern) = (try flags(known: 0b1111), try name())
+        var policy = GroupPolicy()
+        if flags.has(0) { policy.running = Int(try signedVarint()) }
+        if flags.has(1) { policy.weight = Int(try signedVarint()) }
+        if flags.has(2) { policy.maxJobs = Int(try signedVarint()) }
+        if flags.has(3) { policy.order = try tag("order of a group") }
+        for _ in 0..<(try count(minimumSize: 3, maximum: RequestBounds.rates)) {
+            var rate = GroupPolicy.Rate(Int(try signedVarint()), per: .zero)
+            rate.milliseconds = try varint()
+            if try bool() { rate.burst = Int(try signedVarint()) }
+            policy.rates.append(rate)
+        }
+        return GroupRule(pattern: pattern, policy: policy)
+    }
+
+    package mutating func groupRules() throws(WireError) -> [GroupRule] {
+        var rules: [GroupRule] = []
+        for _ in 0..<(try count(minimumSize: 3, maximum: AnswerBounds.groupRules)) { rules.append(try groupRule()) }
+        return rules
+    }
+
+    mutating func timing() throws(WireError) -> Schedule.Timing {
+        guard try bool() else { return .cron(try name(), timeZone: try name()) }
+        return .every(.milliseconds(try varint()))
+    }
+
+    mutating func schedule() throws(WireError) -> Schedule {
+        let (name, timing) = (try name(), try timing())
+        let (overlap, catchUp): (Schedule.Overlap, Schedule.CatchUp) = (try tag("overlap rule"), try tag("catch-up rule"))
+        let jitter = try varint()
+        var schedule = Schedule(name, timing, job: try newJob(), overlap: overlap, catchUp: catchUp)
+        schedule.jitterMilliseconds = jitter
+        return schedule
+    }
+
+    mutating func scheduleStep() throws(WireError) -> ScheduleStep {
+        var step = ScheduleStep(board: try name(), name: try name(), revision: try varint(), due: try timestamp(), next: try timestamp())
+        step.missed = try varint32()
+        for _ in 0..<(try count(minimumSize: 1, maximum: ScheduleStep.mostRuns)) { step.runs.append(try timestamp()) }
+        return step
+    }
+}

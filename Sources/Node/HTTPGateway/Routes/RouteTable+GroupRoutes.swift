@@ -1,0 +1,86 @@
+import BoardRules
+import HTTPTypes
+import Jobboard
+import WireFormat
+
+extension RouteTable {
+    static let pageOfNames = [
+        Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
+        Parameter("cursor", .text(bytes: 1...128), "The cursor of the previous page."),
+    ]
+
+    static let groups: [Route] = [
+        Route(
+            method: .get, path: "/v1/boards/{board}/groups", operation: "listGroups", access: .node,
+            summary: "Lists a board's group policies, and its groups by name.",
+            query: [Parameter("pattern", Schemas.pattern, "A group's name, or a prefix followed by *.")] + pageOfNames + reading,
+            answers: [.json("A page.", Schemas.groupsPage)], refusals: ["unavailable"]
+        ) { request, services in
+            let (flow, read) = try await services.flow(reading: request)
+            let page = try await flow.groups(
+                matching: request.text("pattern") ?? "*", limit: Int(request.pageLimit), cursor: request.text("cursor"))
+            return .json(read: read) { json in
+                json.beginObject()
+                json.array("policies", page.rules) { $0.write($1) }
+                json.array("groups", page.groups) { $0.write($1) }
+                json.field("cursor", page.cursor)
+                json.endObject()
+            }
+        },
+        Route(
+            method: .post, path: "/v1/boards/{board}/groups/set", operation: "setGroupPolicy", access: .node,
+            summary: "Sets the limits of the groups that match a pattern. Omitted limits are unchanged.", body: Schemas.setGroup,
+            answers: [.json("The board's policies.", Schemas.policies)], refusals: ["unsupported", "unavailable"]
+        ) { request, services in
+            let flow = services.flow(changing: request)
+            try await flow.setPolicy(
+                request.body.groupPolicy, for: request.body.string("pattern") ?? "", resets: request.body.flag("reset") ?? false)
+            return try await policies(of: flow)
+        },
+        Route(
+            method: .post, path: "/v1/boards/{board}/groups/delete", operation: "deleteGroupPolicy", access: .node,
+            summary: "Deletes the policy with this pattern.", body: Schemas.deleteGroup,
+            answers: [.json("The remaining policies.", Schemas.policies)], refusals: ["not_found", "unsupported", "unavailable"]
+        ) { request, services in
+            let flow = services.flow(changing: request)
+            try await flow.deletePolicy(for: request.body.string("pattern") ?? "")
+            return try await policies(of: flow)
+        },
+        Route(
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/restore-with-dependants", operation: "restoreJobWithDependants",
+            access: .node, summary: "Restores a trashed job, and the jobs that were trashed because it had failed.",
+            answers: [.json("The job.", Schemas.job)],
+            refusals: ["not_found", "not_trashed", "duplicate", "unsupported", "unavailable"]
+        ) { request, services in
+            .job(try await services.flow(changing: request).restoreWithDependants(request.job))
+        },
+    ]
+
+    private static func policies(of flow: FlowControl) async throws -> RouteResponse {
+        let rules = try await flow.groups(limit: 1).rules
+        return .json { json in
+            json.beginObject()
+            json.array("policies", rules) { $0.write($1) }
+            json.endObject()
+        }
+    }
+}
+
+extension Services {
+    func flow(changing request: RouteRequest) -> FlowControl { client.leading.flowControl(board: request.board) }
+
+    func flow(reading request: RouteRequest) async throws(Problem) -> (flow: FlowControl, read: RouteResponse.Read) {
+        let read = try await read(request)
+        return (client.reader(read).flowControl(board: request.board, consistency: read.consistency), read)
+    }
+}
+
+extension RequestJSON {
+    fileprivate var groupPolicy: GroupPolicy {
+        let rates = (items("rates") ?? []).map { RequestJSON(text: text, value: $0) }.map {
+            GroupPolicy.Rate($0.count("count") ?? 0, per: $0.milliseconds("per_ms") ?? .zero, burst: $0.count("burst"))
+        }
+        return GroupPolicy(
+            running: count("running"), rates: rates, weight: count("weight"), order: word("order"), maxJobs: count("max_jobs"))
+    }
+}

@@ -1,0 +1,89 @@
+import ArgumentParser
+import BoardRules
+import BoardState
+import CommandSupport
+import Jobboard
+import Primitives
+
+/// `jobboard group set`.
+struct GroupSetCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set", abstract: "Set the limits of each group that matches a pattern.",
+        discussion: """
+            Limits that you omit are unchanged. Only one policy applies to a group: the one with its exact name, or else the one \
+            with the longest prefix. A lower limit takes effect as claims end.
+
+            Examples:
+              jobboard group set 'customer:*' --running 2 --rate 30/1m --burst 5
+              jobboard group set customer:7 --running 10 --weight 5
+              jobboard group set 'account:*' --running 1 --order fifo
+            """)
+
+    @Argument(help: ArgumentHelp("A group's name, or a prefix followed by *.", valueName: "pattern"))
+    var pattern: String
+
+    @Option(help: ArgumentHelp("The maximum number of claimed jobs; 0 stops the group.", valueName: "number"))
+    var running: Int?
+
+    @Option(
+        name: .customLong("rate"), parsing: .singleValue,
+        help: ArgumentHelp("The maximum rate of claims, such as 30/1m; can be repeated up to 3 times.", valueName: "count/period"))
+    var rates: [String] = []
+
+    @Option(
+        name: .customLong("burst"), parsing: .singleValue,
+        help: ArgumentHelp("How many claims may come at once; one for each --rate, in order. Default: 1.", valueName: "number"))
+    var bursts: [Int] = []
+
+    @Option(help: ArgumentHelp("The share of claims, compared with other busy groups: 1 to 1000.", valueName: "number"))
+    var weight: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "ready (the default) skips jobs that are delayed or have failed; with fifo, the group waits for its oldest job.",
+            valueName: "order"))
+    var order: GroupPolicy.Order?
+
+    @Option(help: ArgumentHelp("Refuse posts beyond this many unclaimed and claimed jobs.", valueName: "number"))
+    var maxJobs: Int?
+
+    @Flag(help: "Remove the limits that are omitted.")
+    var reset = false
+
+    @OptionGroup var options: FlowChangeOptions
+
+    private func policy() throws -> GroupPolicy {
+        if bursts.count > rates.count { throw ValidationError("each --burst needs a --rate") }
+        let parsed = try rates.enumerated().map { index, text in
+            guard var rate = GroupPolicy.Rate(spelled: text) else {
+                throw ValidationError("--rate must be a count and a period, such as 30/1m or 5/s, not '\(text)'")
+            }
+            rate.burst = index < bursts.count ? bursts[index] : nil
+            return rate
+        }
+        return GroupPolicy(running: running, rates: parsed, weight: weight, order: order, maxJobs: maxJobs)
+    }
+
+    func validate() throws {
+        if try policy() == GroupPolicy(), !reset { throw ValidationError("specify at least one limit, such as --running 2") }
+    }
+
+    func run() async throws {
+        let policy = try policy()
+        try BoardMachine.check(.setGroup(pattern: pattern, policy, resets: reset))
+        try await options.withFlow { flow in
+            guard try options.allows("set the policy for groups '\(pattern)'") else { return }
+            try await flow.setPolicy(policy, for: pattern, resets: reset)
+            try GroupPrinter.print(try await flow.groups(limit: 1).rule(pattern), options.format)
+        }
+    }
+}
+
+extension BoardMachine {
+    /// Checks the arguments as a node would, so that a dry run finds the same mistakes.
+    static func check(_ command: FlowCommand) throws(JobboardError) {
+        var machine = BoardMachine()
+        machine.raise(to: .newest)
+        if let error = machine.validate(.flow(board: "default", command)) { throw error.reworded }
+    }
+}

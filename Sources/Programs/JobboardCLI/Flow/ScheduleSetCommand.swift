@@ -1,0 +1,72 @@
+import ArgumentParser
+import BoardRules
+import BoardState
+import CommandSupport
+import Jobboard
+
+/// `jobboard schedule set`.
+struct ScheduleSetCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "set", abstract: "Create or replace a schedule.",
+        discussion: """
+            The whole schedule is replaced; setting the same one again changes nothing. --dry-run lists its next times.
+
+            Examples:
+              jobboard schedule set nightly --cron '0 2 * * *' --tz Europe/Berlin --name backup --overlap skip
+              jobboard schedule set poll --every 90s --details '{"feed":"news"}'
+            """)
+
+    @OptionGroup var target: ScheduleCommand.Name
+
+    @Option(
+        help: ArgumentHelp(
+            "Minute, hour, day of month, month and day of week, with an optional second first; or @hourly, @daily and the like.",
+            valueName: "expression"))
+    var cron: String?
+
+    @Option(help: ArgumentHelp("The time zone of --cron, such as Europe/Berlin. Default: UTC.", valueName: "zone"))
+    var tz: String?
+
+    @Option(help: ArgumentHelp("Run at each multiple of this interval since 1970, instead of by --cron.", valueName: "duration"))
+    var every: Duration?
+
+    @Option(
+        help: ArgumentHelp(
+            "While an earlier job has not ended: allow (the default), skip, or queue-one (one run waits for it).", valueName: "rule"))
+    var overlap: Schedule.Overlap?
+
+    @Option(
+        help: ArgumentHelp(
+            "Of runs that are over a minute late, post: once (the latest; the default), none, or all (up to 100).",
+            valueName: "rule"))
+    var catchUp: Schedule.CatchUp?
+
+    @Option(help: ArgumentHelp("Delay each job by up to this long.", valueName: "duration"))
+    var jitter: Duration?
+
+    @Option(help: ArgumentHelp("The job's name. Default: the schedule's name.", valueName: "name"))
+    var name: String?
+
+    @OptionGroup var job: NewJobOptions
+    @OptionGroup var options: FlowChangeOptions
+
+    func validate() throws {
+        if (cron == nil) == (every == nil) { throw ValidationError("specify either --cron or --every") }
+        if tz != nil, cron == nil { throw ValidationError("--tz requires --cron") }
+    }
+
+    func run() async throws {
+        let schedule = Schedule(
+            target.schedule, cron.map { .cron($0, timeZone: tz ?? "UTC") } ?? .every(every ?? .zero),
+            job: try job.newJob(named: name ?? target.schedule), overlap: overlap ?? .allow, catchUp: catchUp ?? .once,
+            jitter: jitter ?? .zero)
+        try BoardMachine.check(.setSchedule(schedule))
+        try await options.withFlow { flow in
+            let times = try await flow.times(of: schedule.timing, count: 5)
+            guard try options.allows("set schedule \(schedule.name)") else { return try SchedulePrinter.print(times, options.format) }
+            try await flow.set(schedule)
+            if let warning = times.warning { Console.note(warning) }
+            try SchedulePrinter.print(try await flow.schedule(schedule.name), options.format)
+        }
+    }
+}

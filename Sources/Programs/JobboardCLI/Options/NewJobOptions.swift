@@ -1,0 +1,59 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+
+/// The options of a job that `post` and `schedule set` share.
+struct NewJobOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The job's details.", valueName: "JSON|@FILE|-"))
+    var details: String?
+
+    @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
+    var priority: JobPriority?
+
+    @Option(help: ArgumentHelp("The job's group, such as customer:7; see 'jobboard group'.", valueName: "group"))
+    var group: String?
+
+    @Option(
+        name: .customLong("tag"), parsing: .singleValue,
+        help: ArgumentHelp("A label to find the job by; can be repeated up to 8 times.", valueName: "tag"))
+    var tags: [String] = []
+
+    @Option(help: ArgumentHelp("Trash the job if it is still unclaimed after this long.", valueName: "duration"))
+    var expiresAfter: Duration?
+
+    @Option(
+        help: ArgumentHelp(
+            "The lease of claims that don't specify one. It has no effect under 'jobboard work'.", valueName: "duration"))
+    var lease: Duration?
+
+    @Option(help: ArgumentHelp("Trash the job after this many failures.", valueName: "number"))
+    var maxFailures: Int?
+
+    @Option(
+        help: ArgumentHelp(
+            "Trash the job after this many expired leases; 0 means never. Default: \(NewJob.defaultMaxLostClaims).",
+            valueName: "number"))
+    var maxLostClaims: Int?
+
+    var isEmpty: Bool {
+        let single: [Any?] = [details, priority, group, expiresAfter, lease, maxFailures, maxLostClaims]
+        return tags.isEmpty && single.allSatisfy { $0 == nil }
+    }
+
+    func validate() throws {
+        if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
+        if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
+    }
+
+    func newJob(named name: String, id: JobID? = nil) throws(CommandFailure) -> NewJob {
+        var job = NewJob(id: id, name: name, priority: priority ?? .normal)
+        if let details { job.details = try JSONArgument.read(details, option: "--details") }
+        job.group = group
+        job.tags = tags
+        job.expiresAfter = expiresAfter
+        job.lease = lease
+        job.maxFailures = maxFailures
+        job.maxLostClaims = maxLostClaims
+        return job
+    }
+}
