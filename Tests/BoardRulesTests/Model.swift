@@ -290,7 +290,8 @@ struct Model {
         case .startBulk(let want): return startBulk(want)
         case .cancelBulk(let id): return cancelBulk(id)
         case .stepBulk(let id, let changes): stepBulk(id, changes: changes)
-        case .openSession, .closeSession: return false
+        // The model is of format 1, which refuses the last two.
+        case .openSession, .closeSession, .flow, .stepSchedule: return false
         case .openOwningSession(let key, _, _):
             guard sessions[key] == nil else { return true }
             lastSession += 1

@@ -9,11 +9,13 @@ import WireFormat
 struct JobFieldTests {
     @Test func `the table has every stored property of a new job and of a job`() {
         let job = Job(
-            id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: Sample.past, position: 1,
-            lastModified: Sample.past)
-        #expect(keys(of: NewJob("n"), PostOptions.Values()) == Set(JobField.inputs.map(\.key)))
+            id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
+            lastModified: FieldSample.past)
+        let flow = keys(of: JobFlow.Values())
+        let posted = keys(of: NewJob("n"), PostOptions.Values()).union(flow).subtracting(["schedule", "scheduled_for"])
+        #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` belongs to the response.
-        let stored = keys(of: job, RareFields.Values()).union(["duplicate"])
+        let stored = keys(of: job, RareFields.Values()).union(flow).union(["duplicate"]).subtracting(["max_delay_ms"])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
     }
@@ -24,7 +26,7 @@ struct JobFieldTests {
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [],
+            "rare": [], "flow": [], "turn": [],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })
@@ -36,7 +38,8 @@ struct JobFieldTests {
 
     @Test(.timeLimit(.minutes(3)))
     func `every field goes in and comes out through the library, the command line and HTTP`() async throws {
-        #expect(Set((Sample.common + Sample.absolute + Sample.relative).map(\.key)) == Set(JobField.inputs.map(\.key)))
+        let samples = FieldSample.common + FieldSample.absolute + FieldSample.relative + FieldSample.waiting
+        #expect(Set(samples.map(\.key)) == Set(JobField.inputs.map(\.key)))
         let description = try ClusterDescription(name: "test", nodesOnLoopback: 1, serveHTTP: true)
         let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))
         let client = try cluster.makeClient(timeout: .seconds(30))
@@ -45,6 +48,7 @@ struct JobFieldTests {
             try cluster.start(1)
             try await eventually("HTTP is ready") { try interfaces.http("GET", "/readyz").status == 200 }
             for way in Interfaces.Way.allCases { try await postEveryField(way, &interfaces) }
+            for way in Interfaces.Way.allCases { try await postWaiting(way, &interfaces) }
             try await fillTheBoardsFields(&interfaces)
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)))
         } catch {
@@ -55,10 +59,10 @@ struct JobFieldTests {
     }
 
     private func postEveryField(_ way: Interfaces.Way, _ interfaces: inout Interfaces) async throws {
-        for (board, own) in [("\(way)-absolute", Sample.absolute), ("\(way)-relative", Sample.relative)] {
-            let samples = Sample.common + own
+        for (board, own) in [("\(way)-absolute", FieldSample.absolute), ("\(way)-relative", FieldSample.relative)] {
+            let samples = FieldSample.common + own
             let response = try await interfaces.post(samples, on: board, way)
-            let (job, json) = try await interfaces.read(Sample.id, on: board)
+            let (job, json) = try await interfaces.read(FieldSample.id, on: board)
             #expect(response == json, "\(way)")
             for sample in samples {
                 #expect(sample.arrived(job), "\(sample.key) by \(way): \(json)")
@@ -71,9 +75,26 @@ struct JobFieldTests {
         }
     }
 
+    private func postWaiting(_ way: Interfaces.Way, _ interfaces: inout Interfaces) async throws {
+        let (client, board) = (interfaces.client, "\(way)-waiting")
+        var first = NewJob(id: FieldSample.dependency, name: "first")
+        first.group = "earlier"
+        try await client.post(first, board: board)
+        let debounced = FieldSample(
+            key: "on_conflict", json: #""replace""#, arguments: ["--on-conflict", "replace"], set: { $0.onConflict = .replace },
+            arrived: { _ in true })
+        _ = try await interfaces.post(
+            FieldSample.common + FieldSample.relative + FieldSample.waiting + [debounced], on: board, way)
+        let (job, json) = try await interfaces.read(FieldSample.id, on: board)
+        for sample in FieldSample.waiting { #expect(sample.arrived(job), "\(sample.key) by \(way): \(json)") }
+        let flow = client.flowControl(board: board)
+        try await flow.set(Schedule("yearly", .cron("@yearly"), job: NewJob("n")))
+        _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
+    }
+
     /// Takes a job through every step that sets a field.
     private func fillTheBoardsFields(_ interfaces: inout Interfaces) async throws {
-        let (client, id, board) = (interfaces.client, Sample.id, "library-absolute")
+        let (client, id, board) = (interfaces.client, FieldSample.id, "library-absolute")
         _ = try await client.claim(id, worker: "ann", board: board)
         try await client.extend(id, worker: "ann", progressJSON: Array("[1234]".utf8), board: board)
         let claimed = try await interfaces.read(id, on: board).job
@@ -93,91 +114,9 @@ struct JobFieldTests {
         // The purged job still holds its key, so a post with that key returns what is left of the job.
         try await client.purge(id, board: board)
         for way in Interfaces.Way.allCases {
-            let json = try await interfaces.post(Sample.common.filter { $0.key != "uuid" }, on: board, way)
+            let json = try await interfaces.post(FieldSample.common.filter { $0.key != "uuid" }, on: board, way)
             #expect(json?.hasSuffix(#""duplicate":true,"partial":true,"gone":true}"#) == true, "\(way): \(json ?? "refused")")
         }
-    }
-}
-
-/// A value for one field of a post, in the form of each interface.
-private struct Sample: Sendable {
-    let key: String
-    let json: String
-    /// Arguments of `jobboard post`.
-    let arguments: [String]
-    var environment: [String] = []
-    let set: @Sendable (inout NewJob) -> Void
-    /// Whether the library shows the value in the posted job.
-    let arrived: @Sendable (Job) -> Bool
-
-    static let id = JobID(high: 0x0192_f0c1_2f7a_4c3e, low: 0x9d7b_5a1e_0b6c_4d21)
-    static let past = JobTimestamp(milliseconds: 1_577_836_800_000)
-    private static let future = JobTimestamp(milliseconds: 4_102_444_800_000)
-    private static let book = JobBook(uuid: JobID(high: 1, low: 2), name: "ledger")
-    private static let trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-    private static let details = #"{"width":640}"#
-
-    static let common: [Sample] = [
-        Sample(
-            key: "name", json: #""resize""#, arguments: ["resize"],
-            set: { $0.name = "resize" }, arrived: { $0.name == "resize" }),
-        Sample(key: "uuid", json: "\"\(id)\"", arguments: ["--uuid", "\(id)"], set: { $0.id = id }, arrived: { $0.id == id }),
-        Sample(
-            key: "details", json: details, arguments: ["--details", details],
-            set: { $0.details = Array(details.utf8) }, arrived: { $0.details == Array(details.utf8) }),
-        Sample(
-            key: "priority", json: #""HIGH""#, arguments: ["--priority", "high"],
-            set: { $0.priority = .high }, arrived: { $0.priority == .high }),
-        Sample(
-            key: "book", json: #"{"uuid":"\#(book.uuid)","name":"ledger"}"#, arguments: ["--book", "\(book.uuid):ledger"],
-            set: { $0.book = book }, arrived: { $0.book == book }),
-        Sample(
-            key: "key", json: #""photo-7""#, arguments: ["--key", "photo-7"],
-            set: { $0.key = "photo-7" }, arrived: { $0.key == "photo-7" }),
-        Sample(
-            key: "expires_after_ms", json: "10800000", arguments: ["--expires-after", "3h"],
-            set: { $0.expiresAfter = .seconds(10_800) }, arrived: { $0.expiresOn == later($0, hours: 3) }),
-        Sample(
-            key: "lease_ms", json: "900000", arguments: ["--lease", "15m"],
-            set: { $0.lease = .seconds(900) }, arrived: { $0.lease == .seconds(900) }),
-        Sample(
-            key: "max_failures", json: "7", arguments: ["--max-failures", "7"],
-            set: { $0.maxFailures = 7 }, arrived: { $0.maxFailures == 7 }),
-        Sample(
-            key: "max_lost_claims", json: "9", arguments: ["--max-lost-claims", "9"],
-            set: { $0.maxLostClaims = 9 }, arrived: { $0.maxLostClaims == 9 }),
-        Sample(
-            key: "tags", json: #"["shop:7","jpeg"]"#, arguments: ["--tag", "shop:7", "--tag", "jpeg"],
-            set: { $0.tags = ["shop:7", "jpeg"] }, arrived: { $0.tags == ["shop:7", "jpeg"] }),
-        Sample(
-            key: "traceparent", json: "\"\(trace)\"", arguments: [], environment: ["TRACEPARENT=\(trace)"],
-            set: { $0.traceparent = trace }, arrived: { $0.traceparent == trace }),
-    ]
-
-    /// A post can have either these or `relative`.
-    static let absolute: [Sample] = [
-        Sample(
-            key: "not_before", json: "\"\(past)\"", arguments: ["--not-before", "\(past)"],
-            set: { $0.notBefore = past }, arrived: { $0.notBefore == past }),
-        Sample(
-            key: "key_until", json: "\"\(future)\"", arguments: ["--key-until", "\(future)"],
-            set: { $0.keyUntil = .time(future) }, arrived: { $0.keyUntil == .time(future) }),
-        Sample(
-            key: "on_conflict", json: #""refuse""#, arguments: ["--on-conflict", "refuse"],
-            set: { $0.onConflict = .refuse }, arrived: { $0.key != nil }),
-    ]
-
-    static let relative: [Sample] = [
-        Sample(
-            key: "delay_ms", json: "3600000", arguments: ["--delay", "1h"],
-            set: { $0.delay = .seconds(3600) }, arrived: { $0.notBefore == later($0, hours: 1) }),
-        Sample(
-            key: "key_for_ms", json: "7200000", arguments: ["--key-until", "2h"],
-            set: { $0.keyLasts = .seconds(7200) }, arrived: { $0.keyUntil == .time(later($0, hours: 2)) }),
-    ]
-
-    private static func later(_ job: Job, hours: Int64) -> JobTimestamp {
-        JobTimestamp(milliseconds: job.createdOn.milliseconds + hours * 3_600_000)
     }
 }
 
@@ -193,7 +132,7 @@ private struct Interfaces {
     var keysWithValues: Set<String> = []
 
     /// Returns the response as JSON; nil if the post was refused as a duplicate.
-    mutating func post(_ samples: [Sample], on board: String, _ way: Way) async throws -> String? {
+    mutating func post(_ samples: [FieldSample], on board: String, _ way: Way) async throws -> String? {
         let body = "{" + samples.map { "\"\($0.key)\":\($0.json)" }.joined(separator: ",") + "}"
         let json: String
         switch way {

@@ -28,7 +28,7 @@ import Testing
             nodes == 1 ? [.snapshotInstalls, .emptyLogs, .beginnings, .repairs, .blocksRepaired, .fullDiskWaits] : []
         // Only every tenth seed has upgrades.
         let upgrades: Set<CoveragePoint> = Set(nodes == 3 ? [] : [.downgrades, .formatsRaised]).union(MemberChangeTests.points)
-        let missing = sweep.neverMet.filter { !rare.union(social).union(upgrades).contains($0) }
+        let missing = sweep.neverMet.filter { !rare.union(social).union(upgrades).union(FlowTests.points).contains($0) }
         #expect(missing.isEmpty, "no run of \(nodes) nodes met \(missing.map(\.rawValue))")
     }
 

@@ -21,6 +21,20 @@ struct GoldenBytesTests {
         #expect(GoldenSamples.transfers.count == dice.transfers().count + 2)
     }
 
+    @Test func `the messages about groups, schedules and dependencies are read back`() throws {
+        for (sample, encoded) in zip(GoldenSamples.flowCommands, GoldenSamples.flow.commands) {
+            #expect(try encoded.bytes.withUnsafeBytes { try CommandCodec.decode($0, count: 1) }[0].command == sample.value)
+            #expect(sample.value.needsFormatTwo, "\(sample.name)")
+        }
+        for (sample, encoded) in zip(GoldenSamples.flowQueries, GoldenSamples.flow.requests) {
+            let request = try body(of: encoded.bytes).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request
+            #expect(request == .read(sample.value, fresh: true))
+        }
+        for (sample, encoded) in zip(GoldenSamples.flowResponses, GoldenSamples.flow.responses) {
+            #expect(try body(of: encoded.bytes).withUnsafeBytes { try ClientCodec.decodeResponse($0) }.response == sample.value)
+        }
+    }
+
     /// With ample headroom, the bytes are the same as before headroom was added to the format.
     @Test func `a status says in its flags how much room there is`() throws {
         var status = GoldenSamples.status

@@ -4,7 +4,11 @@ import WireFormat
 
 /// One message of each kind with fixed values and every optional field set, and some without optional fields.
 enum GoldenSamples {
-    static let all = commands + sessionCommands + [keyedCommand] + requests + responses + peers + transfers + handshakes
+    static let all = Array(
+        [
+            commands, sessionCommands, [keyedCommand], requests, responses, peers, transfers, handshakes, flow.commands,
+            flow.requests, flow.responses,
+        ].joined())
 
     static let id = JobID(high: 0x0011_2233_4455_4677, low: 0x8899_aabb_ccdd_eeff)
 
@@ -127,13 +131,13 @@ enum GoldenSamples {
         GoldenSample(name, CommandCodec.encode([call(command)]), golden)
     }
 
-    private static func request(_ name: String, _ request: Request, _ golden: String) -> GoldenSample {
+    static func request(_ name: String, _ request: Request, _ golden: String) -> GoldenSample {
         var frame: [UInt8] = []
         ClientCodec.append(request, number: 200, to: &frame)
         return GoldenSample(name, frame, golden)
     }
 
-    private static func response(_ name: String, _ response: Response, _ golden: String) -> GoldenSample {
+    static func response(_ name: String, _ response: Response, _ golden: String) -> GoldenSample {
         var frame: [UInt8] = []
         ClientCodec.append(response, number: 200, to: &frame)
         return GoldenSample(name, frame, golden)

@@ -35,7 +35,9 @@ public struct FlowControl: Sendable {
 
     /// Deletes the policy with exactly this pattern. Jobs are not affected.
     /// - Throws: `not_found`.
-    public func deletePolicy(for pattern: String) async throws(JobboardError) { _ = try await write(.deleteGroup(pattern: pattern)) }
+    public func deletePolicy(for pattern: String) async throws(JobboardError) {
+        _ = try await write(.deleteGroup(pattern: pattern))
+    }
 
     /// The board's policies, and a page of the groups that match a pattern. An exact name is answered even if it has no jobs.
     /// - Parameters:
@@ -45,7 +47,8 @@ public struct FlowControl: Sendable {
     public func groups(
         matching pattern: String = "*", limit: Int = 1000, cursor: String? = nil
     ) async throws(JobboardError) -> GroupsPage {
-        guard case .groups(let page) = try await read(.groups(pattern: pattern, from: cursor ?? "", limit: UInt32(clamping: limit)))
+        guard
+            case .groups(let page) = try await read(.groups(pattern: pattern, from: cursor ?? "", limit: UInt32(clamping: limit)))
         else { throw JobboardClient.unexpectedResponse }
         return page
     }
@@ -62,11 +65,15 @@ public struct FlowControl: Sendable {
 
     /// Stops a schedule until it is resumed. The runs in between are not caught up.
     /// - Throws: `not_found`.
-    public func pauseSchedule(_ name: String) async throws(JobboardError) { _ = try await write(.pauseSchedule(name, isPaused: true)) }
+    public func pauseSchedule(_ name: String) async throws(JobboardError) {
+        _ = try await write(.pauseSchedule(name, isPaused: true))
+    }
 
     /// Lets a schedule continue with its next time.
     /// - Throws: `not_found`.
-    public func resumeSchedule(_ name: String) async throws(JobboardError) { _ = try await write(.pauseSchedule(name, isPaused: false)) }
+    public func resumeSchedule(_ name: String) async throws(JobboardError) {
+        _ = try await write(.pauseSchedule(name, isPaused: false))
+    }
 
     /// Posts a schedule's job now, even if the schedule is paused.
     /// - Throws: `not_found`; `duplicate` if the schedule's overlap rule forbids it; the errors of a post.

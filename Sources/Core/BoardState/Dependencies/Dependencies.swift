@@ -29,7 +29,9 @@ struct Dependencies: Sendable {
     func hasDependants(_ source: DependencySource) -> Bool { !edges.isEmpty && edge(of: source, after: 0) != nil }
 
     func ending(of source: DependencySource) -> DependencyEnding? {
-        endings.element(before: endings.location(after: DependencyEnding(source, .check))).flatMap { $0.source == source ? $0 : nil }
+        endings.element(before: endings.location(after: DependencyEnding(source, .check))).flatMap {
+            $0.source == source ? $0 : nil
+        }
     }
 
     /// Has the dependants after a position visited, in place of what was left to do for this source.

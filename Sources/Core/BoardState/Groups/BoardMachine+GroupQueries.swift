@@ -18,7 +18,8 @@ extension BoardMachine {
         (status.ready, status.trashed) = (group.ready, group.trashed)
         let reason = limits(of: index).first
         (status.limitedBy, status.limitedUntil) = (reason?.kind, reason?.until)
-        if reason == nil, group.isFIFO, group.ready > 0, let oldest = group.unclaimed?.first(.normal), !slots[oldest.slot].isReady {
+        if reason == nil, group.isFIFO, group.ready > 0, let oldest = group.unclaimed?.first(.normal), !slots[oldest.slot].isReady
+        {
             status.limitedBy = .groupOrder
         }
         return status

@@ -73,7 +73,8 @@ extension BoardMachine {
         for offset in 0..<min(queues, Self.hiddenQueues + 1) {
             guard let head = groups[index].heads?.entry(at: offset) else { break }
             let key = queueKey(of: head.slot, in: index)
-            let slot = groups[index].isFIFO ? next(in: index, key.priority, named: key.name) : groups[index].isOpen ? head.slot : nil
+            let slot =
+                groups[index].isFIFO ? next(in: index, key.priority, named: key.name) : groups[index].isOpen ? head.slot : nil
             setListed(key, slot != nil || offset == Self.hiddenQueues)
             if let slot { newlyReadySlots.append(slot) }
         }

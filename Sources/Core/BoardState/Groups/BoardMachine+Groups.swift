@@ -88,7 +88,8 @@ extension BoardMachine {
     // MARK: Policies
 
     /// The board's policies after a command; nil if it changes nothing. Throws `invalid_argument` or `overloaded`.
-    func rulesToBe(on board: String, _ pattern: String, _ policy: GroupPolicy, resets: Bool) throws(JobboardError) -> [GroupRule]? {
+    func rulesToBe(on board: String, _ pattern: String, _ policy: GroupPolicy, resets: Bool) throws(JobboardError) -> [GroupRule]?
+    {
         let index = boards.indexes[board]
         var rules = groupRules(on: board)
         if let offset = rules.firstIndex(where: { $0.pattern == pattern }) {
@@ -97,7 +98,8 @@ extension BoardMachine {
             return rules[offset] == old ? nil : rules
         }
         guard rules.count < limits.groupRules else {
-            throw JobboardError(.invalidArgument, "a board can have at most \(limits.groupRules) group policies; delete one first")
+            throw JobboardError(
+                .invalidArgument, "a board can have at most \(limits.groupRules) group policies; delete one first")
         }
         if index == nil { try checkRoomForBoard() }
         try checkRoomForPolicy(index)

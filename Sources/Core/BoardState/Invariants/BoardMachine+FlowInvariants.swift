@@ -84,7 +84,9 @@ extension BoardMachine {
     private func expectedTurns(of index: Int32, _ jobs: [Int32]) throws(BrokenInvariant) -> [GroupTurn] {
         let group = groups[index]
         let policy = group.rule?.value.policy
-        guard jobs.count(where: { slots[$0].state == .claimed }) < policy?.running ?? .max, !group.pace.isBlocked else { return [] }
+        guard jobs.count(where: { slots[$0].state == .claimed }) < policy?.running ?? .max, !group.pace.isBlocked else {
+            return []
+        }
         var candidates = jobs.filter { slots[$0].state == .unclaimed }
         if policy?.order == .fifo { candidates = candidates.min { slots[$0].position < slots[$1].position }.map { [$0] } ?? [] }
         let paused = boards[Int(group.board)].policy?.unclaimableNames ?? []

@@ -156,7 +156,8 @@ extension BoardMachine {
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Int32) -> Bool) throws(BrokenInvariant) {
+    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Int32) -> Bool) throws(BrokenInvariant)
+    {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
             isRight = isRight && job.position > last && (byTurn ? slots[job.slot].turn : slots[job.slot].position) == job.position

@@ -2,7 +2,9 @@ extension Mixer {
     mutating func combine(_ rule: GroupRule) {
         let policy = rule.policy
         combine(rule.pattern)
-        for number in [policy.running, policy.weight, policy.maxJobs, policy.order.map { Int($0.rawValue) }] { combine(number: number) }
+        for number in [policy.running, policy.weight, policy.maxJobs, policy.order.map { Int($0.rawValue) }] {
+            combine(number: number)
+        }
         for rate in policy.rates {
             for number in [rate.count, Int(rate.milliseconds), rate.burst] { combine(number: number) }
         }

@@ -5,10 +5,12 @@ extension BoardMachine {
         case .setGroup(let pattern, let policy, let resets):
             guard let rules = try rulesToBe(on: board, pattern, policy, resets: resets) else { break }
             setRules(rules, on: board, changing: pattern, into: &events)
-        case .deleteGroup(let pattern): setRules(try rules(on: board, without: pattern), on: board, changing: pattern, into: &events)
+        case .deleteGroup(let pattern):
+            setRules(try rules(on: board, without: pattern), on: board, changing: pattern, into: &events)
         case .setSchedule(let schedule): if try isChange(schedule, on: board) { set(schedule, on: board, into: &events) }
         case .deleteSchedule(let name): delete(schedule: try knownSchedule(name, on: board).key, into: &events)
-        case .pauseSchedule(let name, let isPaused): pause(schedule: try knownSchedule(name, on: board).key, isPaused, into: &events)
+        case .pauseSchedule(let name, let isPaused):
+            pause(schedule: try knownSchedule(name, on: board).key, isPaused, into: &events)
         case .runSchedule(let name): return .posted(try runNow(name, on: board, into: &events), [])
         case .revive(let id): return .changed(revive(try restorable(id, on: board), into: &events))
         }
@@ -18,7 +20,8 @@ extension BoardMachine {
     /// Whether the command would change anything. Throws what it would be refused with.
     func hasEffect(_ command: FlowCommand, on board: String) throws(JobboardError) -> Bool {
         switch command {
-        case .setGroup(let pattern, let policy, let resets): return try rulesToBe(on: board, pattern, policy, resets: resets) != nil
+        case .setGroup(let pattern, let policy, let resets):
+            return try rulesToBe(on: board, pattern, policy, resets: resets) != nil
         case .deleteGroup(let pattern): _ = try rules(on: board, without: pattern)
         case .setSchedule(let schedule): return try isChange(schedule, on: board)
         case .deleteSchedule(let name): _ = try knownSchedule(name, on: board)
@@ -36,7 +39,9 @@ extension BoardMachine {
         if values.isWaiting { boards[Int(board)].flow.dependent += (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0) }
         let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
         if let name = values.schedule, wasLive != isLive {
-            let (key, entry) = (BoardKey(board: board, key: name), NamedEntry(position: slots[slot].position, slot: slot, priority: .normal))
+            let (key, entry) = (
+                BoardKey(board: board, key: name), NamedEntry(position: slots[slot].position, slot: slot, priority: .normal)
+            )
             if isLive { schedules.live[key].insert(entry) } else { schedules.live[key].remove(entry) }
         }
         if let name = values.group { move(slot, inGroup: name, from: old, to: new) }
@@ -65,7 +70,8 @@ extension BoardMachine {
         for (index, job) in jobs.enumerated() where steps[index].isNew {
             for id in job.after where !earlier.contains(id) && board.flatMap({ slots.find(id, on: $0) }) == nil {
                 throw JobboardError(
-                    .notFound, "\(Self.which(index, of: jobs.count))after: there is no job \(id) on board \(name), or it is forgotten")
+                    .notFound,
+                    "\(Self.which(index, of: jobs.count))after: there is no job \(id) on board \(name), or it is forgotten")
             }
             earlier.insert(job.id)
             guard let group = job.group else { continue }

@@ -95,7 +95,9 @@ extension BoardMachine {
         slots[slot].priority = new.priority
         if format >= .two {
             slots[slot].failureCount = 0
-            changeRare(of: slot) { ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent) }
+            changeRare(of: slot) {
+                ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
+            }
             changeFlow(of: slot) { $0.turn = nil }
         }
         takeTimes(of: new, slot)

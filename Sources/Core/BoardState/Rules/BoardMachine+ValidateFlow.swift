@@ -21,9 +21,11 @@ extension BoardMachine {
     func checkFlow(of job: NewJob) throws(JobboardError) {
         if let group = job.group { try check(group: group, "group") }
         if let group = job.afterGroup { try check(group: group, "after_group") }
-        try Self.demand(job.after.count <= limits.dependencies, "after: at most \(limits.dependencies) jobs; use after_group for more")
+        try Self.demand(
+            job.after.count <= limits.dependencies, "after: at most \(limits.dependencies) jobs; use after_group for more")
         try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
-        try Self.demand(job.afterFailed == .trash || job.flow?.values.isWaiting == true, "after_failed requires after or after_group")
+        try Self.demand(
+            job.afterFailed == .trash || job.flow?.values.isWaiting == true, "after_failed requires after or after_group")
         try check(delay: job.maxDelayMilliseconds, "max_delay")
         try Self.demand(
             job.maxDelayMilliseconds == nil || job.onConflict == .replace || job.onConflict == .extendDelay,
@@ -50,7 +52,8 @@ extension BoardMachine {
         try Self.demand(policy.rates.count <= GroupPace.mostRates, "rate: a policy can have at most \(GroupPace.mostRates) rates")
         for rate in policy.rates {
             try Self.check(rate.count, "rate: the number of claims", 1...1_000_000)
-            try Self.demand((1...GroupPolicy.longestPeriod).contains(rate.milliseconds), "rate: the period must be from 1 ms to 366 days")
+            try Self.demand(
+                (1...GroupPolicy.longestPeriod).contains(rate.milliseconds), "rate: the period must be from 1 ms to 366 days")
             try Self.check(rate.burst, "burst", 1...1_000_000)
             try Self.demand(
                 rate.interval / 1000 * Int64(rate.effectiveBurst) <= GroupPolicy.longestPeriod,
@@ -71,7 +74,8 @@ extension BoardMachine {
             try Self.check(text.utf8.count, "cron: the length in bytes", 1...limits.nameBytes)
             try Self.check(zone.utf8.count, "tz: the length in bytes", 1...limits.nameBytes)
         case .every(let interval):
-            try Self.demand((1000...GroupPolicy.longestPeriod).contains(interval.clampedMilliseconds), "every must be from 1 s to 366 days")
+            try Self.demand(
+                (1000...GroupPolicy.longestPeriod).contains(interval.clampedMilliseconds), "every must be from 1 s to 366 days")
         }
     }
 

@@ -53,7 +53,9 @@ extension BoardMachine {
     }
 
     /// The job of a run. Throws `duplicate` if it would overlap, and whatever refuses a post.
-    private func run(of status: ScheduleStatus, _ key: BoardKey, at time: JobTimestamp, seed: UInt64) throws(JobboardError) -> NewJob {
+    private func run(of status: ScheduleStatus, _ key: BoardKey, at time: JobTimestamp, seed: UInt64) throws(JobboardError)
+        -> NewJob
+    {
         let (schedule, board) = (status.schedule, boards[Int(key.board)].name)
         var job = schedule.job
         let digest = ContentDigest(of: Array("\(board) \(schedule.name) \(status.revision) \(time.milliseconds) \(seed)".utf8))

@@ -68,7 +68,9 @@ extension BoardMachine {
     package func schedules(on board: String, from name: String, limit: Int) -> SchedulesPage {
         var (found, bytes) = ([ScheduleStatus](), 0)
         for entry in schedules.names.on(boards.indexes[board] ?? -1, from: name) {
-            guard found.count < limit, bytes < limits.pageBytes else { return SchedulesPage(schedules: found, cursor: entry.name) }
+            guard found.count < limit, bytes < limits.pageBytes else {
+                return SchedulesPage(schedules: found, cursor: entry.name)
+            }
             guard let status = try? schedule(entry.name, on: board) else { continue }
             found.append(status)
             bytes += status.schedule.cost

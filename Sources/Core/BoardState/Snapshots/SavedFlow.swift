@@ -22,7 +22,9 @@ extension BoardMachine {
             }
             if let clock = groups.clocks[board] { parts.append(.clock(board: number, clock)) }
             for entry in schedules.names.on(board) {
-                if let status = schedules[BoardKey(board: board, key: entry.name)] { parts.append(.schedule(board: number, status)) }
+                if let status = schedules[BoardKey(board: board, key: entry.name)] {
+                    parts.append(.schedule(board: number, status))
+                }
             }
         }
         dependencies.endings.forEach { parts.append(.ending($0)) }
@@ -64,7 +66,8 @@ extension BoardRestorer {
             machine.schedules[key] = status
             machine.boards[Int(key.board)].flow.schedules += 1
         case .ending(let ending):
-            try require(machine.dependencies.endings.last.map { $0 < ending } ?? true, "the ends of dependencies are out of order")
+            try require(
+                machine.dependencies.endings.last.map { $0 < ending } ?? true, "the ends of dependencies are out of order")
             machine.dependencies.endings.insert(ending)
         }
         try requireWithinCount()
@@ -89,11 +92,14 @@ extension BoardRestorer {
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
         let positions = Set(values.after.map(\.position))
         try require(
-            positions.count == values.after.count && positions.allSatisfy { $0 < job.position }, "\(job.id) waits for a later job")
+            positions.count == values.after.count && positions.allSatisfy { $0 < job.position }, "\(job.id) waits for a later job"
+        )
         try require(values.turn.map { $0 > job.position && $0 <= saved.lastEvent } ?? true, "\(job.id) has an impossible turn")
         let mayWait = !saved.isReady && (job.state == .unclaimed || job.state == .trashed)
         try require(mayWait || !values.isWaiting, "\(job.id) has not waited for its dependencies")
-        if let name = values.afterGroup { try require(machine.groups.indexes[board, name] != nil, "\(job.id) waits for no group") }
+        if let name = values.afterGroup {
+            try require(machine.groups.indexes[board, name] != nil, "\(job.id) waits for no group")
+        }
         guard let name = values.group, job.state != .complete else { return }
         let pass = machine.groups.indexes[board, name].map { machine.groups[$0].passes[Int(job.priority.rawValue)] }
         try require(pass != nil && (pass != 0 || !saved.isReady), "the group of \(job.id) is missing, or has no turn")

@@ -15,7 +15,8 @@ extension CronExpression {
     private static let month = Field(
         name: "month", range: 1...12,
         words: [
-            "january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november", "december",
+            "january", "february", "march", "april", "may", "june", "july", "august", "september", "october", "november",
+            "december",
         ])
     private static let dayOfWeek = Field(
         name: "day of week", range: 0...7, words: ["sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"])
@@ -57,7 +58,9 @@ extension CronExpression {
         (seconds, minutes, hours, days, months, weekdays) = (sets[0], sets[1], sets[2], sets[3], sets[4], sets[5] | sets[5] >> 7)
         let isStar = parts.suffix(5).map { $0.first == "*" || $0 == "?" }
         (isFixedTime, takesEitherDay) = (!isStar[0] && !isStar[1], !isStar[2] && !isStar[4])
-        guard firstLocal(from: 0) != nil else { throw failure(parts[parts.count - 3], "day of month: no such day in these months") }
+        guard firstLocal(from: 0) != nil else {
+            throw failure(parts[parts.count - 3], "day of month: no such day in these months")
+        }
     }
 
     /// Reads `*`, `5`, `mon-fri`, `*/15`, `10-50/5` or `5/15`; for days also `?`, and `L` for the last day of the month.
@@ -67,7 +70,8 @@ extension CronExpression {
         var (first, last, step) = (field.range.lowerBound, field.range.upperBound, 1)
         if halves.count == 2 {
             guard let number = number(halves[1]), (1...field.range.count).contains(number) else {
-                throw JobboardError(.invalidArgument, "the step must be from 1 to \(field.range.count); for longer intervals, use every")
+                throw JobboardError(
+                    .invalidArgument, "the step must be from 1 to \(field.range.count); for longer intervals, use every")
             }
             step = number
         }

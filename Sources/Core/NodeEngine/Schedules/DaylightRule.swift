@@ -70,6 +70,8 @@ struct DaylightRule: Sendable {
             return (.weekday(month: numbers[0], week: numbers[1], day: numbers[2]), second)
         }
         guard numbers.count == 1, (0...365).contains(numbers[0]) else { return nil }
-        return (date.first == "J" ? .ofYear(numbers[0] - 1, skipsLeapDay: true) : .ofYear(numbers[0], skipsLeapDay: false), second)
+        return (
+            date.first == "J" ? .ofYear(numbers[0] - 1, skipsLeapDay: true) : .ofYear(numbers[0], skipsLeapDay: false), second
+        )
     }
 }

@@ -14,7 +14,8 @@ extension Engine {
             !headroom.memory.isShort
         else { return }
         if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
-            leader.schedules = ScheduleSteps(planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
+            leader.schedules = ScheduleSteps(
+                planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
         }
         let steps = dueSteps(at: now)
         guard !steps.isEmpty else { return leader.schedules.pausedUntil = turn.now.monotonic + 100 }

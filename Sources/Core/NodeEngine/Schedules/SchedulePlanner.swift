@@ -47,7 +47,8 @@ package struct SchedulePlanner: Sendable {
             }
             guard let zone = zones[name] ?? timeZoneFile(name).flatMap(TimeZoneRules.init) else {
                 throw JobboardError(
-                    .invalidArgument, "tz: unknown time zone '\(name)'; check its spelling and case, and that the nodes have tzdata")
+                    .invalidArgument,
+                    "tz: unknown time zone '\(name)'; check its spelling and case, and that the nodes have tzdata")
             }
             zones[name] = zone
             return .cron(cron, zone)
@@ -66,7 +67,9 @@ package struct SchedulePlanner: Sendable {
     }
 
     /// What a schedule that is due must do now. Throws `invalid_argument`.
-    package mutating func step(of status: ScheduleStatus, on board: String, at now: JobTimestamp) throws(JobboardError) -> ScheduleStep {
+    package mutating func step(of status: ScheduleStatus, on board: String, at now: JobTimestamp) throws(JobboardError)
+        -> ScheduleStep
+    {
         let calendar = try calendar(status.schedule.timing)
         var next = status.isPlanned ? status.due : calendar.first(from: status.due)
         var times: [JobTimestamp] = []
@@ -134,6 +137,7 @@ package struct SchedulePlanner: Sendable {
         }
         return ScheduleTimes(
             times: times, offsets: times.map { Int(zone.period(at: $0.milliseconds / 1000).offset) },
-            warning: cron.takesEitherDay ? "day of month and day of week are both set, so it runs on days that match either" : nil)
+            warning: cron.takesEitherDay ? "day of month and day of week are both set, so it runs on days that match either" : nil
+        )
     }
 }

@@ -42,7 +42,8 @@ struct TimeZoneRules: Sendable {
             let length = header + zip(counts, [1, 1, timeBytes + 4, timeBytes + 1, 6, 1]).reduce(0) { $0 + $1.0 * $1.1 }
             return counts.allSatisfy { $0 >= 0 } && start + length <= file.count ? (counts, length) : nil
         }
-        guard let start = block(at: 0, timeBytes: 4)?.length, let (counts, length) = block(at: start, timeBytes: 8), counts[2] == 0
+        guard let start = block(at: 0, timeBytes: 4)?.length, let (counts, length) = block(at: start, timeBytes: 8),
+            counts[2] == 0
         else { return nil }
         let (times, count) = (start + header, counts[3])
         let types = [0] + file[times + 8 * count..<times + 9 * count].map(Int.init)
@@ -68,7 +69,8 @@ struct TimeZoneRules: Sendable {
         }
         let year = JobTimestamp.civil(days: time.floorDivided(by: 86_400)).year
         var period = Period(start: start, end: nil, offset: offsets[low])
-        for change in (year - 2...year + 2).flatMap(rule.changes).sorted(by: { $0.time < $1.time }) where change.time > start ?? .min {
+        for change in (year - 2...year + 2).flatMap(rule.changes).sorted(by: { $0.time < $1.time })
+        where change.time > start ?? .min {
             guard change.time <= time else { return Period(start: period.start, end: change.time, offset: period.offset) }
             (period.start, period.offset) = change
         }

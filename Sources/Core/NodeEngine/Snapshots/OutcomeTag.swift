@@ -36,7 +36,8 @@ extension ByteWriter {
     }
 
     private mutating func saved(_ policy: SavedPolicy) {
-        varint(flag(policy.hasOwnMemory, 0) | flag(policy.memoryEnd != nil, 1) | flag(policy.sweep != nil, 2)
+        varint(
+            flag(policy.hasOwnMemory, 0) | flag(policy.memoryEnd != nil, 1) | flag(policy.sweep != nil, 2)
                 | flag(!policy.groups.isEmpty, 3))
         varint(policy.position)
         pauses(policy.pauses)

@@ -154,7 +154,9 @@ extension ByteReader {
 
     mutating func flowCounts() throws(WireError) -> BoardsPage.FlowCounts {
         var counts = BoardsPage.FlowCounts()
-        (counts.groups, counts.limited, counts.dependent, counts.schedules) = (try varint(), try varint(), try varint(), try varint())
+        (counts.groups, counts.limited, counts.dependent, counts.schedules) = (
+            try varint(), try varint(), try varint(), try varint()
+        )
         return counts
     }
 }

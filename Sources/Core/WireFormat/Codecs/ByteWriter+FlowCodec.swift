@@ -187,7 +187,8 @@ extension ByteReader {
     }
 
     mutating func scheduleStep() throws(WireError) -> ScheduleStep {
-        var step = ScheduleStep(board: try name(), name: try name(), revision: try varint(), due: try timestamp(), next: try timestamp())
+        var step = ScheduleStep(
+            board: try name(), name: try name(), revision: try varint(), due: try timestamp(), next: try timestamp())
         step.missed = try varint32()
         for _ in 0..<(try count(minimumSize: 1, maximum: ScheduleStep.mostRuns)) { step.runs.append(try timestamp()) }
         return step

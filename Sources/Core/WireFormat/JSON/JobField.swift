@@ -7,7 +7,8 @@ package import BoardRules
 package final class JobField: Sendable {
     /// Selects the field's schema.
     package enum Kind: Sendable {
-        case uuid, uuids, board, name, text, state, priority, json, book, time, keyEnd, keyConflict, tags, flag, group, failedDependency
+        case uuid, uuids, board, name, text, state, priority, json, book, time, keyEnd, keyConflict, tags, flag, group,
+            failedDependency
         case number
         /// A number that must be in this range when it is posted.
         case bounded(ClosedRange<UInt64>)

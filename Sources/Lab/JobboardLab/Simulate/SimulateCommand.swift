@@ -43,6 +43,9 @@ struct SimulateCommand: AsyncParsableCommand {
     @Flag(help: "Of these seeds, run only those with changes of members: every twentieth.")
     var members = false
 
+    @Flag(help: "Of these seeds, run only those with groups, schedules and dependencies: every tenth.")
+    var flow = false
+
     @Flag(help: "Fail if any kind of fault or state was never reached.")
     var requireAll = false
 
@@ -78,7 +81,8 @@ struct SimulateCommand: AsyncParsableCommand {
     private func sweep(_ size: Int, isFirstFailure: Bool) throws -> SimulationSweep {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
-        for number in seed..<seed + seeds where !members || FaultPlan.changesMembers(seed: number) {
+        for number in seed..<seed + seeds
+        where (!members || FaultPlan.changesMembers(seed: number)) && (!flow || FaultPlan.hasFlow(seed: number)) {
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }
             for line in SimulateReport.lines(failure) { Console.note(line) }

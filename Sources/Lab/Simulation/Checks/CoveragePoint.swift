@@ -129,6 +129,10 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case learnersJoined = "learners_joined"
     case jointConfigurations = "joint_configurations"
     case nodesRemoved = "nodes_removed"
+    case groupsAtLimit = "groups_at_limit"
+    case scheduledRuns = "scheduled_runs"
+    case dependantsClaimed = "dependants_claimed"
+    case dependantsTrashed = "dependants_trashed"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

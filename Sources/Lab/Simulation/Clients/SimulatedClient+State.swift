@@ -40,5 +40,6 @@ extension SimulatedClient {
         var names: SplitMix64?
         /// The same for what concerns the whole board, and for keys and follow-up jobs.
         var board: SplitMix64?
+        var flow: SimulatedFlow?
     }
 }

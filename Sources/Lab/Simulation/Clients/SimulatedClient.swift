@@ -19,7 +19,7 @@ struct SimulatedClient {
         case purge(JobID)
         case set(JobID, JobPriority)
         case release(JobID, toTrash: Bool)
-        /// A pause, its end, or other settings of the board.
+        /// A command that is not in the history: a pause, its end, settings, or one of `SimulatedFlow`.
         case board(Command)
         case owner(JobID)
         case show(JobID)
@@ -73,7 +73,8 @@ struct SimulatedClient {
     mutating func choose(_ random: inout SplitMix64, known: [JobID], sessionTTL: UInt32, at time: UInt64) {
         operation = nil
         if session == 0 { return openSession(&random) }
-        if let command = boardCommand() ?? bulk.command() {
+        let who = name
+        if let command = boardCommand() ?? bulk.command() ?? choices.flow?.command(as: who) {
             goal = .board(command)
             return begin(at: time)
         }

@@ -21,6 +21,7 @@ struct ClusterSetup {
         if SimulatedJournal(seed: seed, node: 0).isKept { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
         settings.limits.timersPerBlock = 4
+        settings.limits.dependantsPerBlock = 2
         // Dead clients leave sessions behind and hostile clients open more. A full table would refuse new sessions.
         settings.limits.sessions = 200
         settings.limits.namesAtOnce = Int(random.below(4))

@@ -189,6 +189,9 @@ extension SimulatedCluster {
             clients[client].owning?.got(claims)
             finish(client, .claimed(claims))
         case (.board, .done), (.board, .sessionOpened): clients[client].goal = nil
+        case (.board, .posted), (.board, .claimed), (.board, .changed):
+            clients[client].goal = nil
+            clients[client].choices.flow?.took(outcome)
         case (.board, .bulk(let operation)):
             clients[client].goal = nil
             if operation.state == .running { clients[client].bulk.last = operation.id }

@@ -56,6 +56,7 @@ extension SimulatedCluster {
             try drain()
             try settle()
         } while openJobs > 0
+        try checkSchedules()
         try checkSharedCorruption()
         try checker.checkEnd(inService.map { nodes[$0].engine! }, posted: checker.record.postedJobs)
         try checkHistory()
@@ -96,7 +97,19 @@ extension SimulatedCluster {
         }
     }
 
-    private var openJobs: Int { checker.reference.state.machine.totals(state: nil) }
+    /// Without those of `SimulatedFlow`, whose schedules go on posting.
+    private var openJobs: Int {
+        let machine = checker.reference.state.machine
+        return machine.totals(state: nil) - machine.count(board: SimulatedFlow.board, state: nil)
+    }
+
+    /// Schedules keep up with log time, unless memory is short.
+    private func checkSchedules() throws(Violation) {
+        let machine = checker.reference.state.machine
+        guard leader?.clusterMemory == nil, let due = machine.nextScheduleTime, due.adding(milliseconds: 2000) < machine.now
+        else { return }
+        throw Violation("a schedule has been due since \(due), and it is \(machine.now)")
+    }
 
     /// Waits until all operations are finished, all nodes have applied them, and all watchers have received them.
     private mutating func settle() throws {

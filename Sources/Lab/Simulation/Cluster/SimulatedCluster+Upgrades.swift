@@ -13,7 +13,7 @@ import WireFormat
 extension SimulatedCluster {
     /// Restarts the node with the new or the old version, or asks every node to raise the format.
     mutating func upgrade(_ node: Int) throws {
-        switch plan.memberChangeEvery > 0 ? 7 : random.below(8) {
+        switch plan.needsFormatTwo ? 7 : random.below(8) {
         case 0:
             // Only a folder that is known to allow it: nothing else models the old version's refusal.
             guard nodes[node].installed.newestFormat > .one, EventLog.format(on: nodes[node].disk.copy()) == .one else { return }

@@ -54,6 +54,7 @@ package struct SimulatedCluster {
         // By the seed itself, so that all other runs stay as they are.
         if seed % 10 == 9 { drawn.upgradeEvery = 50 + seed / 10 % 8 * 50 }
         if FaultPlan.changesMembers(seed: seed) { drawn.addMemberChanges(variant: seed / 20) }
+        if FaultPlan.hasFlow(seed: seed) { (drawn.hasFlow, drawn.upgradeEvery) = (true, 200) }
         plan = given ?? drawn
         setup = ClusterSetup(nodes: count, seed: seed, smallBudgets: plan.smallBudgets, &random)
         hostile = HostileClients(seed: plan.hostility ^ seed)
@@ -61,7 +62,7 @@ package struct SimulatedCluster {
         for voter in setup.voters {
             var node = Self.node(voter, file: setup.voters, seed: seed, plan, &random)
             // Some of these clusters are new, and start at the newest format.
-            if plan.upgradeEvery > 0, random.below(4) > 0 || plan.memberChangeEvery > 0 { node.installed.newestFormat = .newest }
+            if plan.upgradeEvery > 0, random.below(4) > 0 || plan.needsFormatTwo { node.installed.newestFormat = .newest }
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }
@@ -72,6 +73,7 @@ package struct SimulatedCluster {
             if names { clients[client].choices.names = SplitMix64(seed: random.next()) }
             if boards { clients[client].choices.board = SplitMix64(seed: random.next()) }
             if bulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
+            if plan.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
             if keys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
         }
         checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count, founders: setup.voters)

@@ -65,6 +65,8 @@ package struct FaultPlan: Sendable, Equatable {
     package var transferEvery: UInt64 = 0
     /// An operator upgrades a node, downgrades one, or finalizes the upgrade. Without this, all nodes know only format 1.
     package var upgradeEvery: UInt64 = 0
+    /// Clients also use groups, schedules and dependencies. Not a fault; needs `upgradeEvery`.
+    package var hasFlow = false
     /// An operator takes a step towards other members. Needs `upgradeEvery`.
     package var memberChangeEvery: UInt64 = 0
 
@@ -132,6 +134,12 @@ package struct FaultPlan: Sendable, Equatable {
 
     /// Whether the run of this seed has changes of members.
     package static func changesMembers(seed: UInt64) -> Bool { seed % 20 == 19 }
+
+    /// Whether the run of this seed has groups, schedules and dependencies.
+    package static func hasFlow(seed: UInt64) -> Bool { seed % 10 == 0 }
+
+    /// Whether all nodes start with the newest version, and keep it.
+    var needsFormatTwo: Bool { hasFlow || memberChangeEvery > 0 }
 
     /// Adds changes of members. `variant`: any number.
     package mutating func addMemberChanges(variant: UInt64) {

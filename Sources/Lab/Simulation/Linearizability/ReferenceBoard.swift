@@ -17,8 +17,8 @@ struct ReferenceBoard {
     private var places: [JobID: UInt64] = [:]
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
-    private var lastFence: UInt64 = 0
-    private var lastTime: UInt64 = 0
+    private var flow = FlowCheck()
+    private var last = (fence: UInt64(0), time: UInt64(0))
     /// The requests that had an effect, in log order.
     private(set) var effects: [(key: CallKey, index: LogIndex, term: Term)] = []
     /// When the last request with each idempotency key had its effect, in log time.
@@ -32,10 +32,10 @@ struct ReferenceBoard {
     }
 
     mutating func apply(_ entry: Entry, _ coverage: inout Coverage) throws(Violation) {
-        guard entry.time >= lastTime else {
-            throw Violation("entry \(entry.index) is stamped \(entry.time), before the previous entry's \(lastTime)")
+        guard entry.time >= last.time else {
+            throw Violation("entry \(entry.index) is stamped \(entry.time), before the previous entry's \(last.time)")
         }
-        lastTime = entry.time
+        last.time = entry.time
         let calls: [SessionCommand]
         do {
             calls = try AppliedState.commands(in: entry, blockDecoder: Self.blockDecoder)
@@ -48,6 +48,7 @@ struct ReferenceBoard {
             let before = state.machine.lastPosition
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
+            flow.take(call.command, at: before + 1)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
             if case .extend(_, let lease?, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
                 end.milliseconds != Int64(entry.time) + Int64(lease)
@@ -91,6 +92,7 @@ struct ReferenceBoard {
 
     /// Fences increase, a job has at most one live claim, and a finished job is not claimed again.
     private mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
+        try flow.take(event, in: state.machine, &coverage)
         if event.bulk != nil {
             try bulk.take(event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { places[$0] })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
@@ -99,13 +101,13 @@ struct ReferenceBoard {
         switch event.kind {
         case .claimed:
             guard !isPaused(event) else { throw Violation("event \(event.position) claims job \(job), which is paused") }
-            guard let fence = event.fence, fence > lastFence else {
-                throw Violation("event \(event.position) claims with fence \(event.fence ?? 0) after fence \(lastFence)")
+            guard let fence = event.fence, fence > last.fence else {
+                throw Violation("event \(event.position) claims with fence \(event.fence ?? 0) after fence \(last.fence)")
             }
             guard live.updateValue(fence, forKey: job) == nil, !gone.contains(job) else {
                 throw Violation("job \(job) was claimed with fence \(fence) while it was claimed or gone")
             }
-            lastFence = fence
+            last.fence = fence
             if let lost = lost[job], let known = state.machine.job(job, on: event.board) {
                 let most = known.maxLostClaims ?? NewJob.defaultMaxLostClaims
                 guard most == 0 || lost < most else {

@@ -66,10 +66,12 @@ struct ErrorCode: Sendable {
             "overloaded", 429, "Overloaded", "The node is too busy, or too many connections, long polls or streams are open.",
             "Retry after the delay in Retry-After."),
         .init(
-            "quota_exceeded", 429, "Quota exceeded", "The board or the group in `message` has as many jobs as its max_jobs allows.",
+            "quota_exceeded", 429, "Quota exceeded",
+            "The board or the group in `message` has as many jobs as its max_jobs allows.",
             "Retry when some of its jobs have ended, or raise the quota."),
         .init("internal", 500, "Internal error", "The server hit an unexpected error.", "Report it with the request_id."),
-        .init("unsupported", 501, "Unsupported", "The cluster does not support this operation yet.", 
+        .init(
+            "unsupported", 501, "Unsupported", "The cluster does not support this operation yet.",
             "Upgrade all nodes, and run `jobboard upgrade finalize`."),
         .init(
             "unavailable", 503, "Unavailable",

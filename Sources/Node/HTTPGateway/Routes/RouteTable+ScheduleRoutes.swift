@@ -23,7 +23,8 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: ofSchedule, operation: "getSchedule", access: .node, summary: "Shows a schedule and its counters.",
+            method: .get, path: ofSchedule, operation: "getSchedule", access: .node,
+            summary: "Shows a schedule and its counters.",
             query: reading, answers: [.json("The schedule.", Schemas.schedule)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let (flow, read) = try await services.flow(reading: request)
@@ -62,11 +63,13 @@ extension RouteTable {
             method: .get, path: "/v1/boards/{board}/schedule-times", operation: "listScheduleTimes", access: .node,
             summary: "Lists the next times of a cron expression or an interval, without setting a schedule.",
             query: [
-                Parameter("cron", Schemas.name, "Either this or every_ms is required."), Parameter("tz", Schemas.name, "Default: UTC."),
+                Parameter("cron", Schemas.name, "Either this or every_ms is required."),
+                Parameter("tz", Schemas.name, "Default: UTC."),
                 Parameter("every_ms", Schemas.interval), Parameter("count", .number(1...1000), "Default: 10."),
             ], answers: [.json("The times.", Schemas.scheduleTimes)], refusals: ["unavailable"]
         ) { request, services in
-            let timing = try Schedule.Timing(cron: request.text("cron"), zone: request.text("tz"), every: request.number("every_ms"))
+            let timing = try Schedule.Timing(
+                cron: request.text("cron"), zone: request.text("tz"), every: request.number("every_ms"))
             let times = try await services.client.near.flowControl(board: request.board, consistency: .stale)
                 .times(of: timing, count: Int(request.number("count") ?? 10))
             return .json { $0.write(times) }
@@ -79,7 +82,8 @@ extension RouteTable {
         _ change: @escaping @Sendable (FlowControl, RouteRequest) async throws -> Void
     ) -> Route {
         Route(
-            method: .post, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary, body: body,
+            method: .post, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary,
+            body: body,
             answers: [.json("The schedule.", Schemas.schedule)], refusals: changingSchedule + refusals
         ) { request, services in
             let flow = services.flow(changing: request)
@@ -94,7 +98,8 @@ extension RouteRequest {
     fileprivate func schedule() throws -> Schedule {
         guard let job = body.object("job")?.value else { throw Problem.invalid("\"job\" is missing", key: "job") }
         return Schedule(
-            path("schedule"), try Schedule.Timing(cron: body.string("cron"), zone: body.string("tz"), every: body.number("every_ms")),
+            path("schedule"),
+            try Schedule.Timing(cron: body.string("cron"), zone: body.string("tz"), every: body.number("every_ms")),
             job: try newJob(job), overlap: body.word("overlap") ?? .allow, catchUp: body.word("catch_up") ?? .once,
             jitter: body.milliseconds("jitter_ms") ?? .zero)
     }

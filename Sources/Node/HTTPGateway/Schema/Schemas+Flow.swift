@@ -16,7 +16,8 @@ extension Schemas {
     private static let rate = Schema.object([
         .required("count", .number(1...1_000_000), "Claims in each period."),
         .required("per_ms", .number(1...GroupPolicy.longestPeriod), "The period."),
-        .optional("burst", .number(1...1_000_000), "Claims at once after a quiet time. Default: 1, or 50 ms worth if that is more."),
+        .optional(
+            "burst", .number(1...1_000_000), "Claims at once after a quiet time. Default: 1, or 50 ms worth if that is more."),
     ])
     private static let policyFields: [Schema.Field] = [
         patternField, .optional("running", jobCount, "The maximum number of claimed jobs of each group."),
@@ -42,7 +43,9 @@ extension Schemas {
             .required("limited_until", .nullable(moment)), .required("policy", .nullable(groupPolicy)),
         ]))
     static let policies = Schema.object([policiesField])
-    static let groupsPage = Schema.object([policiesField, .required("groups", .array(groupStatus, count: 0...(.max))), pageCursor])
+    static let groupsPage = Schema.object([
+        policiesField, .required("groups", .array(groupStatus, count: 0...(.max))), pageCursor,
+    ])
 
     private static let scheduleFields: [Schema.Field] = [
         .optional("cron", name, "Five fields, or six with seconds first. Either this or every_ms is required."),
@@ -59,7 +62,8 @@ extension Schemas {
         .object(
             [.required("schedule", scheduleName)] + scheduleFields + [
                 .required("paused", .bool), .required("next", .nullable(moment)), .required("last_run", .nullable(moment)),
-                .required("runs", anyNumber, "Jobs posted."), .required("missed", anyNumber, "Runs that were too late or refused."),
+                .required("runs", anyNumber, "Jobs posted."),
+                .required("missed", anyNumber, "Runs that were too late or refused."),
                 .required("skipped", anyNumber, "Runs left out since an earlier one had not ended."),
                 .required("live", anyNumber, "Its unclaimed and claimed jobs."),
                 .required("problem", .nullable(anyText), "Why the node can't compute its times."),

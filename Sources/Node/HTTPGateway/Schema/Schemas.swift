@@ -159,7 +159,7 @@ enum Schemas {
     static let settings = Schema.object(
         setting.map { .optional($0.name, $0.schema) } + [
             .optional("retry_order", retryOrder, "With last, a job lines up behind the ready ones after its backoff."),
-            .optional("reset", .bool, "Resets omitted settings to the cluster's defaults.")
+            .optional("reset", .bool, "Resets omitted settings to the cluster's defaults."),
         ])
 
     // MARK: Answers

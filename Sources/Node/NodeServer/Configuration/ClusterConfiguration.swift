@@ -128,7 +128,8 @@ package struct ClusterConfiguration: Sendable, Equatable {
         var settings = EngineSettings(cluster: cluster, clientAddresses: clientAddressesByNode)
         settings.snapshotBytes = snapshotBytes
         settings.newestFormat = .newest
-        let zones = ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
+        let zones =
+            ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
         settings.timeZoneFile = { FileManager.default.contents(atPath: zones + "/" + $0).map(Array.init) }
         let machine = MemoryLimit.detected()
         settings.replica.memoryBytes = memoryBytes ?? machine.map(MemoryLimit.part) ?? 0

@@ -78,7 +78,8 @@ struct PostCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "If one of those jobs is trashed: trash this job too (the default), run it, or wait for a restore.", valueName: "rule"))
+            "If one of those jobs is trashed: trash this job too (the default), run it, or wait for a restore.", valueName: "rule"
+        ))
     var afterFailed: FailedDependency?
 
     @Option(

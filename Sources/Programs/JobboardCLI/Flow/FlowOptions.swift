@@ -21,7 +21,9 @@ struct FlowChangeOptions: ParsableArguments {
 
     var format: OutputFormat { shared.output.format }
 
-    func withFlow(_ body: (FlowControl) async throws -> Void) async throws { try await shared.withFlow(key: idempotency.key, body) }
+    func withFlow(_ body: (FlowControl) async throws -> Void) async throws {
+        try await shared.withFlow(key: idempotency.key, body)
+    }
 
     /// Whether to go on. Only a deed that `destroys` something needs the user's confirmation.
     func allows(_ deed: String, destroys: Bool = false) throws(CommandFailure) -> Bool {

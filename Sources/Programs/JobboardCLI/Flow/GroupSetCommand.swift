@@ -27,7 +27,8 @@ struct GroupSetCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("rate"), parsing: .singleValue,
-        help: ArgumentHelp("The maximum rate of claims, such as 30/1m; can be repeated up to 3 times.", valueName: "count/period"))
+        help: ArgumentHelp("The maximum rate of claims, such as 30/1m; can be repeated up to 3 times.", valueName: "count/period")
+    )
     var rates: [String] = []
 
     @Option(

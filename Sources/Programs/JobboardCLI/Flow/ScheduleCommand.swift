@@ -22,14 +22,19 @@ struct ScheduleCommand: AsyncParsableCommand {
 
         func run(_ verb: String, destroys: Bool = false, _ change: (FlowControl, String) async throws -> Void) async throws {
             try await options.withFlow { flow in
-                if options.confirmation.dryRun || destroys && !options.confirmation.yes { _ = try await flow.schedule(name.schedule) }
-                if try options.allows("\(verb) schedule \(name.schedule)", destroys: destroys) { try await change(flow, name.schedule) }
+                if options.confirmation.dryRun || destroys && !options.confirmation.yes {
+                    _ = try await flow.schedule(name.schedule)
+                }
+                if try options.allows("\(verb) schedule \(name.schedule)", destroys: destroys) {
+                    try await change(flow, name.schedule)
+                }
             }
         }
     }
 
     private static func configuration(_ abstract: String, _ note: String = "", example: String) -> CommandConfiguration {
-        CommandConfiguration(abstract: abstract, discussion: (note.isEmpty ? "" : note + "\n\n") + "Example:\n  jobboard schedule \(example)")
+        CommandConfiguration(
+            abstract: abstract, discussion: (note.isEmpty ? "" : note + "\n\n") + "Example:\n  jobboard schedule \(example)")
     }
 
     struct List: AsyncParsableCommand {
@@ -63,7 +68,8 @@ struct ScheduleCommand: AsyncParsableCommand {
     }
 
     struct Next: AsyncParsableCommand {
-        static let configuration = ScheduleCommand.configuration("List the next times of a schedule.", example: "next nightly -n 10")
+        static let configuration = ScheduleCommand.configuration(
+            "List the next times of a schedule.", example: "next nightly -n 10")
 
         @OptionGroup var name: Name
 
@@ -100,7 +106,8 @@ struct ScheduleCommand: AsyncParsableCommand {
     }
 
     struct Resume: AsyncParsableCommand {
-        static let configuration = ScheduleCommand.configuration("Resume a schedule with its next time.", example: "resume nightly")
+        static let configuration = ScheduleCommand.configuration(
+            "Resume a schedule with its next time.", example: "resume nightly")
 
         @OptionGroup var change: Change
 
@@ -114,7 +121,8 @@ struct ScheduleCommand: AsyncParsableCommand {
 
     struct Run: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
-            "Post a schedule's job now.", "It works while the schedule is paused. Its overlap rule applies.", example: "run nightly")
+            "Post a schedule's job now.", "It works while the schedule is paused. Its overlap rule applies.",
+            example: "run nightly")
 
         @OptionGroup var change: Change
 

@@ -32,7 +32,8 @@ struct ScheduleSetCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "While an earlier job has not ended: allow (the default), skip, or queue-one (one run waits for it).", valueName: "rule"))
+            "While an earlier job has not ended: allow (the default), skip, or queue-one (one run waits for it).",
+            valueName: "rule"))
     var overlap: Schedule.Overlap?
 
     @Option(
@@ -63,7 +64,9 @@ struct ScheduleSetCommand: AsyncParsableCommand {
         try BoardMachine.check(.setSchedule(schedule))
         try await options.withFlow { flow in
             let times = try await flow.times(of: schedule.timing, count: 5)
-            guard try options.allows("set schedule \(schedule.name)") else { return try SchedulePrinter.print(times, options.format) }
+            guard try options.allows("set schedule \(schedule.name)") else {
+                return try SchedulePrinter.print(times, options.format)
+            }
             try await flow.set(schedule)
             if let warning = times.warning { Console.note(warning) }
             try SchedulePrinter.print(try await flow.schedule(schedule.name), options.format)

@@ -35,7 +35,9 @@ enum GroupPrinter {
             ("group", group.name), ("unclaimed", "\(group.unclaimed), \(group.ready) ready"), ("claimed", "\(group.claimed)"),
             ("trashed", "\(group.trashed)"), ("limited by", group.limitedBy.map { $0.rawValue + until }),
         ]
-        try RowPrinter.printOne(own + (group.rule.map(fields) ?? [("policy", "none")]), format, id: group.name) { $0.write(group) }
+        try RowPrinter.printOne(own + (group.rule.map(fields) ?? [("policy", "none")]), format, id: group.name) {
+            $0.write(group)
+        }
     }
 
     private static func fields(of rule: GroupRule) -> RowPrinter.Card {

@@ -6,7 +6,9 @@ enum RowPrinter {
     /// The labels and values of one thing. Those without a value are left out.
     typealias Card = [(label: String, value: String?)]
 
-    static func printOne(_ card: Card, _ format: OutputFormat, id: String, json: (inout JSONWriter) -> Void) throws(CommandFailure) {
+    static func printOne(_ card: Card, _ format: OutputFormat, id: String, json: (inout JSONWriter) -> Void)
+        throws(CommandFailure)
+    {
         switch format {
         case .table:
             for case (let label, let value?) in card {

@@ -20,7 +20,8 @@ enum SchedulePrinter {
         var job = JSONWriter()
         job.write(scheduled: schedule.job)
         let fields: RowPrinter.Card = [
-            ("schedule", schedule.name), ("when", text(of: schedule.timing)), ("next", next(of: status)), ("problem", status.problem),
+            ("schedule", schedule.name), ("when", text(of: schedule.timing)), ("next", next(of: status)),
+            ("problem", status.problem),
             ("overlap", schedule.overlap.name), ("catch up", schedule.catchUp.name),
             ("jitter", schedule.jitter == .zero ? nil : FilterAge.text(of: schedule.jitterMilliseconds)),
             ("last run", status.lastRun.map(RFC3339.text)),

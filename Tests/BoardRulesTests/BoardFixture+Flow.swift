@@ -1,0 +1,46 @@
+import Primitives
+import Testing
+
+@testable import BoardRules
+@testable import BoardState
+
+extension BoardFixture {
+    static func formatTwo(limits: BoardLimits = BoardLimits()) -> BoardFixture {
+        var board = BoardFixture(limits: limits)
+        board.machine.raise(to: .two)
+        return board
+    }
+
+    @discardableResult
+    mutating func flow(_ command: FlowCommand) -> Outcome {
+        defer { machine.checkInvariants() }
+        return run(.flow(board: "default", command))
+    }
+
+    mutating func setPolicy(_ pattern: String, _ policy: GroupPolicy, _ location: SourceLocation = #_sourceLocation) {
+        #expect(flow(.setGroup(pattern: pattern, policy, resets: true)) == .done, sourceLocation: location)
+    }
+
+    mutating func post(_ numbers: ClosedRange<UInt64>, group: String?, name: String = "n") {
+        #expect(run(.post(board: "default", jobs: numbers.map { newJob($0, name) { $0.group = group } })).error == nil)
+    }
+
+    /// The numbers of the jobs that a claim gets.
+    mutating func take(_ count: UInt32 = 100, name: String? = nil) -> [UInt64] {
+        defer { machine.checkInvariants() }
+        return next(count, name: name).map(\.id.low)
+    }
+
+    mutating func trash(_ number: UInt64) {
+        #expect(run(.trash(ClaimCredential(job: jobID(number), who: "w1"), reason: nil)).error == nil)
+    }
+
+    mutating func finish(_ number: UInt64) {
+        if job(number)?.state == .unclaimed { #expect(claim(jobID(number)).error == nil) }
+        #expect(consume(jobID(number)).error == nil)
+        machine.checkInvariants()
+    }
+
+    func job(_ number: UInt64) -> Job? { machine.job(jobID(number), on: "default") }
+    func reasons(_ number: UInt64) -> [WaitReason] { machine.explain(jobID(number), on: "default")?.reasons ?? [] }
+}

@@ -1,0 +1,130 @@
+import Foundation
+import Testing
+import WireFormat
+
+@testable import BoardRules
+@testable import BoardState
+@testable import NodeEngine
+
+@Suite struct ScheduleTests {
+    private static func planner() -> SchedulePlanner {
+        SchedulePlanner { FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/" + $0).map(Array.init) }
+    }
+
+    private func times(_ cron: String, _ zone: String, after start: String, count: UInt32) throws -> [String] {
+        var planner = Self.planner()
+        let query = FlowQuery.times(.cron(cron, timeZone: zone), count: count)
+        let answer = try planner.answer(query, on: "b", in: BoardMachine(), at: #require(RFC3339.parse(start + ":00Z")))
+        guard case .times(let times) = answer else { return [] }
+        return times.times.map { String($0.rfc3339.dropFirst(5).prefix(11)) }
+    }
+
+    /// The times are in UTC. 2040 is after the last change that any TZif file lists.
+    @Test(arguments: [
+        ("30 2 * * *", "Europe/Berlin", "2026-03-28T00:00", ["03-28T01:30", "03-29T01:00", "03-30T00:30"]),
+        ("30 2 * * *", "Europe/Berlin", "2040-10-27T00:00", ["10-27T00:30", "10-28T00:30", "10-29T01:30"]),
+        ("30 * * * *", "Europe/Berlin", "2026-10-25T00:00", ["10-25T00:30", "10-25T01:30", "10-25T02:30"]),
+        ("0,30 2 * * *", "America/New_York", "2040-03-11T00:00", ["03-11T07:00", "03-12T06:00", "03-12T06:30"]),
+        ("30 1 * * *", "America/New_York", "2026-11-01T00:00", ["11-01T05:30", "11-02T06:30", "11-03T06:30"]),
+        ("*/30 2 * * *", "America/New_York", "2026-03-08T00:00", ["03-09T06:00", "03-09T06:30", "03-10T06:00"]),
+        ("15 2 * * *", "Australia/Lord_Howe", "2026-10-03T00:00", ["10-03T15:30", "10-04T15:15", "10-05T15:15"]),
+        ("45 1 * * *", "Australia/Lord_Howe", "2026-04-04T00:00", ["04-04T14:45", "04-05T15:15", "04-06T15:15"]),
+        ("@daily", "America/Santiago", "2026-09-05T12:00", ["09-06T04:00", "09-07T03:00", "09-08T03:00"]),
+        ("30 23 * * *", "America/Santiago", "2026-04-04T12:00", ["04-05T02:30", "04-06T03:30", "04-07T03:30"]),
+        ("0 0 L FEB,apr *", "UTC", "2028-01-01T00:00", ["02-29T00:00", "04-30T00:00", "02-28T00:00"]),
+        (" 0\t9 13 * fri-sun ", "utc", "2026-01-10T12:00", ["01-11T09:00", "01-13T09:00", "01-16T09:00"]),
+    ])
+    func `runs follow gaps and repeated hours as in Debian's cron`(cron: String, zone: String, start: String, expected: [String])
+        throws
+    {
+        #expect(try times(cron, zone, after: start, count: 3) == expected)
+    }
+
+    @Test(arguments: [
+        ("0 25 * * *", "UTC", "cron, column 3, hour '25'"), ("1,,2 * * * *", "UTC", "cron, column 3, minute ''"),
+        ("*/0 * * * *", "UTC", "cron, column 1, minute"),
+        ("0 0 * * 1-99999999999999999999", "UTC", "cron, column 9, day of week"),
+        ("0 0 30 feb *", "UTC", "cron, column 5, day of month"), ("* * *", "UTC", "cron, column 6, found 3 fields"),
+        ("@reboot", "UTC", "cron, column 1, macro"), ("@daily", "Mars/Olympus", "tz: unknown"),
+        ("@daily", "Europe", "tz: unknown"),
+        ("@daily", "../../../etc/localtime", "tz must be"),
+    ])
+    func `an error names the field and the column`(cron: String, zone: String, start: String) {
+        let error = #expect(throws: JobboardError.self) { try times(cron, zone, after: "2026-01-01T00:00", count: 1) }
+        #expect(error?.message.hasPrefix(start) == true, "\(error?.message ?? "")")
+    }
+
+    @Test func `a cut or damaged time zone file is refused or harmless`() throws {
+        let file = Array(try #require(FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/Europe/Berlin")))
+        let cron = try CronExpression("30 2 * * *")
+        #expect(TimeZoneRules(file: Array(file.prefix(file.count / 2))) == nil)
+        for offset in file.indices {
+            var damaged = file
+            damaged[offset] ^= 0x81
+            if let zone = TimeZoneRules(file: damaged) {
+                #expect(cron.first(from: 2_200_000_000, in: zone) ?? 0 >= 2_200_000_000)
+            }
+        }
+    }
+
+    /// Applies the steps that are due, each twice, as two leaders might. Returns the times of the new jobs in seconds.
+    private func fire(_ board: inout BoardFixture) throws -> [Int64] {
+        var (planner, events) = (Self.planner(), [JobEvent]())
+        while let status = try? board.machine.schedule("s", on: "default"), !status.isPaused, status.due <= board.machine.now {
+            let step = try planner.step(of: status, on: "default", at: board.machine.now)
+            let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule(step))
+            _ = board.machine.apply(call, events: &events)
+            let once = board.machine.fingerprint()
+            _ = board.machine.apply(call, events: &events)
+            try #require(board.machine.fingerprint() == once)
+        }
+        board.machine.checkInvariants()
+        return events.compactMap { $0.job.flatMap { board.machine.job($0, on: "default")?.scheduledFor } }.map {
+            $0.milliseconds / 1000
+        }
+    }
+
+    private func fixture(every: Int = 100, overlap: Schedule.Overlap = .allow, catchUp: Schedule.CatchUp = .once) -> BoardFixture
+    {
+        var board = BoardFixture.formatTwo()
+        #expect(
+            board.flow(.setSchedule(Schedule("s", .every(.seconds(every)), job: newJob(1), overlap: overlap, catchUp: catchUp)))
+                == .done)
+        return board
+    }
+
+    @Test func `a step that is applied twice posts its runs once`() throws {
+        var board = fixture(every: 1, overlap: .skip)
+        board.wait(3000)
+        #expect(try fire(&board) == [1001] && board.machine.schedule("s", on: "default").skipped == 2)
+    }
+
+    @Test(arguments: [(Schedule.CatchUp.none, 0), (.once, 1), (.all, 100)])
+    func `late runs are caught up by the rule, and the others are counted`(rule: Schedule.CatchUp, count: Int) throws {
+        var board = fixture(catchUp: rule)
+        board.wait(500_070_000)
+        #expect(try fire(&board) == (0..<count).reversed().map { 501_000 - 100 * Int64($0) })
+        #expect(try board.machine.schedule("s", on: "default").missed == UInt64(5000 - count))
+    }
+
+    @Test func `with queue-one a single run waits for the earlier job`() throws {
+        var board = fixture(every: 1, overlap: .queueOne)
+        board.wait(3000)
+        #expect(try fire(&board) == [1001, 1002] && board.flow(.runSchedule("s")).code == .duplicate)
+        let first = board.next(9)
+        #expect(first.count == 1 && board.consume(first[0].id).error == nil && board.next(9).count == 1)
+    }
+
+    @Test func `setting the same schedule changes nothing, and a pause drops its runs`() throws {
+        var board = fixture()
+        let before = board.machine.lastPosition
+        board.flow(.setSchedule(Schedule("s", .every(.seconds(100)), job: newJob(2))))
+        #expect(board.machine.lastPosition == before)
+        board.flow(.pauseSchedule("s", isPaused: true))
+        board.wait(250_000)
+        #expect(board.flow(.runSchedule("s")).job?.schedule == "s")
+        board.flow(.pauseSchedule("s", isPaused: false))
+        board.wait(50_000)
+        #expect(try fire(&board) == [1300])
+    }
+}
