@@ -4,6 +4,8 @@ COPY . .
 RUN Scripts/package tarball && mkdir /tree && tar -C /tree --strip-components=1 -xzf dist/*.tar.gz
 
 FROM docker.io/library/debian:bookworm-slim
+# Schedules read their time zones from /usr/share/zoneinfo.
+RUN apt-get update && apt-get install -y --no-install-recommends tzdata && rm -rf /var/lib/apt/lists/*
 RUN useradd --uid 10001 --user-group --no-create-home --home-dir /var/lib/jobboard --shell /usr/sbin/nologin jobboard \
     && install -d -o jobboard -g jobboard -m 700 /var/lib/jobboard /var/lib/jobboard-secret
 COPY --from=build /tree/bin /usr/local/bin
