@@ -63,6 +63,13 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
         "CLAIMED": 4,
     }
     client.extend(client.claim(client.change(follow_up, not_before=datetime.now(timezone.utc) - timedelta(1))), progress=1)
+    assert client.set_group("g", running=1) == client.group_policies() and client.delete_group("g") == []
+    yearly = client.set_schedule("s", NewJob("three"), cron="@yearly")
+    assert list(client.schedules()) == [yearly] and client.schedule_times(1, cron="@yearly").times == (yearly.next,)
+    assert client.pause_schedule("s").paused and not client.resume_schedule("s").paused
+    client.trash(run := client.run_schedule("s"))
+    assert client.restore(run, with_dependants=True).state == "UNCLAIMED" and client.schedule("s").runs == 1
+    client.delete_schedule("s")
 
     with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:
         paths = json.load(reply)["paths"]

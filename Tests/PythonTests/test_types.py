@@ -18,7 +18,9 @@ def test_a_type_checker_sees_the_arguments_of_tasks_and_clients(project):
             jobboard.Client().post("x", delay=1).uuid.upper()
             jobboard.Client().post("x", dely=1)
             (await jobboard.AsyncClient().count()).upper()
+            resize.using(after=resize.post("cat.png", 1), group="g").schedule(every=60).set(file="cat.png", width=1)
+            resize.schedule(cron="@daily").set(file="cat.png", width="wide")
         """,
     )
     _, output = project.run("-m", "mypy", "--strict", "user.py")
-    assert [line.split(":")[1] for line in output.splitlines() if ": error:" in line] == ["7", "8", "10", "11"], output
+    assert [line.split(":")[1] for line in output.splitlines() if ": error:" in line] == ["7", "8", "10", "11", "13"], output

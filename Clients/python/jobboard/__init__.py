@@ -10,7 +10,7 @@ from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, JobFailed
-from jobboard.models import Book, Claim, Event, Job
+from jobboard.models import Book, Claim, Event, Job, Rate
 
 if TYPE_CHECKING:
     from jobboard._async_client import AsyncClient as AsyncClient
@@ -44,6 +44,7 @@ __all__ = [
     "JobOptions",
     "JobboardError",
     "NewJob",
+    "Rate",
     "Reject",
     "Retry",
     "Session",

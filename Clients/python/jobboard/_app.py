@@ -11,12 +11,13 @@ from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, ov
 
 from jobboard._client import Client
 from jobboard._context import Context, Reject, running
+from jobboard._core.flow import ScheduleOptions
 from jobboard._core.jobs import Handle
 from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard.errors import InvalidArgument, JobFailed
-from jobboard.models import Job
+from jobboard.models import Job, Schedule
 
 if TYPE_CHECKING:
     from jobboard._async_client import AsyncClient
@@ -143,9 +144,12 @@ class Task(Generic[_P, _R]):
 
     def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
         """The same task with other options for its jobs."""
-        if "tags" in (fields := option_fields(options)):
-            # They may have come from an iterator.
+        fields = option_fields(options)
+        # These may have come from an iterator.
+        if "tags" in fields:
             options["tags"] = fields["tags"]
+        if "after" in fields:
+            options["after"] = fields["after"]
         other = copy.copy(self)
         other.board = self.board if board is None else board_name(board)
         other._options = self._options | options
@@ -175,8 +179,26 @@ class Task(Generic[_P, _R]):
         client = self.app.async_client.using(board=self.client.board)
         return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
 
+    def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
+        """As in `task.schedule(every=60).set(arguments)`. The schedule's name defaults to the task's."""
+        return TaskSchedule(self, self.name if name is None else name, options)
+
     def __repr__(self) -> str:
         return f"<Task {self.name}>"
+
+
+class TaskSchedule(Generic[_P]):
+    """A step of its own, so that the options of a schedule can't clash with the task's parameters."""
+
+    def __init__(self, task: Task[_P, Any], name: str, options: ScheduleOptions) -> None:
+        self._task, self._name, self._options = task, name, options
+
+    def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:
+        """Creates or replaces the schedule, whose jobs call the function with these arguments."""
+        job = self._task.job(*args, **kwargs)
+        # The runs are not part of the trace of whoever sets the schedule.
+        job.fields.pop("traceparent", None)
+        return self._task.client.set_schedule(self._name, job, **self._options)
 
 
 class JobHandle(Handle):

@@ -11,6 +11,7 @@ from jobboard._async_transport import AsyncTransport
 from jobboard._core import boards as _boards
 from jobboard._core import claims as _claims
 from jobboard._core import endings as _endings
+from jobboard._core import flow as _flow
 from jobboard._core import jobs as _jobs
 from jobboard._core import posts as _posts
 from jobboard._core import sessions as _sessions
@@ -134,6 +135,19 @@ class AsyncClient:
     cancel_bulk = _method(_boards.cancel_bulk)
     events = _method(_boards.events)
     watch = _iterator(_boards.watch)
+
+    groups = _iterator(_flow.groups)
+    group_policies = _method(_flow.group_policies)
+    set_group = _method(_flow.set_group)
+    delete_group = _method(_flow.delete_group)
+    schedules = _iterator(_flow.schedules)
+    schedule = _method(_flow.schedule)
+    set_schedule = _method(_flow.set_schedule)
+    pause_schedule = _method(_flow.pause_schedule)
+    resume_schedule = _method(_flow.resume_schedule)
+    run_schedule = _method(_flow.run_schedule)
+    delete_schedule = _method(_flow.delete_schedule)
+    schedule_times = _method(_flow.schedule_times)
 
 
 def _session_method(

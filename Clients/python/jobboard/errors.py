@@ -56,7 +56,7 @@ class Forbidden(JobboardError, code="forbidden"):
 
 
 class NotFound(JobboardError, code="not_found"):
-    """There is no such job or bulk operation."""
+    """There is no such job, dependency, policy, schedule or bulk operation."""
 
 
 class Unclaimable(JobboardError, code="unclaimable"):
@@ -93,6 +93,10 @@ class NotTrashed(JobboardError, code="not_trashed"):
 
 class Paused(JobboardError, code="paused"):
     """Posts are paused for this board or job name."""
+
+
+class QuotaExceeded(JobboardError, code="quota_exceeded"):
+    """The board or the group has as many jobs as its `max_jobs` allows. The client doesn't retry."""
 
 
 class IdempotencyKeyReused(JobboardError, code="idempotency_key_reused"):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, fields
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, Literal, TypeVar
 
 State = Literal["UNCLAIMED", "CLAIMED", "COMPLETE", "TRASHED"]
@@ -53,7 +53,11 @@ def _many(model: type[Model]) -> dict[str, Any]:
     return _read(lambda items: tuple(map(model.from_json, items)))
 
 
-_TIME = _read(lambda text: datetime.fromisoformat(text.replace("Z", "+00:00")))
+def _time(text: str) -> datetime:
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
+
+
+_TIME = _read(_time)
 
 
 @dataclass(frozen=True)
@@ -110,6 +114,13 @@ class Job(Model):
     last_progress: Any
     traceparent: str | None
     follow_ups: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    group: str | None
+    #: The jobs that it still waits for.
+    after: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    after_group: str | None
+    after_failed: str | None
+    schedule: str | None
+    scheduled_for: datetime | None = field(metadata=_TIME)
     duplicate: bool = False
     gone: bool = False
 
@@ -175,6 +186,8 @@ class WaitReason(Model):
     session: int | None
     text: str | None
     jobs: int | None
+    #: The jobs that must end or start first.
+    waits_for: tuple[str, ...] = field(default=(), metadata=_read(tuple))
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -216,6 +229,8 @@ class BoardSettings(Model):
     keep_trashed_for: float | None = field(metadata=_seconds("keep_trashed_ms"))
     first_backoff: float | None = field(metadata=_seconds("first_backoff_ms"))
     longest_backoff: float | None = field(metadata=_seconds("longest_backoff_ms"))
+    max_jobs: int | None
+    retry_order: str | None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -231,8 +246,80 @@ class Board(Model):
     ready_since: datetime | None = field(metadata=_TIME)
     paused: Pause | None = field(metadata=_read(Pause.from_json))
     paused_names: int
+    groups: int
+    #: Ready jobs that their groups hold back.
+    limited: int
+    #: Unclaimed jobs that wait for other jobs.
+    dependent: int
+    schedules: int
     pauses: tuple[Pause, ...] = field(default=(), metadata=_many(Pause))
     settings: BoardSettings | None = field(metadata=_read(BoardSettings.from_json))
+
+
+@dataclass(frozen=True)
+class Rate(Model):
+    """`count` claims in each period `per`, evenly spaced. After a quiet time, `burst` may come at once."""
+
+    count: int
+    per: float | timedelta = field(metadata=_seconds("per_ms"))
+    burst: int | None = None
+
+
+@dataclass(frozen=True, kw_only=True)
+class GroupPolicy(Model):
+    """Holds for each group that matches `pattern`, separately."""
+
+    pattern: str
+    running: int | None
+    rates: tuple[Rate, ...] = field(default=(), metadata=_many(Rate))
+    weight: int | None
+    order: str | None
+    max_jobs: int | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class Group(Model):
+    """`limited_by` says why it can't start a job: group_limit, group_rate or group_order."""
+
+    group: str
+    unclaimed: int
+    ready: int
+    claimed: int
+    trashed: int
+    limited_by: str | None
+    limited_until: datetime | None = field(metadata=_TIME)
+    policy: GroupPolicy | None = field(metadata=_read(GroupPolicy.from_json))
+
+
+@dataclass(frozen=True, kw_only=True)
+class Schedule(Model):
+    """`live` counts its unclaimed and claimed jobs. `problem` says why the node can't compute its times."""
+
+    schedule: str
+    cron: str | None
+    tz: str | None
+    every: float | None = field(metadata=_seconds("every_ms"))
+    overlap: str
+    catch_up: str
+    jitter: float = field(metadata=_seconds("jitter_ms"))
+    #: As it is posted over HTTP. Its details may hold secrets.
+    job: Mapping[str, Any] = field(repr=False)
+    paused: bool
+    next: datetime | None = field(metadata=_TIME)
+    last_run: datetime | None = field(metadata=_TIME)
+    runs: int
+    missed: int
+    skipped: int
+    live: int
+    problem: str | None
+
+
+@dataclass(frozen=True, kw_only=True)
+class ScheduleTimes(Model):
+    """`warning` is set if the expression may not mean what its author thinks."""
+
+    times: tuple[datetime, ...] = field(default=(), metadata=_read(lambda texts: tuple(map(_time, texts))))
+    warning: str | None
 
 
 @dataclass(frozen=True, kw_only=True)

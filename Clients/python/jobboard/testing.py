@@ -12,10 +12,11 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterable
+from contextlib import suppress
 from pathlib import Path
 from uuid import uuid4
 
-from jobboard._app import App
+from jobboard._app import App, JobHandle
 from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
@@ -210,11 +211,22 @@ class TestBoard:
                 os.environ.pop(key, None)
             else:
                 os.environ[key] = value
+        # The node outlives the test, and its schedules would keep posting. A test may have left the node down, though.
+        with suppress(JobboardError):
+            client = self.client.using(timeout=2)
+            for schedule in client.schedules():
+                client.delete_schedule(schedule.schedule)
         self.client.close()
 
     def run_until_idle(self, app: App, *, idle: Duration = 0, concurrency: int = 1) -> None:
         """Runs jobs and their follow-ups until none has been ready for `idle`. A failed job first waits out its backoff."""
         Worker(app, [self.name], concurrency=concurrency, until_idle=idle).run()
+
+    def run_schedule(self, app: App, name: str) -> JobHandle:
+        """Posts a schedule's job without waiting for its time, and then runs jobs like `run_until_idle`."""
+        handle = JobHandle(app, self.client.run_schedule(name))
+        self.run_until_idle(app)
+        return handle
 
     def kill_leader(self) -> int:
         if isinstance(self._nodes, str) or self._nodes.size < 3:

@@ -21,10 +21,10 @@ _M = TypeVar("_M", bound=Model)
 BulkAction = Literal["restore", "retry", "trash", "purge", "set"]
 
 
-def _pages(cluster: Cluster, name: str, model: type[_M], **query: Any) -> Stream[_M]:
+def pages(cluster: Cluster, parent: str, name: str, model: type[_M], **query: Any) -> Stream[_M]:
     cursor = None
     while True:
-        answer: Any = yield from calls.get(cluster, f"/v1/{name}", limit=1000, cursor=cursor, **query)
+        answer: Any = yield from calls.get(cluster, f"{parent}/{name}", limit=1000, cursor=cursor, **query)
         yield Items([model.from_json(item) for item in answer[name]])
         if (cursor := answer["cursor"]) is None:
             return
@@ -32,17 +32,17 @@ def _pages(cluster: Cluster, name: str, model: type[_M], **query: Any) -> Stream
 
 def boards(cluster: Cluster) -> Stream[Board]:
     """All boards with their counters."""
-    return _pages(cluster, "boards", Board)
+    return pages(cluster, "/v1", "boards", Board)
 
 
 def sessions(cluster: Cluster) -> Stream[SessionSummary]:
     """All sessions that can own claims."""
-    return _pages(cluster, "sessions", SessionSummary)
+    return pages(cluster, "/v1", "sessions", SessionSummary)
 
 
 def entities(cluster: Cluster, *, any_board: bool = False) -> Stream[Entity]:
     """The workers that have registered for this board or for none in particular."""
-    return _pages(cluster, "entities", Entity, board=None if any_board else cluster.board)
+    return pages(cluster, "/v1", "entities", Entity, board=None if any_board else cluster.board)
 
 
 def status(cluster: Cluster) -> Call[Board]:
@@ -81,6 +81,8 @@ def configure(
     keep_trashed_for: Duration | None = None,
     first_backoff: Duration | None = None,
     longest_backoff: Duration | None = None,
+    max_jobs: int | None = None,
+    retry_order: Literal["posted", "last"] | None = None,
     reset: bool = False,
 ) -> Call[Board]:
     """Changes the board's settings. `reset` returns the omitted ones to the cluster's defaults."""
@@ -91,6 +93,8 @@ def configure(
         "keep_trashed_ms": values.milliseconds(keep_trashed_for, "keep_trashed_for"),
         "first_backoff_ms": values.milliseconds(first_backoff, "first_backoff"),
         "longest_backoff_ms": values.milliseconds(longest_backoff, "longest_backoff"),
+        "max_jobs": max_jobs,
+        "retry_order": retry_order,
         "reset": reset,
     }
     return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/set", fields)))

@@ -13,18 +13,29 @@ from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.values import Duration
-from jobboard.errors import ClaimLost, Duplicate, InvalidArgument, JobboardError, NotFound, ReadOnly, TooLarge
+from jobboard.errors import (
+    ClaimLost,
+    Duplicate,
+    InvalidArgument,
+    JobboardError,
+    NotFound,
+    QuotaExceeded,
+    ReadOnly,
+    TooLarge,
+    Unsupported,
+)
 from jobboard.models import Claim, Job
 
 _MOST_ENDINGS = 1024
 _MOST_BYTES = 1 << 20
 _CLAIM_IS_OVER = (ClaimLost, NotFound)
-#: The result or a follow-up job is not acceptable, and the claim still stands.
-REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly)
+_REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
 
 
 class Ending:
     """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
+
+    _has_dependencies = False
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
         self.who: str = credential(claim)["who"]
@@ -32,6 +43,11 @@ class Ending:
         self._action, self._fields, self._encoded = action, fields, encoded
         identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": action}
         self._item = values.encode_object(identity | dict(fields), encoded)
+
+    def _is_refused_by(self, error: JobboardError) -> bool:
+        """The result or a follow-up job is not acceptable, and the claim still stands."""
+        # A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
+        return isinstance(error, _REFUSALS) or (self._has_dependencies and isinstance(error, NotFound))
 
     def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
         """A repeated abandon or trash is refused. The claim is over either way."""
@@ -43,10 +59,11 @@ class Ending:
 
 class Consume(Ending):
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = [job.encode() for job in new_jobs(post, "post")]
+        follow_ups = new_jobs(post, "post")
+        self._has_dependencies = any(job.fields.get("after") for job in follow_ups)
         encoded = {
             "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
-            "post": values.encode_array(follow_ups) if follow_ups else None,
+            "post": values.encode_array(job.encode() for job in follow_ups) if follow_ups else None,
         }
         super().__init__(claim, "consume", {}, encoded)
 
@@ -69,7 +86,7 @@ def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
         try:
             return (yield from calls.send(cluster, request))
         except JobboardError as error:
-            if isinstance(error, REFUSALS):
+            if ending._is_refused_by(error):
                 kept.append(ending.claim)
             if not ending._is_settled_by(error, request.was_repeated):
                 raise
@@ -120,7 +137,7 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
     with cluster.ending([ending.claim for ending in endings]) as kept:
         for index, (owner, batch) in enumerate(batches):
             yield from _finish_batch(cluster, owner, batch, claim if index == len(batches) - 1 else None, result, end)
-        kept += [ending.claim for ending, error in result.errors.items() if isinstance(error, REFUSALS)]
+        kept += [ending.claim for ending, error in result.errors.items() if ending._is_refused_by(error)]
     return result
 
 

@@ -29,6 +29,12 @@ class Handle:
 JobRef = Job | Claim | Handle | str | UUID
 
 
+def uuid_of(job: JobRef) -> str:
+    if isinstance(job, Handle):
+        job = job.job
+    return values.uuid_text(job.uuid if isinstance(job, Job | Claim) else job)
+
+
 def path(cluster: Cluster, job: JobRef, any_board: bool = False) -> str:
     if isinstance(job, Handle):
         job = job.job
@@ -147,9 +153,10 @@ def change(cluster: Cluster, job: JobRef, **changes: Unpack[JobChanges]) -> Call
     return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/set", change_fields(changes))))
 
 
-def restore(cluster: Cluster, job: JobRef) -> Call[Job]:
-    """Returns a trashed job to the board."""
-    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/restore")))
+def restore(cluster: Cluster, job: JobRef, *, with_dependants: bool = False) -> Call[Job]:
+    """Returns a trashed job to the board; `with_dependants`, also the jobs that were trashed because of it."""
+    action = "restore-with-dependants" if with_dependants else "restore"
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/{action}")))
 
 
 def purge(cluster: Cluster, job: JobRef) -> Call[Job]:

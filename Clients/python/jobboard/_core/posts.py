@@ -9,6 +9,7 @@ from uuid import UUID, uuid4
 from jobboard._core import values
 from jobboard._core.calls import Call, Request, new_key, send
 from jobboard._core.cluster import Cluster
+from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Book, Job
@@ -33,8 +34,13 @@ class JobOptions(TypedDict, total=False):
     key_until: Literal["claimed", "ended"] | datetime | None
     key_for: Duration | None
     on_conflict: Literal["same", "refuse", "replace", "extend_delay"] | None
+    max_delay: Duration | None
     book: Book | None
     traceparent: str | None
+    group: str | None
+    after: JobRef | Iterable[JobRef] | None
+    after_group: str | None
+    after_failed: Literal["trash", "run", "wait"] | None
 
 
 def _book(book: Book) -> dict[str, str]:
@@ -43,7 +49,7 @@ def _book(book: Book) -> dict[str, str]:
     return {"uuid": values.uuid_text(book.uuid), "name": book.name}
 
 
-_DURATIONS = ("delay", "expires_after", "lease", "key_for")
+_DURATIONS = ("delay", "expires_after", "lease", "key_for", "max_delay")
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
     "priority": values.word,
@@ -51,6 +57,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "key_until": lambda end: end if isinstance(end, str) else values.timestamp(end, "key_until"),
     "tags": values.strings,
     "book": _book,
+    "after": lambda jobs: [uuid_of(job) for job in values.one_or_many(jobs)],
 }
 
 

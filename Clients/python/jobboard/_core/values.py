@@ -88,9 +88,13 @@ def word(value: str) -> str:
     return str(value).upper().replace("-", "_")
 
 
-def strings(value: str | Iterable[str]) -> list[str]:
+def one_or_many(value: Any) -> list[Any]:
     """A single string is one item, not its characters."""
-    items = list(value) if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+    return list(value) if isinstance(value, Iterable) and not isinstance(value, str) else [value]
+
+
+def strings(value: str | Iterable[str]) -> list[str]:
+    items = one_or_many(value)
     if not all(isinstance(item, str) for item in items):
         raise InvalidArgument(f"expected a string or a list of strings; got {value!r}")
     return items

@@ -12,7 +12,7 @@ from jobboard._app import App
 from jobboard._context import Context
 from jobboard._core import calls, values
 from jobboard._core.claims import Boards
-from jobboard._core.endings import REFUSALS, Abandon, Consume, Ending
+from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker.run import Run, log
@@ -273,7 +273,8 @@ class _Shift:
         if isinstance(error, calls.TRANSIENT):
             log.warning("can't report job %s, retrying: %s", job.uuid, error)
             return ending
-        if isinstance(error, ClaimLost | NotFound):
+        is_refused = ending._is_refused_by(error)
+        if isinstance(error, ClaimLost | NotFound) and not is_refused:
             if isinstance(ending, Consume):
                 log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
             return None
@@ -281,7 +282,7 @@ class _Shift:
         if isinstance(error, calls.DENIED):
             with self._lock:
                 self._fail(error)
-        if isinstance(error, REFUSALS) and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
+        if is_refused and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
             return Abandon(job, failure=f"the cluster refused the outcome: {error}")
         # Leave it to the heartbeats to abandon the job.
         with self._client._cluster.ending([job]):

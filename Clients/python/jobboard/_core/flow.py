@@ -1,0 +1,137 @@
+"""Groups and schedules."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
+
+from jobboard._core import calls, values
+from jobboard._core.boards import pages
+from jobboard._core.calls import Call, Request, Stream
+from jobboard._core.cluster import Cluster
+from jobboard._core.posts import NewJob
+from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument
+from jobboard.models import Group, GroupPolicy, Job, Rate, Schedule, ScheduleTimes
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+
+def groups(cluster: Cluster, pattern: str = "*") -> Stream[Group]:
+    """The groups that have jobs, by name. `pattern` is a name, or a prefix followed by *."""
+    return pages(cluster, cluster.path, "groups", Group, pattern=pattern)
+
+
+def _policies(answer: Any) -> list[GroupPolicy]:
+    return [GroupPolicy.from_json(policy) for policy in answer["policies"]]
+
+
+def group_policies(cluster: Cluster) -> Call[list[GroupPolicy]]:
+    """The board's policies."""
+    return _policies((yield from calls.get(cluster, f"{cluster.path}/groups", limit=1)))
+
+
+def _rate(rate: Rate) -> dict[str, Any]:
+    if not isinstance(rate, Rate):
+        raise InvalidArgument(f"rates must be a jobboard.Rate or a list of them; got {rate!r}")
+    return {"count": rate.count, "per_ms": values.milliseconds(rate.per, "per"), "burst": rate.burst}
+
+
+def set_group(
+    cluster: Cluster,
+    pattern: str,
+    *,
+    running: int | None = None,
+    rates: Rate | Iterable[Rate] | None = None,
+    weight: int | None = None,
+    order: Literal["ready", "fifo"] | None = None,
+    max_jobs: int | None = None,
+    reset: bool = False,
+) -> Call[list[GroupPolicy]]:
+    """Limits each group that matches, and returns the board's policies. `reset` removes the omitted limits."""
+    fields = {
+        "pattern": pattern,
+        "running": running,
+        "rates": None if rates is None else [_rate(rate) for rate in values.one_or_many(rates)],
+        "weight": weight,
+        "order": order,
+        "max_jobs": max_jobs,
+        "reset": reset,
+    }
+    return _policies((yield from calls.post_once(cluster, f"{cluster.path}/groups/set", fields)))
+
+
+def delete_group(cluster: Cluster, pattern: str) -> Call[list[GroupPolicy]]:
+    """Deletes the policy with this pattern, and returns the remaining ones. The jobs stay."""
+    return _policies((yield from calls.post_once(cluster, f"{cluster.path}/groups/delete", {"pattern": pattern})))
+
+
+class Timing(TypedDict, total=False):
+    """Either `cron` or `every` is required. `tz` is the time zone of `cron`; by default, UTC."""
+
+    cron: str
+    tz: str
+    every: Duration
+
+
+class ScheduleOptions(Timing, total=False):
+    overlap: Literal["allow", "skip", "queue_one"]
+    catch_up: Literal["once", "none", "all"]
+    jitter: Duration
+
+
+def _fields(options: Timing) -> dict[str, Any]:
+    fields: dict[str, Any] = {**options}
+    return {f"{name}_ms": values.milliseconds(fields.pop(name, None), name) for name in ("every", "jitter")} | fields
+
+
+def _path(cluster: Cluster, name: str) -> str:
+    # With "..", an HTTP library would shorten the path to that of the board.
+    if (segment := values.segment(name, "a schedule's name")).startswith("."):
+        raise InvalidArgument(f"a schedule's name can't start with a dot; got {name!r}")
+    return f"{cluster.path}/schedules/{segment}"
+
+
+def schedules(cluster: Cluster) -> Stream[Schedule]:
+    """The board's schedules, by name."""
+    return pages(cluster, cluster.path, "schedules", Schedule)
+
+
+def schedule(cluster: Cluster, name: str) -> Call[Schedule]:
+    """A schedule and its counters."""
+    return Schedule.from_json((yield from calls.get(cluster, _path(cluster, name))))
+
+
+def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[ScheduleOptions]) -> Call[Schedule]:
+    """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing."""
+    if not isinstance(job, NewJob):
+        raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
+    request = Request("POST", f"{_path(cluster, name)}/set", _fields(options), {"job": job.encode()}, key=calls.new_key())
+    return Schedule.from_json((yield from calls.send(cluster, request)))
+
+
+def pause_schedule(cluster: Cluster, name: str) -> Call[Schedule]:
+    """Drops a schedule's runs until it is resumed."""
+    return Schedule.from_json((yield from calls.post_once(cluster, f"{_path(cluster, name)}/pause")))
+
+
+def resume_schedule(cluster: Cluster, name: str) -> Call[Schedule]:
+    """Resumes a schedule with its next time."""
+    return Schedule.from_json((yield from calls.post_once(cluster, f"{_path(cluster, name)}/resume")))
+
+
+def run_schedule(cluster: Cluster, name: str) -> Call[Job]:
+    """Posts a schedule's job now. Raises `Duplicate` if its `overlap` doesn't allow that."""
+    return Job.from_json((yield from calls.post_once(cluster, f"{_path(cluster, name)}/run")))
+
+
+def delete_schedule(cluster: Cluster, name: str) -> Call[None]:
+    """Deletes a schedule. The jobs that it has posted stay."""
+    yield from calls.post_once(cluster, f"{_path(cluster, name)}/delete")
+
+
+def schedule_times(cluster: Cluster, count: int = 10, **timing: Unpack[Timing]) -> Call[ScheduleTimes]:
+    """The next times of a cron expression or an interval, without setting a schedule."""
+    answer = yield from calls.get(cluster, f"{cluster.path}/schedule-times", count=count, **_fields(timing))
+    return ScheduleTimes.from_json(answer)
