@@ -110,6 +110,21 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: warning}
             exp_annotations: {summary: "Cluster c has ready jobs, and no worker claims any."}
+  # Groups hold back all ready jobs of c. In d they leave one, and a paused board, which has none ready, must not hide it.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_board_ready{cluster="c", node="1", board="b"}', values: "5x40"}
+      - {series: 'jobboard_board_limited{cluster="c", node="1", board="b"}', values: "5x40"}
+      - {series: 'jobboard_board_ready{cluster="d", node="1", board="b"}', values: "5x40"}
+      - {series: 'jobboard_board_limited{cluster="d", node="1", board="b"}', values: "4x40"}
+      - {series: 'jobboard_board_ready{cluster="d", node="1", board="paused"}', values: "0x40"}
+      - {series: 'jobboard_board_limited{cluster="d", node="1", board="paused"}', values: "9x40"}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: JobboardNobodyClaims
+        exp_alerts:
+          - exp_labels: {cluster: d, severity: warning}
+            exp_annotations: {summary: "Cluster d has ready jobs, and no worker claims any."}
   - interval: 1m
     input_series:
       - {series: 'jobboard_board_oldest_ready_seconds{cluster="c", node="1", board="mail"}', values: "1000+60x40"}

@@ -104,8 +104,10 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "A job of board {{ $labels.board }} has been ready for {{ $value | humanizeDuration }}."}
       - alert: JobboardNobodyClaims
+        # Ready jobs include those that their groups hold back. Older nodes have no jobboard_board_limited.
         expr: >-
-          max by (cluster) (sum by (cluster, node) (jobboard_board_ready)) > 0
+          max by (cluster) (sum by (cluster, node) ((jobboard_board_ready - jobboard_board_limited > 0)
+          or (jobboard_board_ready unless jobboard_board_limited))) > 0
           unless on (cluster) (sum by (cluster) (rate(jobboard_events_total{event="CLAIMED"}[10m])) > 0)
         for: 10m
         labels: {severity: warning}
