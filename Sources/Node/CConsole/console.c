@@ -27,6 +27,9 @@ static const unsigned char events_js[] = {
 static const unsigned char format_js[] = {
 #embed "Files/format.js"
 };
+static const unsigned char groups_js[] = {
+#embed "Files/groups.js"
+};
 static const unsigned char index_html[] = {
 #embed "Files/index.html"
 };
@@ -45,6 +48,9 @@ static const unsigned char overview_js[] = {
 static const unsigned char preact_10_27_2_htm_3_1_1_min_js[] = {
 #embed "Files/preact-10.27.2-htm-3.1.1.min.js"
 };
+static const unsigned char schedules_js[] = {
+#embed "Files/schedules.js"
+};
 static const unsigned char ui_js[] = {
 #embed "Files/ui.js"
 };
@@ -61,12 +67,14 @@ static const struct jobboard_console_file files[] = {
     {"data.js", data_js, sizeof data_js},
     {"events.js", events_js, sizeof events_js},
     {"format.js", format_js, sizeof format_js},
+    {"groups.js", groups_js, sizeof groups_js},
     {"index.html", index_html, sizeof index_html},
     {"job.js", job_js, sizeof job_js},
     {"jobs.js", jobs_js, sizeof jobs_js},
     {"live.js", live_js, sizeof live_js},
     {"overview.js", overview_js, sizeof overview_js},
     {"preact-10.27.2-htm-3.1.1.min.js", preact_10_27_2_htm_3_1_1_min_js, sizeof preact_10_27_2_htm_3_1_1_min_js},
+    {"schedules.js", schedules_js, sizeof schedules_js},
     {"ui.js", ui_js, sizeof ui_js},
     {"workers.js", workers_js, sizeof workers_js},
 };

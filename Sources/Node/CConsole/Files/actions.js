@@ -6,16 +6,16 @@ import { Command, Field, Problem, note, openDialog, options } from './ui.js';
 
 // MARK: What is wrong with the text of a field, if anything
 
-const checkTime = (text) => milliseconds(text) === null && 'Give a duration such as 90s, 5m or 1h30m: no months, and at most 100 years.';
-const checkNumber = (text) => !wholeNumber(text) && 'Give a whole number from 1 on, such as 5 or 1500.';
-const checkName = (text) => (/\p{Cc}/u.test(text) ? 'Tabs and other control characters are not allowed.'
+export const checkTime = (text) => milliseconds(text) === null && 'Give a duration such as 90s, 5m or 1h30m: no months, and at most 100 years.';
+export const checkNumber = (text) => !wholeNumber(text) && 'Give a whole number from 1 on, such as 5 or 1500.';
+export const checkName = (text) => (/\p{Cc}/u.test(text) ? 'Tabs and other control characters are not allowed.'
   : new Blob([text]).size > 255 && 'At most 255 bytes are allowed.');
 const checkBoard = (text) => !/^(?!\.\.?$)[\w.-]{1,128}$/.test(text) && 'Use up to 128 of A-Z a-z 0-9 . _ - but not . or .. alone.';
 const tagsOf = (text) => text?.match(/[^\s,]+/g) ?? undefined;
 const checkTags = (text) => (tagsOf(text)?.length > 8 ? 'A job has at most 8 tags.'
   : tagsOf(text)?.some((tag) => !/^[\w.:=/-]{1,64}$/.test(tag)) && 'A tag has up to 64 of A-Z a-z 0-9 . _ : = / -');
 
-function checkJSON(text) {
+export function checkJSON(text) {
   try {
     JSON.parse(text);
     return false;
@@ -30,8 +30,9 @@ function checkJSON(text) {
  * A form that says what will happen, asks for what is needed, and shows the command that does the same.
  *
  * `fields`: those of `Field`, and `name`, `initial`, `isOptional`, `isKept`: in this browser, `check`: says why a text won't do
+ * `preview`: what to show below them, for their values
  */
-function Form({ label, fields = [], command, send, isDangerous, isReady = true, close, children }) {
+export function Form({ label, fields = [], preview, command, send, isDangerous, isReady = true, close, children }) {
   const [typed, setTyped] = useState({});
   const [error, setError] = useState(null);
   const [progress, setProgress] = useState(null);
@@ -58,6 +59,7 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
       <div class="fields">${fields.map((field) => html`
         <${Field} ...${field} hint=${field.hint ?? (field.isOptional && 'optional')} value=${valueOf(field)}
           set=${(value) => setTyped({ ...typed, [field.name]: value })} problem=${problemOf(field)} />`)}</div>
+      ${preview?.(form)}
       <${Command} text=${command(form)} />
       ${error && html`<${Problem} error=${error} />`}
       <div class="buttons">
@@ -71,8 +73,8 @@ function Form({ label, fields = [], command, send, isDangerous, isReady = true, 
 const who = { name: 'who', label: 'Your name', isKept: true, initial: 'console', check: checkName };
 const reason = { name: 'reason', label: 'Reason', isOptional: true };
 const priorities = options(['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].map((priority) => [priority, words(priority)]));
-const priority = { name: 'priority', label: 'Priority', tag: 'select', initial: 'HIGH', children: priorities };
-const priorityOption = (form) => ({ priority: form.priority.toLowerCase().replace('_', '-') });
+export const priority = { name: 'priority', label: 'Priority', tag: 'select', initial: 'HIGH', children: priorities };
+export const priorityOption = (form) => ({ priority: form.priority.toLowerCase().replace('_', '-') });
 const typing = (word) => ({
   name: 'sure', label: 'To confirm, type', hint: word,
   check: (text) => text.replace(/[\s,]/g, '').toLowerCase() !== word && `This is not ${word} yet.`,
@@ -110,8 +112,8 @@ export const actions = [
     body: ({ owner, fence }) => ({ who: owner, fence }), options: ({ owner, fence }) => ({ who: owner, fence }),
   },
   {
-    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.shown === 'WAITING', bulk: { action: 'set', states: ['UNCLAIMED'] },
-    effect: (jobs) => it(jobs, 'The job becomes claimable immediately.', 'Jobs that are delayed or in backoff become claimable immediately.'),
+    verb: 'set', label: 'Run now', done: 'ready', fits: (job) => job.isDelayed, bulk: { action: 'set', states: ['UNCLAIMED'] },
+    effect: (jobs) => `${it(jobs, 'Its delay or backoff ends', 'Delays and backoffs end')} immediately. Dependencies and limits of groups still hold.`,
     body: () => ({ not_before: new Date(0).toISOString() }), options: () => ({ now: true }),
   },
   {
@@ -128,6 +130,11 @@ export const actions = [
     verb: 'restore', label: 'Restore', done: 'restored', fits: (job) => job.state === 'TRASHED', bulk: { action: 'restore', states: ['TRASHED'] },
     effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board and can be claimed immediately.`,
     body: () => undefined, options: () => ({}),
+  },
+  {
+    verb: 'restore-with-dependants', command: 'restore', label: 'Restore with dependants', done: 'restored', fits: (job) => job.state === 'TRASHED',
+    effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board, and so do the jobs that were trashed because of ${it(jobs, 'it', 'them')}.`,
+    body: () => undefined, options: () => ({ 'with-dependants': true }),
   },
   {
     verb: 'purge', label: 'Purge', done: 'purged', isDangerous: true, fits: (job) => ['TRASHED', 'COMPLETE'].includes(job.state),
@@ -314,17 +321,18 @@ export const openPost = (from = {}) => openDialog('Post a job', Form, {
     { name: 'failures', label: 'Failures allowed', isOptional: true, check: checkNumber, initial: from.max_failures && String(from.max_failures) },
     { name: 'key', label: 'Key', hint: 'against duplicates, optional', isOptional: true, check: checkName, initial: from.key },
     { name: 'tags', label: 'Tags', hint: 'such as urgent, customer:7', isOptional: true, check: checkTags, initial: from.tags?.join(', ') },
+    { name: 'group', label: 'Group', isOptional: true, initial: from.group },
   ],
   command: (form) => commandLine(['post', form.name ?? 'NAME'], {
     details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, key: form.key, tag: tagsOf(form.tags),
     'max-failures': form.failures && wholeNumber(form.failures), 'max-lost-claims': from.max_lost_claims?.toString(),
-    book: from.book && `${from.book.uuid}:${from.book.name}`, board: form.board,
+    book: from.book && `${from.book.uuid}:${from.book.name}`, group: form.group, board: form.board,
   }),
   send: async (form) => {
     const job = await post(`${boardPath(form.board)}/jobs`, {
       name: form.name, priority: form.priority, details: form.details && exactly(form.details), delay_ms: form.delay && milliseconds(form.delay),
       key: form.key, tags: tagsOf(form.tags), max_failures: form.failures && wholeNumber(form.failures), max_lost_claims: from.max_lost_claims,
-      book: from.book,
+      book: from.book, group: form.group,
     });
     note(job.duplicate ? `Nothing was posted: ${job.name} holds this key` : `${job.name} posted`,
       { isBad: job.duplicate, href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });

@@ -9,6 +9,8 @@ import { Jobs, isNewestFirst } from './jobs.js';
 import { Job } from './job.js';
 import { Workers } from './workers.js';
 import { Events } from './events.js';
+import { Groups } from './groups.js';
+import { Schedules } from './schedules.js';
 
 const pages = [
   { id: 'overview', title: 'Overview', key: 'o', icon: 'M2.5 2.5h4.5v4.5H2.5zM9 2.5h4.5v4.5H9zM2.5 9h4.5v4.5H2.5zM9 9h4.5v4.5H9z', view: Overview },
@@ -18,6 +20,8 @@ const pages = [
   { id: 'events', title: 'Events', key: 'e', icon: 'M2 8h3l2-5l3 10l2-5h2.5', view: Events },
   { id: 'cluster', title: 'Cluster', key: 'c', icon: 'M8 2v4M8 6L3.5 11.5M8 6l4.5 5.5M6.5 2h3v3h-3zM2 11h3v3H2zM11 11h3v3h-3z', view: Cluster },
 ];
+/** Reached from a board, and not from the navigation. */
+const boardPages = [{ id: 'groups', title: 'Groups', view: Groups }, { id: 'schedules', title: 'Schedules', view: Schedules }];
 
 // MARK: Settings
 
@@ -60,12 +64,14 @@ function moveRow(step) {
 }
 
 /** The command that shows the same as a page. */
-function commandOf({ page, rest, query: { board, filter, from, job } }) {
+function commandOf({ page, rest, query: { board, filter, from, job, pattern, name } }) {
   const isAll = board === allBoards;
   if (job) return commandLine([page === 'jobs' ? 'show' : 'history', job], { board: !isAll && board });
   if (page === 'jobs' && rest.length) return commandLine(['show', rest[1]], { board: rest[0] });
   if (page === 'jobs') return commandLine(['list', filter], { newest: isNewestFirst(filter), 'all-boards': isAll, board: !isAll && board });
   if (page === 'events') return commandLine(['watch', filter], { board, 'all-boards': !board, from });
+  if (page === 'groups') return commandLine(['group', 'list', pattern], { board });
+  if (page === 'schedules') return commandLine(['schedule', name ? 'show' : 'list', name], { board });
   return commandLine({ workers: ['entities'], cluster: ['status'] }[page] ?? ['board', 'list']);
 }
 
@@ -221,9 +227,11 @@ const NoRead = () => html`
 function App() {
   const route = useRoute();
   if (route.page === 'events' && caller.boards) route.query.board ||= caller.boards[0];
+  const boardPage = boardPages.find((one) => one.id === route.page);
+  if (boardPage) route.query.board ||= caller.boards?.[0] ?? 'default';
   const mayRead = caller.roles.includes('read');
   // The other pages' commands involve all boards.
-  const hasCommand = seesCluster() || (mayRead && ['jobs', 'events'].includes(route.page) && route.query.board !== allBoards);
+  const hasCommand = seesCluster() || (mayRead && ['jobs', 'events', 'groups', 'schedules'].includes(route.page) && route.query.board !== allBoards);
   const since = useCell(lostSince);
   const cluster = useData(seesCluster() && 'v1/cluster/nodes', 2).data;
   const nodes = cluster?.nodes;
@@ -231,7 +239,7 @@ function App() {
   useKeys(route);
   if (nodes) known.nodes = nodes;
   const state = health(nodes, since);
-  const page = pages.find((one) => one.id === route.page);
+  const page = boardPage ?? pages.find((one) => one.id === route.page);
   const isJob = route.page === 'jobs' && route.rest.length === 2;
   const place = isJob ? route.rest.join('/') : route.page;
   useEffect(() => {

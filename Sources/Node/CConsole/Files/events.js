@@ -35,9 +35,9 @@ async function readOn(path, signal, { events, next }) {
   return { events, next, at: Date.now() };
 }
 
-/** Events in groups, since people don't look for one of sixteen kinds. */
+/** Events in groups, since people don't look for one of so many kinds. */
 const groups = {
-  Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED', Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED',
+  Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED', Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED',
   'Manual': 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
 };
 

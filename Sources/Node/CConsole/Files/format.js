@@ -22,6 +22,12 @@ export function span(milliseconds) {
   return length < 10000 ? `${(length / 1000).toFixed(1)} s` : `${Math.floor(length / 1000)} s`;
 }
 
+/** An exact length of time as people type it: 90s, 2h. Nothing for none. */
+export function duration(length) {
+  const [unit, size] = Object.entries({ d: 86400000, h: 3600000, m: 60000, s: 1000 }).find(([, one]) => length % one === 0) ?? ['ms', 1];
+  return length ? `${length / size}${unit}` : undefined;
+}
+
 /** Milliseconds with as many digits as matter: 0.31 ms, 4.8 ms, 120 ms. */
 export const precise = (milliseconds) =>
   (milliseconds === null || milliseconds === undefined ? '–' : `${Number(milliseconds.toPrecision(2))} ms`);

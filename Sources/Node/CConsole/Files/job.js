@@ -7,27 +7,40 @@ import { Kind } from './events.js';
 import { useNews } from './live.js';
 import { actions, openAction, openPost } from './actions.js';
 
+const groupLink = (board, group) => html`<a href=${linkTo(['groups'], { board, pattern: group })}>${group}</a>`;
+const jobLinks = (board, uuids) => uuids.map((uuid, index) => html`
+  ${index > 0 && ', '}<a href=${linkTo(['jobs', board, uuid])} title=${uuid}><code>${uuid.slice(0, 8)}</code></a>`);
+
 /** A reason in words. Those of newer nodes are shown by their names. */
-function inWords({ reason, until, failures, text }) {
+function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, board) {
+  const group = groupLink(board, text), others = uuids && html`: ${jobLinks(board, uuids)}`;
   const wait = until && html`${clock(until)}, in <${Age} at=${until} ahead />`;
   switch (reason) {
     case 'delayed': return html`It was posted or abandoned with a delay, and can't be claimed before ${wait}.`;
     case 'backoff': return html`It is in backoff after ${plural(failures, 'failure or lost claim', 'failures or lost claims')}, until ${wait}.`;
     case 'paused': return html`Claims are paused${until && html` until ${wait}`}${text && `: ${text}`}.`;
+    case 'group_limit': return html`Its group ${group} is at its limit, with ${plural(jobs, 'job')} running${others}.`;
+    case 'group_rate': return html`Its group ${group} has used up its rate${wait && html` until ${wait}`}.`;
+    case 'group_order': return html`Its group ${group} runs in order, and an older job goes first${others}.`;
+    case 'after':
+      return text ? html`It waits for group ${group}, which has ${jobs ? `${plural(jobs, 'job')} left` : 'jobs in the trash'}${others}.`
+        : html`It waits for jobs that are not complete${others}.`;
     case 'no_claim_waits': return 'No worker is waiting for a job like this.';
     default: return html`It is ${words(reason)}${wait && html` until ${wait}`}${text && `: ${text}`}.`;
   }
 }
 
 /** Why a job that no worker has isn't running, as the leader explains it. */
-function Waiting({ from, consumed }) {
+function Waiting({ from, board, consumed }) {
   if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
+  // Its place in line says nothing while other jobs hold it back.
+  const isHeld = reasons.some(({ reason }) => /^(after$|group_)/.test(reason));
   return html`
-    ${reasons.map((reason) => html`<p key=${reason.reason}>${inWords(reason)}</p>`)}
+    ${reasons.map((reason) => html`<p>${inWords(reason, board)}</p>`)}
     <p>
-      ${ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} on this board ${ahead === 1 ? 'is' : 'are'} ahead of it. ` : 'It is first in line. '}
-      ${ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs per second. `}
+      ${isHeld ? '' : ahead ? `${isExact ? '' : 'At least '}${plural(ahead, 'job')} on this board ${ahead === 1 ? 'is' : 'are'} ahead of it. ` : 'It is first in line. '}
+      ${!isHeld && ahead > 0 && consumed > 0.05 && `The cluster finishes ${rate(consumed)} jobs per second. `}
       ${last ? html`A job on this board was last claimed <${Age} at=${last} /> ago.` : 'No job on this board has been claimed yet.'}
     </p>`;
 }
@@ -41,6 +54,7 @@ function summary(job) {
         : at(job.lease_until) < now() ? `${job.owner} owns it. The lease has expired; the job is about to return to the board.`
         : html`${job.owner} owns it. Unless it is extended, the lease expires in <${Age} at=${job.lease_until} ahead />.`;
     case 'TRASHED':
+      if (job.last_failure === 'dependency failed') return 'A job that it waited for was trashed.';
       return job.max_failures && job.failures >= job.max_failures
         ? `It failed ${plural(job.failures, 'time')}, which is its limit.` : 'It expired or was trashed manually.';
     default:
@@ -85,8 +99,14 @@ const facts = (job) => [
   job.owner && ['Owner', job.owner],
   job.fence !== null && ['Fence', count(job.fence)],
   job.lease_until && ['Lease until', clock(job.lease_until)],
-  job.shown === 'WAITING' && ['Not before', clock(job.not_before)],
+  job.isDelayed && ['Not before', clock(job.not_before)],
   job.expires_on && ['Expires', clock(job.expires_on)],
+  job.group && ['Group', groupLink(job.board, job.group)],
+  job.schedule && ['Schedule', html`<a href=${linkTo(['schedules'], { board: job.board, name: job.schedule })}>${job.schedule}</a>`],
+  job.scheduled_for && ['Scheduled for', clock(job.scheduled_for)],
+  job.after && ['After', jobLinks(job.board, job.after)],
+  job.after_group && ['After group', groupLink(job.board, job.after_group)],
+  job.after_failed && ['If a dependency fails', job.after_failed],
   job.key && ['Key', job.key],
   job.tags?.length > 0 && ['Tags', job.tags.join(', ')],
   job.book && ['Book', `${job.book.name} (${job.book.uuid})`],
@@ -134,7 +154,7 @@ export function Job({ board, id }) {
       </div>
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
-        ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
+        ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} board=${board} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
         ${job.last_failure && html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`}
       </section>
       <div class="columns">

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
 import { address, allBoards, boardLink, boardPath, caller, get, getBoards, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
-import { Age, Empty, Failure, FilterBar, JobName, Loaded, State, Table, short, withState } from './ui.js';
+import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, State, Table, short, withState } from './ui.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, restore, runNow } from './actions.js';
 
 const pageLength = 100;
@@ -219,13 +219,9 @@ export function Jobs({ query }) {
     else go(['jobs'], { ...next, only: stateOf(next.filter) === 'UNCLAIMED' ? next.only : null });
   }
   return html`
-    <div class="heading">
-      <h1>Jobs</h1>
-      <span class="buttons">
-        ${status.data && html`<button onClick=${() => openPause(board, status.reload)}>Pause…</button>`}
-        <button class="main" onClick=${() => openPost(isAll ? {} : { board })}>Post a job</button>
-      </span>
-    </div>
+    <${BoardHeading} title="Jobs" board=${board}>
+      ${status.data && html`<button onClick=${() => openPause(board, status.reload)}>Pause…</button>`}
+      <button class="main" onClick=${() => openPost(isAll ? {} : { board })}>Post a job</button><//>
     <${Pauses} board=${board} pauses=${pauses} changed=${status.reload} />
     <${Operations} board=${isAll ? null : board} ended=${setEnded} />
     <${FilterBar} boards=${boards.data?.boards ?? []} query=${query} change=${change}

@@ -33,6 +33,11 @@ const columns = [
   ['Consumed/s', (board) => rate(board.consumed), 'number'],
 ];
 
+const flowColumns = ['Groups', 'Schedules'].map((label) => [label, (board) => {
+  const page = label.toLowerCase(), total = count(board[page] ?? 0);
+  return html`<a href=${linkTo([page], { board: board.board })} aria-label="${total} ${page} of ${board.board}">${total}</a>`;
+}, 'number']);
+
 export function Boards({ query }) {
   const answer = useBoards(query.cursor);
   const flow = ['', ({ board, paused }) => html`
@@ -42,7 +47,7 @@ export function Boards({ query }) {
   return html`
     <div class="heading"><h1>Boards</h1><button class="main" onClick=${() => openPost()}>Post a job</button></div>
     <${Loaded} from=${answer}>${({ boards, cursor }) => (boards.length
-      ? html`<section class="panel"><${Table} columns=${[...columns, flow]} rows=${boards} id="board" /></section>
+      ? html`<section class="panel"><${Table} columns=${[...columns, ...flowColumns, flow]} rows=${boards} id="board" /></section>
         ${cursor && html`<p class="more"><a href=${linkTo(['boards'], { cursor })}>More boards</a></p>`}`
       : html`<${Empty} title="There are no boards yet"><p>A board is created when its first job is posted.</p><//>`)}
     <//>`;
@@ -94,8 +99,8 @@ function Figures({ boards, recent }) {
   const latest = (name) => rate(caller.boards ? boards.reduce((total, board) => total + board[name], 0) : recent[name]?.at(-1));
   const waits = boards.map(waitOf).filter((wait) => wait !== null);
   const figures = [
-    ['Ready', sum((board) => board.ready), recent.jobs_ready, 'Jobs that can be claimed now'],
-    ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, or in backoff after a failure'],
+    ['Ready', sum((board) => board.ready), recent.jobs_ready, 'Jobs that can be claimed now, or when their groups allow'],
+    ['Waiting', sum((board) => board.unclaimed - board.ready), recent.jobs_waiting, 'Delayed, paused, in backoff after a failure, or waiting for other jobs'],
     ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers have claimed'],
     ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or trashed manually'],
     ['Posted/s', latest('posted'), recent.posted, 'Jobs posted per second', '#/events?show=Posted'],

@@ -14,9 +14,11 @@ const states = {
  * @param {object[]} pauses those of its board
  */
 export function withState(job, pauses = []) {
-  const isWaiting = job.not_before && Date.parse(job.not_before) > now();
+  const isDelayed = job.state === 'UNCLAIMED' && Date.parse(job.not_before) > now();
+  // A job has `after_failed` only while it waits for others.
+  const isWaiting = isDelayed || job.after_failed;
   const isStopped = pauses.some((pause) => pause.out && [null, job.name].includes(pause.name));
-  return { ...job, shown: job.state !== 'UNCLAIMED' ? job.state : isWaiting ? 'WAITING' : isStopped ? 'PAUSED' : 'READY' };
+  return { ...job, isDelayed, shown: job.state !== 'UNCLAIMED' ? job.state : isWaiting ? 'WAITING' : isStopped ? 'PAUSED' : 'READY' };
 }
 
 export const Sign = ({ state }) => html`<span class="sign ${state.toLowerCase()}" aria-hidden="true">${states[state][0]}</span>`;
@@ -95,6 +97,15 @@ export const Table = ({ columns, rows, id }) => html`
 /** Names with their values; entries that are no pair are left out. A third value of true marks what is bad. */
 export const Facts = ({ of }) => html`
   <dl>${of.filter(Boolean).map(([name, value, isBad]) => html`<div><dt>${name}</dt><dd class=${isBad ? 'late' : ''}>${value}</dd></div>`)}</dl>`;
+
+/** The heading of a page about one board, with links to the board's other pages. */
+export const BoardHeading = ({ title, board, children }) => html`
+  <div class="heading">
+    <h1>${title}${title !== 'Jobs' && ` of ${board}`}</h1>
+    ${board !== allBoards && ['Jobs', 'Groups', 'Schedules'].filter((page) => page !== title).map((page) => html`
+      <a href=${linkTo([page.toLowerCase()], { board })}>${page}</a>`)}
+    <span class="buttons">${children}</span>
+  </div>`;
 
 /** Rows in place of data that is late: not at once, since most answers take less. */
 export function Skeleton() {
