@@ -71,6 +71,12 @@ import Testing
         #expect(board.take() == (isTwo ? [] : [1]))
     }
 
+    @Test func `a timed pause of posts does not become endless beside a pause of claims`() {
+        var board = BoardFixture.formatTwo()
+        #expect(board.run(.pause(PauseRequest(board: "default", flow: .claims))) == .done)
+        #expect(board.run(.pause(PauseRequest(board: "default", flow: .all, milliseconds: 1000))).code == .invalidArgument)
+    }
+
     @Test(arguments: [false, true], [false, true]) func `jobs that fail together return apart`(isTwo: Bool, losesLease: Bool) {
         var board = fixture(isTwo)
         board.post(1...30, group: nil)

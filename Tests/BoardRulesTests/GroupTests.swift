@@ -39,6 +39,16 @@ import Testing
         #expect(board.flow(.deleteGroup(pattern: "ab")).code == .notFound && board.machine.boardCount == 0)
     }
 
+    @Test func `two spellings of a name are two groups, and two patterns`() {
+        var board = BoardFixture.formatTwo()
+        board.setPolicy("\u{e9}*", GroupPolicy(running: 1))
+        board.post(1...2, group: "e\u{301}1")
+        board.post(3...4, group: "\u{e9}1")
+        board.setPolicy("e\u{301}*", GroupPolicy(running: 2))
+        #expect(board.take().sorted() == [1, 2, 3] && board.flow(.deleteGroup(pattern: "e\u{301}*")) == .done)
+        #expect(board.take().isEmpty)
+    }
+
     @Test(arguments: [nil, "n"])
     func `busy groups get their share within one job, and a new one is served at once`(name: String?) {
         var board = BoardFixture.formatTwo()

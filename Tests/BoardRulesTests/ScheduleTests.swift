@@ -107,6 +107,17 @@ import WireFormat
         #expect(try board.machine.schedule("s", on: "default").missed == UInt64(5000 - count))
     }
 
+    @Test func `jitter does not use up a job's time to expire`() throws {
+        var board = BoardFixture.formatTwo()
+        let job = newJob(1) { $0.expiresAfter = .seconds(1) }
+        board.flow(.setSchedule(Schedule("s", .every(.seconds(1)), job: job, jitter: .seconds(3600))))
+        board.wait(1000)
+        _ = try fire(&board)
+        let posted = try board.machine.jobs(JobsQuery(board: "default")).jobs[0]
+        #expect(posted.notBefore ?? board.machine.now > board.machine.now)
+        #expect(posted.expiresOn == posted.notBefore?.adding(milliseconds: 1000))
+    }
+
     @Test func `with queue-one a single run waits for the earlier job`() throws {
         var board = fixture(every: 1, overlap: .queueOne)
         board.wait(3000)

@@ -82,8 +82,7 @@ extension JobLoop {
                 return true
             } catch {
                 let details: Logger.Metadata = ["jobboard.job": "\(claim.job.id)", "jobboard.error": "\(error)"]
-                if case .consume = verdict, error.code == .invalidArgument || error.code == .tooLarge || error.code == .duplicate
-                {
+                if case .consume(_, let followUps) = verdict, Self.refusesContent(error, hasFollowUps: !followUps.isEmpty) {
                     // If the board refuses the result or the follow-ups, give the job back as a failure. Otherwise it would run
                     // again forever.
                     logger.warning("can't report the job's outcome", metadata: details)
@@ -97,6 +96,15 @@ extension JobLoop {
                 logger.warning("reporting the job's outcome failed, retrying", metadata: details)
                 do { try await clock.sleep(for: .nanoseconds(pauses.next())) } catch { return false }
             }
+        }
+    }
+
+    /// `not_found` may be about a follow-up's dependency. If it is about the job, the abandon is refused too.
+    private static func refusesContent(_ error: JobboardError, hasFollowUps: Bool) -> Bool {
+        switch error.code {
+        case .invalidArgument, .tooLarge, .duplicate, .quotaExceeded, .unsupported: true
+        case .notFound: hasFollowUps
+        default: false
         }
     }
 

@@ -95,11 +95,16 @@ public struct GroupRule: Sendable, Equatable {
         for rule in rules {
             let pattern = rule.pattern.utf8
             guard pattern.last == UInt8(ascii: "*") else {
-                if rule.pattern == group { return rule }
+                if rule.pattern.hasSameBytes(as: group) { return rule }
                 continue
             }
             if pattern.count > best?.pattern.utf8.count ?? 0, group.utf8.starts(with: pattern.dropLast()) { best = rule }
         }
         return best
     }
+}
+
+extension String {
+    /// Groups and patterns are compared by their bytes.
+    package func hasSameBytes(as other: String) -> Bool { utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8) }
 }

@@ -39,7 +39,7 @@ package struct FilterMatcher: Sendable {
         case .position(let most): job.position <= most
         case .failure: true
         case .key(let key): job.key == key
-        case .group(let group): job.group == group
+        case .group(let group): job.group?.hasSameBytes(as: group) ?? false
         case .schedule(let schedule): job.schedule == schedule
         }
     }

@@ -41,7 +41,7 @@ extension BoardMachine {
         summary.trashed = UInt64(counts.trashed)
         let flow = boards[index].flow
         (summary.flow.groups, summary.flow.schedules) = (UInt64(flow.groups), UInt64(flow.schedules))
-        (summary.flow.limited, summary.flow.dependent) = (UInt64(flow.limited), UInt64(flow.dependent))
+        (summary.flow.limited, summary.flow.dependent) = (UInt64(min(flow.limited, ready)), UInt64(flow.dependent))
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.mostExaminedForAge

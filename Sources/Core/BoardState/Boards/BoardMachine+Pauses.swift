@@ -9,11 +9,16 @@ extension BoardMachine {
         if let until = want.until, until <= now {
             throw JobboardError(.invalidArgument, "the pause would be over already, since until is \(until)")
         }
-        if let board, let old = pause(of: board, named: want.name), !old.flow.isSubset(of: want.flow), let end = end(of: want),
-            old.until.map({ end < $0 }) ?? true, format == .one || !want.flow.isSubset(of: old.flow)
-        {
-            throw JobboardError(
-                .invalidArgument, "this would shorten the pause of the other direction; pause both, or give no end")
+        if let board, let old = pause(of: board, named: want.name), let end = end(of: want), old.until.map({ end < $0 }) ?? true {
+            if format == .one, !old.flow.isSubset(of: want.flow) {
+                throw JobboardError(
+                    .invalidArgument, "this would shorten the pause of the other direction; pause both, or give no end")
+            }
+            if format >= .two, !want.flow.isSubset(of: old.flow) {
+                throw JobboardError(
+                    .invalidArgument,
+                    "posts and claims share one end, and the other is paused for longer; resume it first, or give no end")
+            }
         }
         try checkRoomForPolicy(board)
         let pauses = board.flatMap { boards[Int($0)].policy?.values.pauses } ?? []

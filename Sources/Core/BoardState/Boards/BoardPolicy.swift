@@ -24,14 +24,14 @@ final class BoardPolicy: Sendable {
     let stopped: BoardFlow
     /// The names whose jobs are not given out.
     let unclaimableNames: Set<String>
-    /// By pattern. Only looked up, never walked.
-    let groupRules: [String: Group.Rule]
+    /// `values.groups`, to be shared by the groups.
+    let groupRules: [Group.Rule]
 
     init(_ values: Values) {
         self.values = values
         stopped = values.pauses.first { $0.name == nil }?.flow ?? []
         unclaimableNames = Set(values.pauses.filter { $0.flow.contains(.claims) }.compactMap(\.name))
-        groupRules = Dictionary(values.groups.map { ($0.pattern, Group.Rule($0)) }) { first, _ in first }
+        groupRules = values.groups.map(Group.Rule.init)
     }
 
     var settings: BoardSettings { values.settings }

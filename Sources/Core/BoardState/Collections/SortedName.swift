@@ -10,7 +10,7 @@ struct SortedName: Sendable, Comparable {
     }
 
     static func == (left: SortedName, right: SortedName) -> Bool {
-        left.board == right.board && left.name.utf8.elementsEqual(right.name.utf8)
+        left.board == right.board && left.name.hasSameBytes(as: right.name)
     }
 }
 

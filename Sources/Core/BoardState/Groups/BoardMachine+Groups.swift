@@ -15,7 +15,8 @@ extension BoardMachine {
     }
 
     private func sharedRule(for group: String, on board: Int32) -> Group.Rule? {
-        rule(for: group, on: board).flatMap { boards[Int(board)].policy?.groupRules[$0.pattern] }
+        guard let pattern = rule(for: group, on: board)?.pattern else { return nil }
+        return boards[Int(board)].policy?.groupRules.first { $0.value.pattern.hasSameBytes(as: pattern) }
     }
 
     mutating func addGroup(_ name: String, on board: Int32, serial: UInt64) -> Int32 {
@@ -92,7 +93,7 @@ extension BoardMachine {
     {
         let index = boards.indexes[board]
         var rules = groupRules(on: board)
-        if let offset = rules.firstIndex(where: { $0.pattern == pattern }) {
+        if let offset = rules.firstIndex(where: { $0.pattern.hasSameBytes(as: pattern) }) {
             let old = rules[offset]
             rules[offset] = GroupRule(pattern: old.pattern, policy: resets ? policy : policy.filled(from: old.policy))
             return rules[offset] == old ? nil : rules
@@ -111,10 +112,10 @@ extension BoardMachine {
     /// Throws `not_found`.
     func rules(on board: String, without pattern: String) throws(JobboardError) -> [GroupRule] {
         let rules = groupRules(on: board)
-        guard rules.contains(where: { $0.pattern == pattern }) else {
+        guard rules.contains(where: { $0.pattern.hasSameBytes(as: pattern) }) else {
             throw JobboardError(.notFound, "board \(board) has no policy for groups '\(pattern)'")
         }
-        return rules.filter { $0.pattern != pattern }
+        return rules.filter { !$0.pattern.hasSameBytes(as: pattern) }
     }
 
     func groupRules(on board: String) -> [GroupRule] {

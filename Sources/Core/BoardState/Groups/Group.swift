@@ -59,8 +59,9 @@ struct GroupTurn: Sendable, Comparable {
     var group: Int32 = -1
 
     static func < (left: GroupTurn, right: GroupTurn) -> Bool {
-        (left.board, left.priority.rawValue, left.pass, left.serial)
-            < (right.board, right.priority.rawValue, right.pass, right.serial)
+        // Serials are equal only in a damaged snapshot, which must be refused and not trap.
+        (left.board, left.priority.rawValue, left.pass, left.serial, left.group)
+            < (right.board, right.priority.rawValue, right.pass, right.serial, right.group)
     }
 }
 

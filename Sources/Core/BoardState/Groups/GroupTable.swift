@@ -16,7 +16,7 @@ struct GroupTable: Sendable {
 
     private var records = Pages<Group>()
     private var free: [Int32] = []
-    private(set) var indexes = SplitDictionary<BoardKey, Int32>()
+    private(set) var indexes = SplitDictionary<GroupKey, Int32>()
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
     private(set) var bytes = 0

@@ -65,7 +65,7 @@ extension BoardMachine {
     func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Int32?) throws(JobboardError) {
         let board = boards.indexes[name]
         var earlier: Set<JobID> = []
-        var added: [String: Int] = [:]
+        var added: [GroupKey: Int] = [:]
         var newGroups = 0
         for (index, job) in jobs.enumerated() where steps[index].isNew {
             for id in job.after where !earlier.contains(id) && board.flatMap({ slots.find(id, on: $0) }) == nil {
@@ -75,12 +75,12 @@ extension BoardMachine {
             }
             earlier.insert(job.id)
             guard let group = job.group else { continue }
-            let found = board.flatMap { groups.indexes[$0, group] }
-            if found == nil, added[group] == nil { newGroups += 1 }
-            added[group, default: 0] += 1
+            let (key, found) = (GroupKey(board: 0, name: group), board.flatMap { groups.indexes[$0, group] })
+            if found == nil, added[key] == nil { newGroups += 1 }
+            added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
             let stays = found.map { groups[$0].jobCount - ($0 == leaving.flatMap { self.group(of: $0) } ? 1 : 0) } ?? 0
-            guard stays + added[group, default: 0] <= most else {
+            guard stays + added[key, default: 0] <= most else {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }

@@ -111,10 +111,11 @@ extension BoardMachine {
         emit(.changed, slot, into: &events)
     }
 
-    /// From format 2 on the job also takes the post's expiry, since the old one might pass during the new delay.
+    /// From format 2 on the job also takes the post's expiry, since the old one might pass during the new delay. Only
+    /// `replace` removes it.
     private mutating func takeTimes(of new: NewJob, _ slot: Int32) {
         takePlace(slot, from: new.moment(at: now, firstPosted: slots[slot].createdOn))
-        guard format >= .two else { return }
+        guard format >= .two, new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
         disarmExpiry(slot)
         changeRare(of: slot) { [expiry = new.expiry(at: now)] in $0.expiresOn = expiry }
         armExpiry(slot)

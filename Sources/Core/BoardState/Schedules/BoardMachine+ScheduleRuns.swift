@@ -61,7 +61,10 @@ extension BoardMachine {
         let digest = ContentDigest(of: Array("\(board) \(schedule.name) \(status.revision) \(time.milliseconds) \(seed)".utf8))
         job.id = JobID(derivedFrom: digest)
         if schedule.jitterMilliseconds > 0 {
-            job.notBefore = time.adding(milliseconds: Int64(digest.low % (schedule.jitterMilliseconds + 1)))
+            let jitter = digest.low % (schedule.jitterMilliseconds + 1)
+            job.notBefore = time.adding(milliseconds: Int64(jitter))
+            // The job must not expire before it can be claimed.
+            job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + jitter }
         }
         job.flow = JobFlow.changing(job.flow) { ($0.schedule, $0.scheduledFor) = (schedule.name, time) }
         if schedule.overlap != .allow, let live = schedules.live[key], let earlier = live.first(.normal) {

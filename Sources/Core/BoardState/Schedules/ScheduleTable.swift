@@ -6,7 +6,11 @@ struct ScheduleTable: Sendable {
         let revision: UInt64
         let key: BoardKey
 
-        static func < (left: Due, right: Due) -> Bool { (left.time, left.revision) < (right.time, right.revision) }
+        static func < (left: Due, right: Due) -> Bool {
+            (left.time, left.revision, left.key.board, left.key.key) < (
+                right.time, right.revision, right.key.board, right.key.key
+            )
+        }
     }
 
     private var records = SplitDictionary<BoardKey, ScheduleStatus>()

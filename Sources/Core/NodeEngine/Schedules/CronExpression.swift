@@ -28,7 +28,8 @@ struct CronExpression: Sendable {
             }
             guard let found = firstLocal(from: local) else { return nil }
             guard let end = period.end, found - period.offset >= end else { return found - period.offset }
-            time = end
+            // No change of the clock matters until shortly before that time.
+            time = max(end, found - 2 * Self.day)
         }
         return nil
     }

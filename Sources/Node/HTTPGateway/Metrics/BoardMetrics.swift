@@ -19,7 +19,7 @@ enum BoardMetrics {
             text.line("board_jobs", own + [("state", "CLAIMED")], Double(board.claimed))
             text.line("board_jobs", own + [("state", "TRASHED")], Double(board.trashed))
         }
-        text.head("board_ready", "gauge", "Jobs that can be claimed now, by board.")
+        text.head("board_ready", "gauge", "Ready jobs by board, including those that their groups hold back.")
         for board in rows { text.line("board_ready", labels + [("board", board.name)], Double(board.ready)) }
         text.head("board_paused", "gauge", "1 if a board's posts, its claims, or some job names are paused.")
         for board in rows {

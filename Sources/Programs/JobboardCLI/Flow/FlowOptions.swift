@@ -8,26 +8,29 @@ struct FlowOptions: ParsableArguments {
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
-    func withFlow(key: String? = nil, _ body: (FlowControl) async throws -> Void) async throws {
-        try await cluster.withClient(board: board.board, key: key) { try await body($0.flowControl()) }
+    func withFlow(_ body: (FlowControl) async throws -> Void) async throws {
+        try await cluster.withClient(board: board.board) { try await body($0.flowControl()) }
     }
 }
 
-/// The same for commands that change something.
+/// The same for commands that change something. It does not contain `FlowOptions`, since parsing takes several times as long
+/// with each level of nesting.
 struct FlowChangeOptions: ParsableArguments {
     @OptionGroup var confirmation: ConfirmationOptions
     @OptionGroup var idempotency: IdempotencyOptions
-    @OptionGroup var shared: FlowOptions
+    @OptionGroup var board: BoardOptions
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
 
-    var format: OutputFormat { shared.output.format }
+    var format: OutputFormat { output.format }
 
     func withFlow(_ body: (FlowControl) async throws -> Void) async throws {
-        try await shared.withFlow(key: idempotency.key, body)
+        try await cluster.withClient(board: board.board, key: idempotency.key) { try await body($0.flowControl()) }
     }
 
     /// Whether to go on. Only a deed that `destroys` something needs the user's confirmation.
     func allows(_ deed: String, destroys: Bool = false) throws(CommandFailure) -> Bool {
         guard destroys || confirmation.dryRun else { return true }
-        return try confirmation.allows("\(deed) on board \(shared.board.board)")
+        return try confirmation.allows("\(deed) on board \(board.board)")
     }
 }

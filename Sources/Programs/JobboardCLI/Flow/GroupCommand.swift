@@ -101,7 +101,7 @@ struct GroupCommand: AsyncParsableCommand {
 extension GroupsPage {
     /// Throws `not_found`.
     func rule(_ pattern: String) throws(JobboardError) -> GroupRule {
-        guard let rule = rules.first(where: { $0.pattern == pattern }) else {
+        guard let rule = rules.first(where: { $0.pattern.hasSameBytes(as: pattern) }) else {
             throw JobboardError(.notFound, "there is no policy for groups '\(pattern)'; see 'jobboard group list --policies'")
         }
         return rule

@@ -33,7 +33,7 @@ struct GroupSetCommand: AsyncParsableCommand {
 
     @Option(
         name: .customLong("burst"), parsing: .singleValue,
-        help: ArgumentHelp("How many claims may come at once; one for each --rate, in order. Default: 1.", valueName: "number"))
+        help: ArgumentHelp("How many claims may come at once; one for each --rate, in order.", valueName: "number"))
     var bursts: [Int] = []
 
     @Option(help: ArgumentHelp("The share of claims, compared with other busy groups: 1 to 1000.", valueName: "number"))
@@ -54,7 +54,9 @@ struct GroupSetCommand: AsyncParsableCommand {
     @OptionGroup var options: FlowChangeOptions
 
     private func policy() throws -> GroupPolicy {
-        if bursts.count > rates.count { throw ValidationError("each --burst needs a --rate") }
+        if bursts.count > rates.count {
+            throw ValidationError("--burst belongs to a rate; give both, such as --rate 30/1m --burst 5")
+        }
         let parsed = try rates.enumerated().map { index, text in
             guard var rate = GroupPolicy.Rate(spelled: text) else {
                 throw ValidationError("--rate must be a count and a period, such as 30/1m or 5/s, not '\(text)'")

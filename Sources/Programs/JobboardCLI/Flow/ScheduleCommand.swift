@@ -15,23 +15,6 @@ struct ScheduleCommand: AsyncParsableCommand {
         var schedule: String
     }
 
-    /// A change of one schedule.
-    struct Change: ParsableArguments {
-        @OptionGroup var name: Name
-        @OptionGroup var options: FlowChangeOptions
-
-        func run(_ verb: String, destroys: Bool = false, _ change: (FlowControl, String) async throws -> Void) async throws {
-            try await options.withFlow { flow in
-                if options.confirmation.dryRun || destroys && !options.confirmation.yes {
-                    _ = try await flow.schedule(name.schedule)
-                }
-                if try options.allows("\(verb) schedule \(name.schedule)", destroys: destroys) {
-                    try await change(flow, name.schedule)
-                }
-            }
-        }
-    }
-
     private static func configuration(_ abstract: String, _ note: String = "", example: String) -> CommandConfiguration {
         CommandConfiguration(
             abstract: abstract, discussion: (note.isEmpty ? "" : note + "\n\n") + "Example:\n  jobboard schedule \(example)")
@@ -95,12 +78,13 @@ struct ScheduleCommand: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
             "Stop a schedule until it is resumed.", "The runs in between are not caught up.", example: "pause nightly")
 
-        @OptionGroup var change: Change
+        @OptionGroup var name: Name
+        @OptionGroup var options: FlowChangeOptions
 
         func run() async throws {
-            try await change.run("pause") { flow, name in
+            try await options.change(name.schedule, "pause") { flow, name in
                 try await flow.pauseSchedule(name)
-                try SchedulePrinter.print(try await flow.schedule(name), change.options.format)
+                try SchedulePrinter.print(try await flow.schedule(name), options.format)
             }
         }
     }
@@ -109,12 +93,13 @@ struct ScheduleCommand: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
             "Resume a schedule with its next time.", example: "resume nightly")
 
-        @OptionGroup var change: Change
+        @OptionGroup var name: Name
+        @OptionGroup var options: FlowChangeOptions
 
         func run() async throws {
-            try await change.run("resume") { flow, name in
+            try await options.change(name.schedule, "resume") { flow, name in
                 try await flow.resumeSchedule(name)
-                try SchedulePrinter.print(try await flow.schedule(name), change.options.format)
+                try SchedulePrinter.print(try await flow.schedule(name), options.format)
             }
         }
     }
@@ -124,10 +109,13 @@ struct ScheduleCommand: AsyncParsableCommand {
             "Post a schedule's job now.", "It works while the schedule is paused. Its overlap rule applies.",
             example: "run nightly")
 
-        @OptionGroup var change: Change
+        @OptionGroup var name: Name
+        @OptionGroup var options: FlowChangeOptions
 
         func run() async throws {
-            try await change.run("run") { try JobPrinter.printOne(try await $0.runSchedule($1), change.options.format) }
+            try await options.change(name.schedule, "run") {
+                try JobPrinter.printOne(try await $0.runSchedule($1), options.format)
+            }
         }
     }
 
@@ -135,8 +123,23 @@ struct ScheduleCommand: AsyncParsableCommand {
         static let configuration = ScheduleCommand.configuration(
             "Delete a schedule.", "Asks for confirmation. The jobs that it has posted stay.", example: "delete nightly --yes")
 
-        @OptionGroup var change: Change
+        @OptionGroup var name: Name
+        @OptionGroup var options: FlowChangeOptions
 
-        func run() async throws { try await change.run("delete", destroys: true) { try await $0.deleteSchedule($1) } }
+        func run() async throws {
+            try await options.change(name.schedule, "delete", destroys: true) { try await $0.deleteSchedule($1) }
+        }
+    }
+}
+
+extension FlowChangeOptions {
+    /// Changes one schedule. A dry run, and a question to the user, are only for one that exists.
+    fileprivate func change(
+        _ name: String, _ verb: String, destroys: Bool = false, _ change: (FlowControl, String) async throws -> Void
+    ) async throws {
+        try await withFlow { flow in
+            if confirmation.dryRun || destroys && !confirmation.yes { _ = try await flow.schedule(name) }
+            if try allows("\(verb) schedule \(name)", destroys: destroys) { try await change(flow, name) }
+        }
     }
 }

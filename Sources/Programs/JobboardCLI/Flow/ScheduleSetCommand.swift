@@ -32,7 +32,7 @@ struct ScheduleSetCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "While an earlier job has not ended: allow (the default), skip, or queue-one (one run waits for it).",
+            "While an earlier job has not ended: allow (the default), skip, or queue_one (one run waits for it).",
             valueName: "rule"))
     var overlap: Schedule.Overlap?
 

@@ -31,10 +31,11 @@ struct BacklogCheck: Check {
     func result(for status: BoardStatus, at now: JobTimestamp) -> CheckResult {
         let waited = status.readySince.map { max(0, now.milliseconds - $0.milliseconds) }
         let oldest = waited.map { ", the oldest for \(DurationText.say(milliseconds: $0))" } ?? ""
+        let ready = status.ready - min(status.ready, Int(clamping: status.summary.flow.limited))
         return CheckResult(
-            .ok, "\(status.ready) ready on board \(status.name)\(oldest)" + (status.pauses.isEmpty ? "" : "; paused"),
+            .ok, "\(ready) ready on board \(status.name)\(oldest)" + (status.pauses.isEmpty ? "" : "; paused"),
             [
-                .init(name: "ready", value: UInt64(status.ready), warning: warning, critical: critical),
+                .init(name: "ready", value: UInt64(ready), warning: warning, critical: critical),
                 .init(
                     name: "age", value: UInt64(waited ?? 0) / 1000, unit: "s", warning: Self.seconds(warningAge),
                     critical: criticalAge.map(Self.seconds)),

@@ -1,0 +1,23 @@
+/// Identifies a group by the bytes of its name, as patterns match it. `String` would take other spellings for the same name.
+struct GroupKey: Hashable, Sendable {
+    let board: Int32
+    let name: String
+
+    static func == (left: GroupKey, right: GroupKey) -> Bool {
+        left.board == right.board && left.name.hasSameBytes(as: right.name)
+    }
+
+    func hash(into hasher: inout Hasher) {
+        var name = name
+        hasher.combine(board)
+        name.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
+    }
+}
+
+extension SplitDictionary<GroupKey, Int32> {
+    /// The number of the group; nil if there is none.
+    subscript(board: Int32, name: String) -> Int32? {
+        get { self[GroupKey(board: board, name: name)] }
+        set { self[GroupKey(board: board, name: name)] = newValue }
+    }
+}
