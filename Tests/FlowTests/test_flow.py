@@ -150,7 +150,7 @@ class CommandLine(unittest.TestCase):
             self.assertEqual((policy["running"], policy["rates"]), (0, [{"count": 30, "per_ms": 60_000, "burst": 5}]))
             self.assertEqual(cluster.ask("group", "list", "--policies"), [policy])
             (group,) = cluster.ask("group", "list", "customer:*")
-            self.assertEqual((group["group"], group["limited_by"], group["policy"]), ("customer:7", "running", policy))
+            self.assertEqual((group["group"], group["limited_by"], group["policy"]), ("customer:7", "group_limit", policy))
             self.assertEqual(cluster.ask("group", "show", "customer:7"), [group])
             cluster.succeed("group", "delete", "customer:*", "--yes")
             self.assertEqual(claim_all(cluster).keys(), {"job"})
