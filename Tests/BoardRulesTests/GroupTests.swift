@@ -22,7 +22,7 @@ import Testing
         #expect(board.take().isEmpty)
         board.wait(60_000)
         board.wait(2000)
-        #expect(board.take() == [3])
+        #expect(board.take().sorted() == [3, 6, 7, 8])
     }
 
     @Test func `an exact name wins over prefixes, and omitted limits stay`() {

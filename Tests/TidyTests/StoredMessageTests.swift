@@ -6,7 +6,8 @@ struct StoredMessageTests {
     /// The sources whose texts end up in refusals, jobs and events.
     private static let paths = [
         "BoardState/Rules/", "BoardState/Sessions/", "BoardState/Bulk/", "BoardRules/Bulk/BulkRequest",
-        "BoardRules/Bulk/BulkOperation",
+        "BoardRules/Bulk/BulkOperation", "BoardState/Boards/", "BoardState/Groups/", "BoardState/Schedules/",
+        "BoardState/Dependencies/",
     ]
 
     /// The string literals of Swift code, with `%` for each interpolation. Literals that are joined with `+` count as one.
@@ -57,10 +58,11 @@ struct StoredMessageTests {
         let why: Comment = """
             Sessions keep refusals with their messages, and snapshots and digests include them: nodes of two versions would \
             disagree about the same log. Restore the text and reword it in JobboardError+Wording.swift. Add to \
-            StoredMessages.all only for a new command or a new format.
+            StoredMessages only for a new command or a new format.
             """
-        #expect(Set(StoredMessages.all).subtracting(found).sorted() == [], why)
-        #expect(found.subtracting(StoredMessages.all).sorted() == [], why)
+        let stored = Set(StoredMessages.all + StoredMessages.ofFormatTwo)
+        #expect(stored.subtracting(found).sorted() == [], why)
+        #expect(found.subtracting(stored).sorted() == [], why)
     }
 
     @Test func `the client rewords only messages that the rules have, and keeps their values`() throws {

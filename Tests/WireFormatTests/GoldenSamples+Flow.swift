@@ -68,34 +68,59 @@ extension GoldenSamples {
     }
 
     static let flowCommands: [(name: String, value: Command, golden: String)] = [
-        ("post with a flow", .post(board: "d", jobs: [waitingPost]), "?0"),
-        ("configure a quota", .configure(board: "d", quota, resets: false), "?1"),
-        ("setGroup", .flow(board: "d", .setGroup(pattern: rule.pattern, rule.policy, resets: true)), "?2"),
-        ("deleteGroup", .flow(board: "d", .deleteGroup(pattern: "g")), "?3"),
-        ("setSchedule", .flow(board: "d", .setSchedule(schedule)), "?4"),
-        ("deleteSchedule", .flow(board: "d", .deleteSchedule("s")), "?5"),
-        ("pauseSchedule", .flow(board: "d", .pauseSchedule("s", isPaused: true)), "?6"),
-        ("runSchedule", .flow(board: "d", .runSchedule("s")), "?7"),
-        ("revive", .flow(board: "d", .revive(id)), "?8"),
-        ("stepSchedule", .stepSchedule(step), "?9"),
+        (
+            "post with a flow", .post(board: "d", jobs: [waitingPost]),
+            "0300ac02050101640180400200112233445546778899aabbccddeeff016e001f01670100112233445546778899aabbccddee"
+                + "ff016801e807"
+        ),
+        ("configure a quota", .configure(board: "d", quota, resets: false), "2000ac020501000164c0010e01"),
+        (
+            "setGroup", .flow(board: "d", .setGroup(pattern: rule.pattern, rule.policy, resets: true)),
+            "3200ac0205010164010f02672a040c0e010106a01f010a01"
+        ),
+        ("deleteGroup", .flow(board: "d", .deleteGroup(pattern: "g")), "3200ac0205010164020167"),
+        (
+            "setSchedule", .flow(board: "d", .setSchedule(schedule)),
+            "3200ac02050101640301730006406461696c79035554430102e807000200112233445546778899aabbccddeeff016e00"
+        ),
+        ("deleteSchedule", .flow(board: "d", .deleteSchedule("s")), "3200ac0205010164040173"),
+        ("pauseSchedule", .flow(board: "d", .pauseSchedule("s", isPaused: true)), "3200ac020501016405017301"),
+        ("runSchedule", .flow(board: "d", .runSchedule("s")), "3200ac0205010164060173"),
+        ("revive", .flow(board: "d", .revive(id)), "3200ac02050101640700112233445546778899aabbccddeeff"),
+        ("stepSchedule", .stepSchedule(step), "8e00ac0205010164017303d00fd20f0401d00f"),
     ]
 
     static let flowQueries: [(name: String, value: Query, golden: String)] = [
-        ("groups", .flow(board: "d", .groups(pattern: "*", from: "g", limit: 5)), "?a"),
-        ("schedules", .flow(board: "d", .schedules(from: "s", limit: 5)), "?b"),
-        ("schedule", .flow(board: "d", .schedule("s")), "?c"),
-        ("times", .flow(board: "d", .times(.every(.seconds(1)), count: 5)), "?d"),
-        ("jobs of a group", .jobs(JobsQuery(board: "d", filter: JobFilter([.group("g"), .schedule("s")]))), "?e"),
+        ("groups", .flow(board: "d", .groups(pattern: "*", from: "g", limit: 5)), "0d00000064c8010001016401012a016705"),
+        ("schedules", .flow(board: "d", .schedules(from: "s", limit: 5)), "0b00000064c8010001016402017305"),
+        ("schedule", .flow(board: "d", .schedule("s")), "0a00000064c80100010164030173"),
+        ("times", .flow(board: "d", .times(.every(.seconds(1)), count: 5)), "0c00000064c801000101640401e80705"),
+        (
+            "jobs of a group", .jobs(JobsQuery(board: "d", filter: JobFilter([.group("g"), .schedule("s")]))),
+            "1000000004c801000100016464020e01670f0173"
+        ),
     ]
 
     static let flowResponses: [(name: String, value: Response, golden: String)] = [
-        ("job with a flow", .job(waitingJob), "?f"),
-        ("page of groups", .flow(answers[0]), "?g"),
-        ("page of schedules", .flow(answers[1]), "?h"),
-        ("list of times", .flow(answers[2]), "?i"),
-        ("boards with groups", boards[0], "?j"),
-        ("board with a quota", boards[1], "?k"),
-        ("explanation with jobs", boards[2], "?l"),
+        (
+            "job with a flow", .job(waitingJob),
+            "4700000007c8014000000080808002000200112233445546778899aabbccddeeff0164016e00d00fd00f090000ef01016701"
+                + "00112233445546778899aabbccddeeff080168020173d00f0a"
+        ),
+        (
+            "page of groups", .flow(answers[0]),
+            "4200000064c80101010168010e0000000f02672a040c0e010106a01f010a012300000003016704030201010a67726f75705f"
+                + "72617465d00f0f02672a040c0e010106a01f010a"
+        ),
+        (
+            "page of schedules", .flow(answers[1]),
+            "3e00000064c80102000134000000060304050607d00fd00f01017001730006406461696c79035554430102e8070002001122"
+                + "33445546778899aabbccddeeff016e00"
+        ),
+        ("list of times", .flow(answers[2]), "0c00000064c8010401017701d00f9f38"),
+        ("boards with groups", boards[0], "1200000013c801020901000164000000000001020304"),
+        ("board with a quota", boards[1], "140000001fc801000164000000000000c0010e0101020304"),
+        ("explanation with jobs", boards[2], "2300000032c8010200011900000080010561667465720100112233445546778899aabbccddeeff"),
     ]
 
     static let flow = (

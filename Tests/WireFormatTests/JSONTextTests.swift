@@ -94,10 +94,11 @@ struct JSONTextTests {
             text { $0.write(GoldenSamples.boardStatus) }
                 == #"{"board":"d","unclaimed":5,"ready":3,"claimed":2,"complete":300,"trashed":1,"#
                 + #""ready_since":"1970-01-01T00:00:01.000Z","paused_names":0,"paused":{"in":false,"out":true},"#
+                + #""groups":0,"limited":0,"dependent":0,"schedules":0,"#
                 + #""pauses":[{"name":null,"in":false,"out":true,"reason":"r","#
                 + #""since":"1970-01-01T00:00:01.000Z","until":"1970-01-01T00:00:02.000Z"}],"#
                 + #""settings":{"keep_complete":1,"keep_complete_bytes":300,"keep_complete_ms":2,"keep_trashed_ms":3,"#
-                + #""first_backoff_ms":4,"longest_backoff_ms":5}}"#)
+                + #""first_backoff_ms":4,"longest_backoff_ms":5,"max_jobs":null,"retry_order":null}}"#)
     }
 
     @Test func `an error says its code message outcome and owner`() {
