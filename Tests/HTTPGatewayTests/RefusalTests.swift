@@ -13,7 +13,7 @@ import WireFormat
     private static func path(_ route: Route) -> String {
         route.path.replacing("{board}", with: "b").replacing("{id}", with: id).replacing("{code}", with: "not_found")
             .replacing("{file}", with: "app.js").replacing("{token}", with: token).replacing("{kind}", with: "worker")
-            .replacing("{name}", with: "w").replacing("{operation}", with: "7")
+            .replacing("{name}", with: "w").replacing("{operation}", with: "7").replacing("{schedule}", with: "s")
     }
 
     /// The first field of a route's body, and whether it must be there.
@@ -27,8 +27,12 @@ import WireFormat
 
     /// The shortest body that a route takes.
     private static func shortestBody(of route: Route) -> String? {
+        switch route.operation {
         // An empty filter takes all.
-        route.operation == "startBulk" ? #"{"action":"purge","filter":""}"# : route.body.map(shortest)
+        case "startBulk": #"{"action":"purge","filter":""}"#
+        case "setSchedule": #"{"every_ms":1000,"job":{"name":"a"}}"#
+        default: route.body.map(shortest)
+        }
     }
 
     private static func shortest(_ schema: Schema) -> String {
@@ -143,7 +147,6 @@ import WireFormat
                 (free, Case("postJobs", other, 409, "duplicate")),
                 (free, Case("postJobs", #"{"name":"a","details":\#(huge)}"#, 413, "too_large")),
                 (free, Case("postJobs", #"{"name":"a"}"#, 409, "paused", path: "/v1/boards/paused/jobs")),
-                (free, Case("pauseBoard", "{}", 404, "not_found", path: "/v1/boards/nowhere/pause")),
                 (free, Case("pauseBoard", #"{"reason":"\#(long)"}"#, 413, "too_large")),
                 (free, Case("resumeBoard", "{}", 404, "not_found", path: "/v1/boards/nowhere/resume")),
                 (held, Case("claimJob", #"{"who":"w2"}"#, 409, "unclaimable", owner: "w1")),
@@ -171,6 +174,24 @@ import WireFormat
                 (held, Case("trashJob", #"{"who":"w1","reason":"\#(long)"}"#, 413, "too_large")),
                 (unknown, Case("findExplanation", nil, 404, "not_found")),
             ]
+            let (grouped, full) = (#"{"name":"a","group":"full"}"#, "/v1/boards/b/schedules/full")
+            _ = try await gateway.post("/v1/boards/b/groups/set", #"{"pattern":"full","max_jobs":0}"#)
+            _ = try await gateway.post("\(full)/set", #"{"cron":"@yearly","job":\#(grouped)}"#)
+            _ = try await gateway.post("/v1/boards/b/schedules/keyed/set", #"{"cron":"@yearly","job":{"name":"a","key":"k"}}"#)
+            _ = try await gateway.post("/v1/boards/paused/schedules/s/set", #"{"cron":"@yearly","job":{"name":"a"}}"#)
+            cases += [
+                (free, Case("postJobs", #"{"name":"a","after":["\#(unknown)"]}"#, 404, "not_found")),
+                (free, Case("postJobs", grouped, 429, "quota_exceeded")),
+                (held, Case("consumeJob", #"{"who":"w1","post":[\#(grouped)]}"#, 429, "quota_exceeded")),
+                (free, Case("deleteGroupPolicy", #"{"pattern":"a"}"#, 404, "not_found")),
+                (unknown, Case("restoreJobWithDependants", nil, 404, "not_found")),
+                (free, Case("restoreJobWithDependants", nil, 409, "not_trashed")),
+                (trashed, Case("restoreJobWithDependants", nil, 409, "duplicate")),
+                (free, Case("runSchedule", nil, 429, "quota_exceeded", path: "\(full)/run")),
+                (free, Case("runSchedule", nil, 409, "duplicate", path: "/v1/boards/b/schedules/keyed/run")),
+                (free, Case("runSchedule", nil, 409, "paused", path: "/v1/boards/paused/schedules/s/run")),
+            ]
+            cases += ["get", "pause", "resume", "run", "delete"].map { (free, Case($0 + "Schedule", nil, 404, "not_found")) }
             let gone = #""session":"\#(Self.token)""#
             cases += [
                 (free, Case("claimJob", #"{"who":"w2",\#(gone)}"#, 410, "session_expired")),
@@ -206,9 +227,10 @@ import WireFormat
                     body: route.operation == "setJob" ? #"{"priority":"LOW"}"# : Self.shortestBody(of: route))
                 #expect(elsewhere.status == 404, "\(one): \(elsewhere.text)")
             }
-            let tried = Set(cases.map { "\($0.1.operation) \($0.1.code)" })
+            // `unsupported`, and a pause of a missing board, are refused only in format 1.
+            let tried = Set(cases.map { "\($0.1.operation) \($0.1.code)" } + ["pauseBoard not_found"])
             // `Tests/SecurityTests` has a cluster with tokens.
-            let sick = ["unavailable", "read_only", "compacted", "unauthorized"]
+            let sick = ["unavailable", "read_only", "compacted", "unauthorized", "unsupported"]
             for route in RouteTable.all {
                 for code in route.refusals where !sick.contains(code) {
                     #expect(tried.contains("\(route.operation) \(code)"), "not tried: \(route.operation) \(code)")
@@ -226,8 +248,9 @@ import WireFormat
             $0.limits.answerTime = .milliseconds(200)
         } _: { gateway in
             for route in RouteTable.all where route.refusals.contains("unavailable") && route.operation != "logIn" {
+                let query = route.operation == "listScheduleTimes" ? "?every_ms=1000" : ""
                 let response = try await gateway.send(
-                    route.method.rawValue, Self.path(route), body: Self.shortestBody(of: route))
+                    route.method.rawValue, Self.path(route) + query, body: Self.shortestBody(of: route))
                 #expect([503, 504].contains(response.status), "\(route.operation): \(response.status) \(response.text)")
                 #expect(try response.problem()["code"] as? String == "unavailable")
                 #expect(response.headers["retry-after"] == (response.status == 503 ? "1" : nil))

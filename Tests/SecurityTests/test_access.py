@@ -17,8 +17,10 @@ ROLES = {
     "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
     "closeSession registerEntity",
     "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listBulk getBulk "
-    "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics",
-    "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk",
+    "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics "
+    "listGroups listSchedules getSchedule listScheduleTimes",
+    "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk setGroupPolicy "
+    "deleteGroupPolicy restoreJobWithDependants setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
 UUID = "0192f0c1-0000-7000-8000-000000000001"
@@ -31,6 +33,7 @@ PATH = {
     "kind": "k",
     "name": "n",
     "file": "x",
+    "schedule": "s",
 }
 BODIES = {
     "postJobs": {"name": "a"},
@@ -40,6 +43,9 @@ BODIES = {
     "setBoard": {"reset": True},
     "releaseJob": {"reason": "r"},
     "pauseBoard": {},
+    "setGroupPolicy": {"pattern": "g"},
+    "deleteGroupPolicy": {"pattern": "g"},
+    "setSchedule": {"cron": "@yearly", "job": {"name": "a"}},
     "resumeBoard": {},
     "startBulk": {"action": "purge", "filter": ""},
     "claimFromBoards": {"who": "w", "boards": [{"board": "matrix"}]},
@@ -64,6 +70,7 @@ def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster
 
         def refusal(token, path=path, method=method, body=body):
             url = path.format(**PATH | ({"id": held} if method == "get" else {}))
+            url += "?every_ms=1000" if path.endswith("/schedule-times") else ""
             response = cluster.ask(url, token, body, method=method.upper(), node=2)
             assert response.status != 400 and response.status < 500, (path, response.text)
             return response.status if response.status in (401, 403) else None

@@ -31,7 +31,10 @@ extension RouteTable {
             let status = try await flow.schedule(request.path("schedule"))
             return .json(read: read) { $0.write(status) }
         },
-        change("set", "Creates or replaces a schedule.", body: Schemas.setSchedule, refusals: ["read_only"]) { flow, request in
+        change(
+            "set", "Creates or replaces a schedule.", body: Schemas.setSchedule,
+            refusals: ["unsupported", "read_only", "unavailable"]
+        ) { flow, request in
             try await flow.set(request.schedule())
         },
         change("pause", "Pauses a schedule. The runs until it is resumed are not caught up.") { flow, request in
@@ -78,13 +81,13 @@ extension RouteTable {
 
     /// A route that changes a schedule and answers with it.
     private static func change(
-        _ verb: String, _ summary: String, body: Schema? = nil, refusals: [String] = [],
+        _ verb: String, _ summary: String, body: Schema? = nil, refusals: [String] = changingSchedule,
         _ change: @escaping @Sendable (FlowControl, RouteRequest) async throws -> Void
     ) -> Route {
         Route(
             method: .post, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary,
             body: body,
-            answers: [.json("The schedule.", Schemas.schedule)], refusals: changingSchedule + refusals
+            answers: [.json("The schedule.", Schemas.schedule)], refusals: refusals
         ) { request, services in
             let flow = services.flow(changing: request)
             try await change(flow, request)
