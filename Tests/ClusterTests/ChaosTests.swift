@@ -22,17 +22,17 @@ import Testing
         return report
     }
 
-    /// A run ends with about 15 s without faults, so 35 s leave 20 s for them. The seed cuts off the leader, kills all nodes,
-    /// pauses the leader, and leaves a node behind until it needs a snapshot.
+    /// A run ends with about 15 s without faults, so 40 s leave 25 s for them. The seed kills all nodes, pauses the leader,
+    /// replaces the leader while a link is cut, and leaves a node behind until it needs a snapshot.
     @Test(.timeLimit(.minutes(130))) func `clients see one board whatever breaks`() throws {
-        let seconds = Self.environment["CHAOS_SECONDS"] ?? "35"
-        let seed = Self.environment["CHAOS_SEED"] ?? "30893"
+        let seconds = Self.environment["CHAOS_SECONDS"] ?? "40"
+        let seed = Self.environment["CHAOS_SEED"] ?? "4010072"
         let report = try chaos(["--seconds", seconds, "--seed", seed])
         // Without permission for namespaces, the run only sends signals. It reports that, and it is not a failure of the nodes.
         if let limits = report.limits {
             print("chaos: \(limits)")
         } else {
-            #expect(report.faults["cuts", default: 0] > 0)
+            #expect(report.faults["cuts", default: 0] > 0 && report.faults["changes_of_members", default: 0] > 0)
         }
     }
 

@@ -16,6 +16,7 @@ import Testing
     private static let destructive: Set = [
         "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
+        "group delete", "schedule delete",
     ]
 
     /// What they do can be undone, or is what workers do all the time.
@@ -26,7 +27,8 @@ import Testing
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
         "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
-        "members list",
+        "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
+        "schedule resume", "schedule run", "schedule set", "schedule show",
     ]
 
     /// The options that say where and how, by the names of their variables.

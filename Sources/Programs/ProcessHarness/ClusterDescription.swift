@@ -9,6 +9,8 @@ package struct ClusterDescription: Sendable {
         package var clientPort: Int
         /// Nil: the node does not serve HTTP.
         package var httpPort: Int?
+        /// Nil: its place in the list, counted from 1.
+        package var id: UInt64?
 
         package init(host: String = "127.0.0.1", peerPort: Int, clientPort: Int) {
             self.host = host
@@ -60,7 +62,7 @@ package struct ClusterDescription: Sendable {
         writer.beginArray()
         for (offset, node) in nodes.enumerated() {
             writer.beginObject()
-            writer.field("id", UInt64(offset + 1))
+            writer.field("id", node.id ?? UInt64(offset + 1))
             writer.field("host", node.host)
             writer.field("peer_port", UInt64(node.peerPort))
             writer.field("client_port", UInt64(node.clientPort))

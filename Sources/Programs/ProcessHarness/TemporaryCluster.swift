@@ -20,6 +20,8 @@ package final class TemporaryCluster: Sendable {
         /// A cluster file for this node, instead of the one for all.
         package var clusterFile: String?
         package var dataFolder: String?
+        /// The node's id in that file, if it is not its number.
+        package var id: UInt64?
         /// An open descriptor for the node's output, instead of a file.
         package var output: Int32?
 
@@ -93,8 +95,8 @@ package final class TemporaryCluster: Sendable {
     package func start(_ node: Int, _ options: NodeOptions = NodeOptions()) throws(CommandFailure) -> ChildProcess {
         let words =
             options.wrapper + [
-                program, "serve", "--config", options.clusterFile ?? clusterFile, "--node", "\(node)", "--data",
-                options.dataFolder ?? dataFolder(of: node),
+                program, "serve", "--config", options.clusterFile ?? clusterFile, "--node", "\(options.id ?? UInt64(node))",
+                "--data", options.dataFolder ?? dataFolder(of: node),
             ] + options.arguments
         let process =
             if let output = options.output {

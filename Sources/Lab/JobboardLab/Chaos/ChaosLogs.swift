@@ -19,7 +19,7 @@ struct ChaosLogs {
     /// - position: the position of the last event in it.
     init(_ harness: ChaosHarness, _ ledger: EventLedger, _ notes: ChaosNotes, through commit: UInt64, _ position: UInt64) throws {
         var entries: [UInt64: UInt64] = [:]
-        for node in 1...harness.nodeCount {
+        for node in harness.voters {
             let log = try LogReplay(folder: harness.dataFolder(ofNode: node))
             let summary = try log.replay(through: commit) { entry, events in
                 for event in events {
@@ -34,8 +34,8 @@ struct ChaosLogs {
             let last = summary.startPosition + summary.events
             if last != position { notes.find("the log of node \(node) ends with event \(last), not \(position)") }
             lines += summary.lines
-            countSnapshots(in: harness.cluster.log(of: node))
         }
+        for machine in harness.machines { countSnapshots(in: harness.cluster.log(of: machine)) }
         for event in ledger.events { facts.add(event, entry: entries[event.position]) }
         if ledger.events.last?.position ?? 0 != position { notes.find("no watcher received the last event, \(position)") }
     }

@@ -26,13 +26,13 @@ final class ChaosNodes: Sendable {
     init(_ harness: ChaosHarness, _ notes: ChaosNotes) {
         self.harness = harness
         self.notes = notes
-        state = Mutex(Array(repeating: Node(), count: harness.nodeCount))
+        state = Mutex(Array(repeating: Node(), count: harness.machines.count))
     }
 
-    /// The nodes that should be serving now.
+    /// The voters that should be serving now.
     var up: Set<Int> {
         state.withLock { nodes in
-            Set((1...harness.nodeCount).filter { nodes[$0 - 1].mayServe && harness.cluster.isRunning($0) })
+            Set(harness.voters.filter { nodes[$0 - 1].mayServe && harness.cluster.isRunning($0) })
         }
     }
 
@@ -90,11 +90,12 @@ final class ChaosNodes: Sendable {
         harness.cluster.process(of: node)?.ended != nil
     }
 
-    /// Restarts nodes that exited without being killed. That is a violation unless their disk is full.
+    /// Restarts nodes that exited without being killed. That is a violation unless their disk is full, or they were removed.
     func lookAfter() throws(CommandFailure) {
         for end in harness.cluster.unexpectedEnds {
             let node = state.withLock { $0[end.node - 1] }
             if node.isFull { continue }
+            if end.end == .exited(2), harness.members.withLock({ $0.leaving.contains(end.node) }) { continue }
             if let last = node.lastStart, .now - last < Self.pause { continue }
             if !harness.disks.isEmpty, Self.diskWords.contains(where: { end.lastLine.contains($0) }) {
                 notes.count(.endedForDisk)

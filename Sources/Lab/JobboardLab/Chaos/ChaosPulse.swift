@@ -1,5 +1,6 @@
 import BoardRules
 import Jobboard
+import ProcessHarness
 import Synchronization
 import WireFormat
 
@@ -11,7 +12,7 @@ final class ChaosPulse: Sendable {
 
     private struct State {
         var term: UInt64 = 0
-        var leader: UInt64?
+        var leader: Int?
         /// How often a leader in a new term was seen.
         var elections = 0
         /// The first digest that a node reported for each entry.
@@ -33,7 +34,7 @@ final class ChaosPulse: Sendable {
     }
 
     /// The leader of the highest term seen so far.
-    var leader: Int? { state.withLock { $0.leader.map { Int($0) } } }
+    var leader: Int? { state.withLock { $0.leader } }
     var elections: Int { state.withLock { $0.elections } }
     var lastTerm: UInt64 { state.withLock { $0.term } }
     /// How many digests were compared with another node's for the same entry.
@@ -42,10 +43,10 @@ final class ChaosPulse: Sendable {
     /// Runs until the task is cancelled. Each node has its own task, so that a dead node does not delay the others.
     func run() async {
         await withTaskGroup(of: Void.self) { group in
-            for address in harness.addresses {
+            for machine in harness.machines {
                 group.addTask { [self] in
                     while !Task.isCancelled {
-                        _ = await look(address)
+                        _ = await look(machine)
                         try? await Task.sleep(for: Self.pause)
                     }
                 }
@@ -58,31 +59,33 @@ final class ChaosPulse: Sendable {
     }
 
     /// A node's status; nil if it does not answer.
-    func look(_ address: String) async -> NodeStatus? {
+    func look(_ machine: Int) async -> NodeStatus? {
+        let address = harness.cluster.addresses[machine - 1]
         guard let status = try? await client.status(of: address, timeout: Self.timeout) else { return nil }
-        if status.role != .repairing { nodes.answered(Int(status.node)) }
-        note(status)
-        if status.role != .repairing { _ = await lookDeeper(address, status.node) }
+        if status.role != .repairing { nodes.answered(machine) }
+        note(status, of: machine)
+        if status.role != .repairing { _ = await lookDeeper(machine) }
         return status
     }
 
     /// The digest of a node's boards and the entry it belongs to; nil if the node does not answer.
-    private func lookDeeper(_ address: String, _ node: UInt64) async -> (index: UInt64, digest: UInt64)? {
+    private func lookDeeper(_ node: Int) async -> (index: UInt64, digest: UInt64)? {
+        let address = harness.cluster.addresses[node - 1]
         guard let answer = try? await client.digest(of: address, timeout: Self.timeout) else { return nil }
         note(answer.digest, at: answer.index, of: node)
         return answer
     }
 
-    private func note(_ status: NodeStatus) {
+    private func note(_ status: NodeStatus, of machine: Int) {
         state.withLock { state in
             guard status.role == .leader, status.term > state.term else { return }
             state.elections += 1
             state.term = status.term
-            state.leader = status.node
+            state.leader = machine
         }
     }
 
-    private func note(_ digest: UInt64, at index: UInt64, of node: UInt64) {
+    private func note(_ digest: UInt64, at index: UInt64, of node: Int) {
         let differs = state.withLock { state in
             guard let known = state.digests[index] else {
                 if state.digests.count >= Self.memory { state.digests = [:] }
@@ -102,13 +105,13 @@ final class ChaosPulse: Sendable {
         while .now < deadline {
             var all: [NodeStatus] = []
             var digests: [UInt64] = []
-            for address in harness.addresses {
-                guard let status = await look(address) else { continue }
+            for node in harness.voters {
+                guard let status = await look(node) else { continue }
                 all.append(status)
-                guard let answer = await lookDeeper(address, status.node), answer.index == status.applied else { continue }
+                guard let answer = await lookDeeper(node), answer.index == status.applied else { continue }
                 digests.append(answer.digest)
             }
-            if all.count == harness.nodeCount, digests.count == all.count, Set(digests).count == 1, let first = all.first,
+            if all.count == harness.voters.count, digests.count == all.count, Set(digests).count == 1, let first = all.first,
                 all.allSatisfy({ Self.isSame($0, first) && $0.applied == $0.lastIndex })
             {
                 return (first.applied, first.position)

@@ -22,7 +22,7 @@ struct ChaosReport {
         var table = TextTable([.init("OPERATION"), .init("OK", .right), .init("REFUSED", .right), .init("UNKNOWN", .right)])
         for (action, outcomes) in ending.outcomes {
             table.add([
-                action.rawValue, Figures.grouped(outcomes.ok), Figures.grouped(outcomes.refused),
+                action, Figures.grouped(outcomes.ok), Figures.grouped(outcomes.refused),
                 Figures.grouped(outcomes.unknown),
             ])
         }
@@ -108,10 +108,8 @@ struct ChaosReport {
         return writer.text
     }
 
-    private func write(
-        _ action: Simulation.Operation.Action, _ outcomes: HistoryRecorder.Outcomes, _ writer: inout JSONWriter
-    ) {
-        writer.key(action.rawValue)
+    private func write(_ action: String, _ outcomes: HistoryRecorder.Outcomes, _ writer: inout JSONWriter) {
+        writer.key(action)
         writer.beginObject()
         writer.field("ok", UInt64(outcomes.ok))
         writer.field("refused", UInt64(outcomes.refused))

@@ -8,6 +8,8 @@ import WireFormat
 /// A complete run, from starting the nodes to checking the results.
 struct ChaosRun: Sendable {
     private static let watchers = 3
+    private static let admins = 2
+    private static let adminPause: Duration = .milliseconds(80)
     private static let probePause: Duration = .milliseconds(150)
     private static let firstLeader: Duration = .seconds(60)
     private static let agreement: Duration = .seconds(120)
@@ -22,7 +24,7 @@ struct ChaosRun: Sendable {
 
     /// The results for the summary.
     struct Ending: Sendable {
-        var outcomes: [(Simulation.Operation.Action, HistoryRecorder.Outcomes)]
+        var outcomes: [(name: String, HistoryRecorder.Outcomes)]
         var gap: ProgressMeter.Reading
         var elections: Int
         var lastTerm: UInt64
@@ -44,6 +46,7 @@ struct ChaosRun: Sendable {
         var meter = ProgressMeter()
         var recorder: HistoryRecorder
         var ledger: EventLedger
+        var flow: FlowLedger
         var watchers: [ChaosWatcher]
     }
 
@@ -53,7 +56,7 @@ struct ChaosRun: Sendable {
         let nodes = ChaosNodes(harness, notes)
         let parts = Parts(
             nodes: nodes, pulse: try ChaosPulse(harness, nodes, notes), meter: meter,
-            recorder: try HistoryRecorder(harness.historyFile, meter), ledger: ledger,
+            recorder: try HistoryRecorder(harness.historyFile, meter), ledger: ledger, flow: FlowLedger(notes),
             watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) })
         do {
             let ending = try await run(on: harness, notes, parts)
@@ -66,7 +69,7 @@ struct ChaosRun: Sendable {
     }
 
     private func run(on harness: ChaosHarness, _ notes: ChaosNotes, _ parts: Parts) async throws -> Ending {
-        for node in 1...harness.nodeCount { try parts.nodes.start(node) }
+        for node in harness.voters { try parts.nodes.start(node) }
         try await waitForLeader(harness, parts)
         notes.tell("node \(parts.pulse.leader ?? 0) is the leader; starting \(clients) clients")
         let background = Task {
@@ -95,11 +98,13 @@ struct ChaosRun: Sendable {
 
     private func waitForLeader(_ harness: ChaosHarness, _ parts: Parts) async throws {
         let deadline = ContinuousClock.now + Self.firstLeader
-        while parts.pulse.leader == nil {
+        // A new cluster gets the newest format only if nothing is written before all its nodes have met.
+        var hasMembers = false
+        while parts.pulse.leader == nil || !hasMembers {
             guard .now < deadline else {
                 throw CommandFailure.failed("no leader was elected within \(Int(Self.firstLeader.inSeconds)) s")
             }
-            for address in harness.addresses { _ = await parts.pulse.look(address) }
+            for node in harness.voters where await parts.pulse.look(node)?.membership != nil { hasMembers = true }
             try parts.nodes.lookAfter()
             try await Task.sleep(for: .milliseconds(50))
         }
@@ -117,13 +122,17 @@ struct ChaosRun: Sendable {
                     number: number, harness, parts.recorder, pool, notes, pause: pause, seed: seed &+ UInt64(number))
                 group.addTask { try await worker.live(until: parts.meter) }
             }
+            for number in 1...Self.admins {
+                var admin = try ChaosAdmin(number: number, harness, parts.flow, seed: seed &+ 700 &+ UInt64(number))
+                group.addTask { try await admin.live(until: parts.meter, pause: Self.adminPause) }
+            }
             let client = try harness.makeClient(beginningWith: 0, timeout: .seconds(10))
             var probe = ChaosProbe("probe", client, parts.recorder, seed: seed &+ 500)
             group.addTask { try await probe.run(until: parts.meter, pause: Self.probePause) }
             var injector = FaultInjector(
                 harness, parts.nodes, parts.pulse, parts.meter, notes, parts.recorder, parts.watchers,
                 FaultSchedule(
-                    seed: seed, nodes: harness.nodeCount,
+                    seed: seed, nodes: harness.voters.count,
                     faults: harness.network == nil ? Fault.processes : Fault.everything))
             group.addTask { try await injector.run(until: end) }
             // The first failure ends the run.
@@ -159,6 +168,7 @@ struct ChaosRun: Sendable {
         let history = try await HistoryFile.read(harness.historyFile)
         let verdict = ChaosVerdict(history, parts.recorder.followUps, logs.facts)
         for finding in verdict.findings { notes.find(finding) }
+        parts.flow.check(parts.ledger.events)
         let start = ContinuousClock.now
         var checker = LinearizabilityChecker(clockSlack: Self.clockSlack)
         let linearizable = checker.check(history)
@@ -166,7 +176,8 @@ struct ChaosRun: Sendable {
         for job in linearizable.undecided { notes.find("job \(job): too many orderings to check") }
         let usage = Self.usage
         return Ending(
-            outcomes: parts.recorder.outcomes, gap: parts.meter.reading, elections: parts.pulse.elections,
+            outcomes: parts.recorder.outcomes.map { ($0.rawValue, $1) } + parts.flow.outcomes.map { ($0.name, $1) },
+            gap: parts.meter.reading, elections: parts.pulse.elections,
             lastTerm: parts.pulse.lastTerm, comparedBoards: parts.pulse.compared, positions: parts.ledger.count,
             history: linearizable, checkTime: .now - start, checkedInLog: verdict.checked, logs: logs.lines,
             snapshotsTaken: logs.snapshotsTaken, snapshotsFetched: logs.snapshotsFetched,

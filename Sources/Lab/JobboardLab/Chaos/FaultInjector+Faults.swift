@@ -12,7 +12,7 @@ extension FaultInjector {
 
     mutating func perform(_ episode: Episode) async throws {
         let order = victims(episode)
-        let majority = harness.nodeCount / 2 + 1
+        let majority = order.count / 2 + 1
         switch episode.fault {
         case .kill(let victims): try await kill(Self.some(victims, order), episode)
         case .stop(let victims): try await stop(Self.some(victims, order), episode)
@@ -32,12 +32,16 @@ extension FaultInjector {
             try await change(LinkCuts(), "all links restored, node \(victim) restarted")
         case .diskFull: try await fillDisk(order[0], episode)
         case .leftBehind: try await leaveBehind(order[0], episode)
+        case .members(let change): try await changeMembers(change, order, episode)
         }
     }
 
     private func victims(_ episode: Episode) -> [Int] {
-        guard episode.prefersLeader, let leader = pulse.leader else { return episode.order }
-        return [leader] + episode.order.filter { $0 != leader }
+        let voters = harness.voters
+        // Voters beyond the usual number come last.
+        let order = episode.order.map { voters[$0 - 1] } + voters.dropFirst(episode.order.count)
+        guard episode.prefersLeader, let leader = pulse.leader, order.contains(leader) else { return order }
+        return [leader] + order.filter { $0 != leader }
     }
 
     private static func some(_ victims: Fault.Victims, _ order: [Int]) -> [Int] {
@@ -48,7 +52,7 @@ extension FaultInjector {
         }
     }
 
-    private func names(_ victims: [Int]) -> String {
+    func names(_ victims: [Int]) -> String {
         (victims.count == 1 ? "node " : "nodes ")
             + victims.map { "\($0)" + ($0 == pulse.leader ? " (leader)" : "") }.joined(separator: ", ")
     }
@@ -101,7 +105,7 @@ extension FaultInjector {
 
     private mutating func measure(with cuts: LinkCuts) {
         self.cuts = cuts
-        meter.connected(cuts.hasConnectedMajority(of: harness.nodeCount, up: nodes.up))
+        meter.connected(cuts.hasConnectedMajority(of: harness.voters.count, up: nodes.up))
     }
 
     private mutating func unseenDeath(_ node: Int, _ episode: Episode) async throws {
@@ -149,8 +153,7 @@ extension FaultInjector {
     private func postLarge(
         _ most: Int, _ episode: Episode, notAt victim: Int, until isEnough: () -> Bool
     ) async throws -> Int {
-        // `victim` counts from 1 and the parameter from 0, so this is the next node.
-        let client = try harness.makeClient(beginningWith: victim, timeout: .seconds(2))
+        let client = try harness.makeClient(beginningWith: harness.voters[0] == victim ? 1 : 0, timeout: .seconds(2))
         var probe = ChaosProbe("large", client, recorder, seed: episode.luck)
         var posts = 0
         let deadline = ContinuousClock.now + Self.longestGrowth

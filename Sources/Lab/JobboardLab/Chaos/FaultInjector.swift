@@ -1,6 +1,8 @@
 import CommandSupport
 import Consensus
+import Foundation
 import Jobboard
+import ProcessHarness
 
 /// Injects the scheduled faults, one after another, and ends each.
 struct FaultInjector {
@@ -10,6 +12,8 @@ struct FaultInjector {
     private static let maxWait: Duration = .seconds(10)
     private static let postTimeout: Duration = .seconds(5)
     private static let look: Duration = .milliseconds(100)
+    /// After this long, anything that is awaited counts as stuck.
+    static let patience: Duration = .seconds(120)
 
     let harness: ChaosHarness
     let nodes: ChaosNodes
@@ -58,7 +62,7 @@ struct FaultInjector {
         let end = ContinuousClock.now + time
         while .now < end {
             try nodes.lookAfter()
-            meter.connected(cuts.hasConnectedMajority(of: harness.nodeCount, up: nodes.up))
+            meter.connected(cuts.hasConnectedMajority(of: harness.voters.count, up: nodes.up))
             try await Task.sleep(for: min(Self.look, end - .now))
         }
     }
@@ -82,6 +86,32 @@ struct FaultInjector {
             let time = Figures.fixed(silence.inSeconds, 1)
             notes.find("\(watcher.name) got no event for \(time) s without any fault")
         }
+        try await backUp()
         try await rest(max(.zero, start + time - .now))
+    }
+
+    private func backUp() async throws {
+        let file = "\(harness.cluster.folder.path)/backup"
+        defer { try? FileManager.default.removeItem(atPath: file) }
+        var process = try harness.startCommand(["backup", file])
+        if try await succeeds(process) {
+            process = try harness.cluster.startCommand("commands", ["backup", "verify", file])
+            if try await succeeds(process) { return notes.count(.backups) }
+        }
+        notes.find("a backup failed without any fault: \(process.lastLine)")
+    }
+
+    /// Waits until a command has ended.
+    func succeeds(_ process: ChildProcess) async throws -> Bool {
+        try await rest(until: "a command to end") { process.ended != nil }
+        return process.ended == .exited(0)
+    }
+
+    func rest(until what: String, _ isOver: () -> Bool) async throws {
+        let deadline = ContinuousClock.now + Self.patience
+        while !isOver() {
+            guard .now < deadline else { throw CommandFailure.failed("timed out waiting for \(what)") }
+            try await rest(Self.look)
+        }
     }
 }

@@ -71,6 +71,16 @@ enum Fault: Hashable, Sendable {
     case diskFull
     /// One node is down until the other nodes have compacted the entries that it lacks.
     case leftBehind
+    /// The members change, usually during another fault.
+    case members(Change)
+
+    enum Change: CaseIterable, Sendable {
+        case replace
+        case replaceDead
+        /// Two nodes are added, and then two others removed.
+        case growAndShrink
+        case transferLeader
+    }
 
     enum Victims: String, CaseIterable, Sendable {
         case one
@@ -81,6 +91,7 @@ enum Fault: Hashable, Sendable {
     /// The faults that are possible with private namespaces and disks.
     static let everything: [Fault] =
         processes + CutShape.allCases.map { .cut($0) } + [.unseenDeath, .deathInTwoParts, .diskFull, .leftBehind]
+        + Change.allCases.map { .members($0) }
 
     /// The faults that need only signals.
     static let processes: [Fault] = Victims.allCases.flatMap { [.kill($0), .stop($0)] } + [.restartLoop]
@@ -91,7 +102,7 @@ struct Episode: Sendable, Equatable {
     var fault: Fault
     /// If there is a leader, it is the first victim.
     var prefersLeader: Bool
-    /// The nodes in the order in which they become victims.
+    /// The voters, counted from 1, in the order in which they become victims.
     var order: [Int]
     var lasts: Duration
     /// The time without faults afterwards.

@@ -124,7 +124,7 @@ final class HistoryRecorder: Sendable {
 
     var outcomes: [(Simulation.Operation.Action, Outcomes)] {
         state.withLock { state in
-            Simulation.Operation.Action.allCases.map { ($0, state.outcomes[$0] ?? Outcomes()) }
+            Simulation.Operation.Action.allCases.compactMap { action in state.outcomes[action].map { (action, $0) } }
         }
     }
 
