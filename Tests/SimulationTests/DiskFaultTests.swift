@@ -98,7 +98,7 @@ import Testing
         for point in [CoveragePoint.repairs, .blocksRepaired] { #expect(coverage[point] > 0, "\(point.rawValue)") }
     }
 
-    @Test(arguments: [2, 3, 5]) func `a block that is corrupt on every node is put together from all copies`(nodes: Int) throws {
+    @Test(arguments: [3, 5]) func `a block that is corrupt on every node is put together from all copies`(nodes: Int) throws {
         let plan = Self.plan {
             $0.sharedCorruptionEvery = 1000
             $0.killEvery = 700

@@ -13,7 +13,7 @@ extension FaultInjector {
     mutating func changeMembers(_ change: Fault.Change, _ order: [Int], _ episode: Episode) async throws {
         switch change {
         case .transferLeader:
-            notes.tell("the leader is asked to hand over")
+            notes.tell("transfer-leader")
             // It may be refused, since a node may still be catching up after the last fault.
             if try await succeeds(harness.startCommand(["transfer-leader"])) { notes.count(.transfers) }
         case .growAndShrink where order.count < Self.mostVoters:
@@ -63,7 +63,7 @@ extension FaultInjector {
             disturbance.fault = fault
             try await perform(disturbance)
         }
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.timeout
         while try await !succeeds(process) {
             guard .now < deadline else { throw CommandFailure.failed("'members \(verb)' keeps failing: \(process.lastLine)") }
             process = try harness.startCommand(words + ["--yes"])

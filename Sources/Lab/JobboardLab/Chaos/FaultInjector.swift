@@ -13,7 +13,7 @@ struct FaultInjector {
     private static let postTimeout: Duration = .seconds(5)
     private static let look: Duration = .milliseconds(100)
     /// After this long, anything that is awaited counts as stuck.
-    static let patience: Duration = .seconds(120)
+    static let timeout: Duration = .seconds(120)
 
     let harness: ChaosHarness
     let nodes: ChaosNodes
@@ -108,7 +108,7 @@ struct FaultInjector {
     }
 
     func rest(until what: String, _ isOver: () -> Bool) async throws {
-        let deadline = ContinuousClock.now + Self.patience
+        let deadline = ContinuousClock.now + Self.timeout
         while !isOver() {
             guard .now < deadline else { throw CommandFailure.failed("timed out waiting for \(what)") }
             try await rest(Self.look)
