@@ -70,17 +70,17 @@ def is_ready(port):
 class Cluster:
     """Node N keeps its data in `folder/nN`. Leaving the `with` block kills the processes and removes the folder."""
 
-    def __init__(self, program, size=1, **settings):
+    def __init__(self, program, size=1, ids=None, **settings):
         self.program = str(Path(program).resolve())
         self._temporary = tempfile.TemporaryDirectory(prefix="jobboard-released-")
         self.folder = Path(self._temporary.name)
         self.nodes = {
             n: {"id": n, "host": "127.0.0.1", "peer_port": free_port(), "client_port": free_port(), "http_port": free_port()}
-            for n in range(1, size + 1)
+            for n in ids or range(1, size + 1)
         }
         self.settings = {"cluster": "released", "segment_bytes": 8 << 20, **settings, "nodes": list(self.nodes.values())}
         (self.folder / "cluster.json").write_text(json.dumps(self.settings))
-        self.http_port = self.nodes[1]["http_port"]
+        self.http_port = self.nodes[min(self.nodes)]["http_port"]
         self.environment = {
             "PATH": os.environ["PATH"],
             "JOBBOARD_NODES": ",".join(f"127.0.0.1:{node['client_port']}" for node in self.nodes.values()),
@@ -92,7 +92,7 @@ class Cluster:
     def stored(cls, program, archive):
         """The stopped cluster in NAME.tar.xz, with the settings of NAME.cluster.json."""
         settings = json.loads(archive.with_name(archive.name.replace(".tar.xz", ".cluster.json")).read_text())
-        cluster = cls(program, len(settings.pop("nodes")), **settings)
+        cluster = cls(program, ids=[node["id"] for node in settings.pop("nodes")], **settings)
         with tarfile.open(archive) as files:
             files.extraction_filter = getattr(tarfile, "data_filter", None)
             files.extractall(cluster.folder)

@@ -9,6 +9,8 @@ RELEASES = Path(__file__).resolve().parent / "Releases"
 # The data of this commit needs a migration, and nothing else of it is recorded.
 UNNUMBERED = RELEASES / "8e58e42"
 NUMBERED = sorted(RELEASES.glob("*.*.*"))
+# A format can be frozen before a release has it. Its folder holds only stored clusters.
+FORMATS = sorted(RELEASES.glob("format-*"))
 
 
 def program():

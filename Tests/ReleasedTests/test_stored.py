@@ -5,12 +5,19 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, contents
-from releases import NUMBERED, UNNUMBERED, load, program
+from releases import FORMATS, NUMBERED, UNNUMBERED, load, program
 from steps import Conversation
 
 
 def expected_of(archive):
     return load(archive.with_name(archive.name.replace(".tar.", ".expected.json.")))
+
+
+def holds_after_restore(step):
+    """A restored cluster has no old events, and its own members."""
+    if "http" in step:
+        return not step["http"][1].partition("?")[0].endswith(("/history", "/events"))
+    return step["run"][0] not in ("history", "watch", "members", "upgrade")
 
 
 def conversion(cluster, *nodes):
@@ -26,7 +33,7 @@ class StoredClusters(unittest.TestCase):
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
     def test_stored_clusters_open_whole(self):
-        for release in NUMBERED:
+        for release in NUMBERED + FORMATS:
             archives = sorted(release.glob("*.tar.xz"))
             self.assertTrue(archives, f"{release} has no stored cluster")
             for archive in archives:
@@ -35,7 +42,7 @@ class StoredClusters(unittest.TestCase):
                     self.check_answers(cluster.start(), expected["reads"], expected["writes"])
 
     def test_backups_of_stored_clusters_restore_to_the_same_jobs(self):
-        for archive in [archive for release in NUMBERED for archive in sorted(release.glob("*.tar.xz"))]:
+        for archive in [archive for release in NUMBERED + FORMATS for archive in sorted(release.glob("*.tar.xz"))]:
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:
                 before, file = contents(old.folder), new.folder / "stored.backup"
                 node = new.serve_arguments(1)[1:]
@@ -44,9 +51,8 @@ class StoredClusters(unittest.TestCase):
                     self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
                 expected = expected_of(archive)
-                # Events are not restored.
-                reads = [step for step in expected["reads"] if step["run"][0] not in ("history", "watch")]
-                self.check_answers(new.start(), reads, expected["writes"])
+                reads, writes = (list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes"))
+                self.check_answers(new.start(), reads, writes)
 
     def test_clusters_of_8e58e42_open_whole_after_their_conversion(self):
         for archive in sorted(UNNUMBERED.glob("*.tar.xz")):
