@@ -32,6 +32,7 @@ import WireFormat
         ("@daily", "America/Santiago", "2026-09-05T12:00", ["09-06T04:00", "09-07T03:00", "09-08T03:00"]),
         ("30 23 * * *", "America/Santiago", "2026-04-04T12:00", ["04-05T02:30", "04-06T03:30", "04-07T03:30"]),
         ("0 0 L FEB,apr *", "UTC", "2028-01-01T00:00", ["02-29T00:00", "04-30T00:00", "02-28T00:00"]),
+        ("*/40 2 25 10 *", "Europe/Berlin", "2026-10-25T00:10", ["10-25T00:40", "10-25T01:00", "10-25T01:40"]),
         (" 0\t9 13 * fri-sun ", "utc", "2026-01-10T12:00", ["01-11T09:00", "01-13T09:00", "01-16T09:00"]),
     ])
     func `runs follow gaps and repeated hours as in Debian's cron`(cron: String, zone: String, start: String, expected: [String])
@@ -46,7 +47,7 @@ import WireFormat
         ("0 0 * * 1-99999999999999999999", "UTC", "cron, column 9, day of week"),
         ("0 0 30 feb *", "UTC", "cron, column 5, day of month"), ("* * *", "UTC", "cron, column 6, found 3 fields"),
         ("@reboot", "UTC", "cron, column 1, macro"), ("@daily", "Mars/Olympus", "tz: unknown"),
-        ("@daily", "Europe", "tz: unknown"),
+        ("@daily", "Europe", "tz: unknown"), ("0 2 * * * /bin/backup -v", "UTC", "cron, column 11, found a command"),
         ("@daily", "../../../etc/localtime", "tz must be"),
     ])
     func `an error names the field and the column`(cron: String, zone: String, start: String) {

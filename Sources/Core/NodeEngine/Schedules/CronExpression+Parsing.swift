@@ -37,6 +37,9 @@ extension CronExpression {
         if parts.count == 1, parts[0].first == "@" {
             throw failure(parts[0], "macro: expected @hourly, @daily, @weekly, @monthly or @yearly; for an interval, use every")
         }
+        if parts.count > 5, parts[5].first == "/" {
+            throw failure(parts[5], "found a command; give only the times of a crontab line")
+        }
         guard parts.count == 5 || parts.count == 6 else {
             let form = "minute hour day-of-month month day-of-week, with an optional second first"
             throw failure(parts.count > 6 ? parts[6] : text[text.endIndex...], "found \(parts.count) fields; expected \(form)")

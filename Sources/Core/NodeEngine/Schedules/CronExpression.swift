@@ -28,8 +28,8 @@ struct CronExpression: Sendable {
             }
             guard let found = firstLocal(from: local) else { return nil }
             guard let end = period.end, found - period.offset >= end else { return found - period.offset }
-            // No change of the clock matters until shortly before that time.
-            time = max(end, found - 2 * Self.day)
+            // A near change may turn the clock back to times that the search has passed. Later ones matter only close to `found`.
+            time = end < time + 3 * Self.day ? end : max(end, found - 2 * Self.day)
         }
         return nil
     }
