@@ -50,6 +50,12 @@ import Testing
         for target in ["snapshot", "snapshot-sealed"] { #expect(try Corpus.holds(SnapshotMaker.file, as: "file", of: target)) }
         for target in ["snapshot-state", "snapshot-state-sealed"] {
             #expect(try Corpus.holds(SnapshotMaker.state, as: "state", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.flowState, as: "flow", of: target))
         }
+    }
+
+    /// Otherwise the fuzzer would never get past the fingerprint.
+    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState]) func `a state's last record is corrected`(state: [UInt8]) {
+        #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)
     }
 }

@@ -9,6 +9,6 @@ extension FuzzTarget {
         snapshot, snapshotSealed, state, stateSealed,
         backup, backupSealed,
         journal, journalSealed, journalIndex,
-        json, jobJSON, texts, history, config,
+        json, jobJSON, texts, filter, cron, history, config,
     ]
 }

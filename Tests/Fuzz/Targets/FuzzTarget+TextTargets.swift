@@ -1,4 +1,6 @@
 import BoardRules
+import BoardState
+import NodeEngine
 import NodeServer
 import Simulation
 import WireFormat
@@ -39,6 +41,22 @@ extension FuzzTarget {
             hold(RFC3339.parse(RFC3339.text(time)) == time, "\(text) changes in a round trip")
         }
         if let id = JobID(text) { hold(JobID(id.description) == id, "\(text) changes in a round trip") }
+    }
+
+    static let filter = FuzzTarget("filter", maximumBytes: 256) { bytes in
+        guard let filter = try? JobFilter(String(decoding: bytes, as: UTF8.self)) else { return }
+        hold((try? JobFilter(filter.description)) == filter, "\(filter) changes in a round trip")
+    }
+
+    /// A cron expression, optionally followed by a line break and a time zone file.
+    static let cron = FuzzTarget("cron", maximumBytes: 1024) { bytes in
+        let parts = bytes.split(separator: UInt8(ascii: "\n"), maxSplits: 1, omittingEmptySubsequences: false).map(Array.init)
+        var planner = SchedulePlanner { _ in parts.last }
+        let timing = Schedule.Timing.cron(String(decoding: parts[0], as: UTF8.self), timeZone: parts.count > 1 ? "Zone" : "UTC")
+        let now = JobTimestamp(milliseconds: 1_800_000_000_000)
+        guard case .times(let found)? = try? planner.answer(.times(timing, count: 5), on: "b", in: BoardMachine(), at: now)
+        else { return }
+        hold(zip([now] + found.times, found.times).allSatisfy(<), "the times of a schedule don't rise")
     }
 
     /// Reads and writes a history, and runs the linearizability checker on it.

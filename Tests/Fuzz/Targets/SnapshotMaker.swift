@@ -3,14 +3,22 @@ import DiskSimulation
 import EventLog
 import BoardRules
 import NodeEngine
+import Primitives
 
 /// Creates the snapshots that fuzzing starts from.
 package enum SnapshotMaker {
     static let rememberedEvents = 300
 
     /// A state with jobs of all kinds, a session with retained answers, and events.
-    package static let state: [UInt8] = {
-        var state = AppliedState(rememberedEvents: rememberedEvents)
+    package static let state = applying(blocks, in: .one)
+    /// A state with members, groups, a schedule and dependencies. It has few events, to leave the fuzzer little else to change.
+    package static let flowState = applying(flowBlocks, in: .two, events: 1)
+
+    private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
+        var state = AppliedState(rememberedEvents: events)
+        var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
+        configuration.format = format
+        if format > .one { state.configure(configuration) }
         for (offset, block) in blocks.enumerated() {
             let entry = Entry(
                 kind: .commands, term: 1, index: state.index + 1, time: 1000 + UInt64(offset), firstCommand: 0,
@@ -18,7 +26,7 @@ package enum SnapshotMaker {
             _ = state.apply(entry, count: block.count, call: { block[$0] }) { _, _ in }
         }
         return bytes(state)
-    }()
+    }
 
     /// A snapshot file of that state up to entry 4, split into small chunks, some of them compressed.
     package static let file: [UInt8] = {
@@ -63,6 +71,22 @@ package enum SnapshotMaker {
     private static func call(_ sequence: UInt64, _ command: Command) -> SessionCommand {
         SessionCommand(session: 1, sequence: sequence, acknowledgedBelow: 1, command: command)
     }
+
+    private static let flowBlocks: [[SessionCommand]] = {
+        var jobs = (1...6).map { NewJob(id: id($0), name: "n") }
+        for (offset, group) in ["a", "a", "a", "b"].enumerated() { jobs[offset].group = group }
+        (jobs[4].after, jobs[4].afterFailed, jobs[5].afterGroup) = ([id(1), id(2)], .wait, "a")
+        let policy = GroupPolicy(running: 2, rates: [.init(5, per: .seconds(1), burst: 2)], weight: 3, order: .fifo, maxJobs: 9)
+        let schedule = Schedule("s", .cron("0 2 * * *"), job: NewJob(id: id(7), name: "n"), overlap: .queueOne)
+        let commands: [Command] = [
+            .flow(board: "b", .setGroup(pattern: "a*", policy, resets: false)), .flow(board: "b", .setSchedule(schedule)),
+            .post(board: "b", jobs: jobs), .claimNext(ClaimNext(board: "b", who: "w", count: 3)),
+            .trash(ClaimCredential(board: "b", job: id(1), who: "w"), reason: nil), .flow(board: "b", .runSchedule("s")),
+        ]
+        // Each call acknowledges the answers before it, so that the session retains only one.
+        return [[calls[0]]]
+            + zip(1..., commands).map { [SessionCommand(session: 1, sequence: $0, acknowledgedBelow: $0, command: $1)] }
+    }()
 
     static let blocks: [[SessionCommand]] = {
         var full = NewJob(id: id(1), name: "full", details: Array("{\"a\":[1,2]}".utf8), priority: .high)

@@ -77,12 +77,12 @@ package struct SnapshotDecoder: Sendable {
         }
     }
 
-    /// Returns the state, once all bytes are decoded.
-    package mutating func finish() throws(SnapshotError) -> AppliedState {
+    /// Returns the state, once all bytes are decoded. Only the fuzzer skips the fingerprint.
+    package mutating func finish(checksFingerprint: Bool = true) throws(SnapshotError) -> AppliedState {
         var restorer = try takeRestorer()
         do throws(BrokenInvariant) {
             let machine = try restorer.finish()
-            try check(machine.fingerprint())
+            if checksFingerprint { try check(machine.fingerprint()) }
             return AppliedState(machine: machine, history: history, index: last.index, configuration: last.configuration)
         } catch {
             throw SnapshotError(error.description)
