@@ -272,7 +272,7 @@ extension ByteReader {
         return job
     }
 
-    private mutating func rareFields(_ flags: UInt64) throws(WireError) -> RareFields {
+    private mutating func rareFields(_ flags: UInt64) throws(WireError) -> RareFields? {
         var values = RareFields.Values()
         if flags.has(3) { values.book = try book() }
         if flags.has(4) { values.key = try string() }
@@ -297,7 +297,8 @@ extension ByteReader {
         if flags.has(18) { values.keyEnd = try keyEnd() }
         if flags.has(19) { values.followUps = FollowUps(jobs: try jobIDs(), content: try varint()) }
         if flags.has(22) { values.flow = try jobFlow(isPosted: false) }
-        return RareFields(values)
+        // A newer node's flow may consist only of parts that are skipped.
+        return flags & Self.rareFlags == 1 << 22 && values.flow == nil ? nil : RareFields(values)
     }
 
     /// A list that is left out if it is empty.
