@@ -174,7 +174,10 @@ extension ByteReader {
 
     mutating func timing() throws(WireError) -> Schedule.Timing {
         guard try bool() else { return .cron(try name(), timeZone: try name()) }
-        return .every(.milliseconds(try varint()))
+        let milliseconds = try varint()
+        let interval = Duration.milliseconds(milliseconds)
+        guard interval.clampedMilliseconds == milliseconds else { throw WireError("an interval of \(milliseconds) ms") }
+        return .every(interval)
     }
 
     mutating func schedule() throws(WireError) -> Schedule {
