@@ -73,6 +73,11 @@ package final class TemporaryCluster: Sendable {
         } catch {
             throw CommandFailure(error)
         }
+        try writeClusterFile(description)
+    }
+
+    /// Replaces the cluster file, for example with one that lists only some of the nodes.
+    package func writeClusterFile(_ description: ClusterDescription) throws(CommandFailure) {
         // Only for this user, since it may contain the secret.
         let isWritten = FileManager.default.createFile(
             atPath: clusterFile, contents: Data(description.file), attributes: [.posixPermissions: 0o600])

@@ -2,7 +2,7 @@ import BoardRules
 import Consensus
 import Jobboard
 
-/// A client that uses the verbs that the linearizability checker doesn't know, on a board of its own: groups, schedules,
+/// A client that uses the verbs that the workers don't, on a board of its own: groups, schedules,
 /// dependencies, sessions, the trash, bulk operations, pauses and settings. `FlowLedger` checks what comes of it.
 struct ChaosAdmin {
     enum Verb: String, CaseIterable, Sendable {

@@ -12,11 +12,11 @@ struct ChaosCommand: AsyncParsableCommand {
             suspended, restarted repeatedly, and partitioned from each other and from clients (both ways, one way, only UDP or \
             TCP, into two groups, or with one node bridging them). Their disks fill up, and some stay down until they need a \
             peer's snapshot to catch up. Nodes are added, replaced and removed during these faults. Meanwhile clients post, \
-            claim, extend, abandon, consume, watch and crash, and admins use all other verbs, with groups, schedules and \
+            claim, extend, abandon, consume, watch and crash, and admins use the other verbs, with groups, schedules and \
             dependencies. The seed determines all of this.
 
-            At the end all faults are removed, and all nodes must reach the same state. Every response to a client must appear \
-            in the logs or, if those are compacted, in the events that watchers received, and the two must agree. The clients' \
+            At the end all faults are removed, and all nodes must reach the same state. Every response to a worker must appear \
+            in the logs or, if those are compacted, in the events that watchers received, and the two must agree. The workers' \
             history must be linearizable. The exit code is 0 only if all of this holds. A failed run keeps its folder.
 
             Namespaces require root or unprivileged user namespaces, and the programs ip and nft. Nothing outside the namespaces \

@@ -65,9 +65,7 @@ final class ChaosHarness: Sendable {
             node.id = id
             return node
         }
-        let isWritten = FileManager.default.createFile(
-            atPath: cluster.clusterFile, contents: Data(description.file), attributes: [.posixPermissions: 0o600])
-        guard isWritten else { throw .failed("can't write \(cluster.clusterFile)") }
+        try cluster.writeClusterFile(description)
     }
 
     /// Starts a client command of `jobboard`.

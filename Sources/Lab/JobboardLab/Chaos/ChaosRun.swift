@@ -80,10 +80,10 @@ struct ChaosRun: Sendable {
                 }
             }
         }
-        let end: (entry: UInt64, position: UInt64)
         do {
             try await work(harness, parts, notes, until: .now + length)
-            end = try await agree(harness, parts, notes)
+            notes.tell("waiting until all nodes have the same boards")
+            try await waitForWatchers(through: agreement(parts).position, parts, notes)
         } catch {
             background.cancel()
             await background.value
@@ -91,6 +91,9 @@ struct ChaosRun: Sendable {
         }
         background.cancel()
         await background.value
+        // Schedules and timers keep adding events, so only an agreement after the watchers have stopped covers all they saw.
+        let end = try await agreement(parts)
+        notes.tell("all nodes have the same boards after entry \(end.entry)")
         await parts.nodes.end()
         notes.tell("all nodes have exited; reading the logs and the clients' history")
         return try await judge(harness, parts, notes, end)
@@ -141,15 +144,16 @@ struct ChaosRun: Sendable {
         try parts.recorder.finish()
     }
 
-    /// Called after the last fault: all nodes must reach the same state, and watchers must get all events.
-    private func agree(_ harness: ChaosHarness, _ parts: Parts, _ notes: ChaosNotes) async throws -> (
-        entry: UInt64, position: UInt64
-    ) {
-        notes.tell("waiting until all nodes have the same boards")
-        guard let (entry, position) = try await parts.pulse.agreement(within: Self.agreement) else {
+    /// Called after the last fault: all nodes must reach the same state.
+    private func agreement(_ parts: Parts) async throws -> (entry: UInt64, position: UInt64) {
+        guard let end = try await parts.pulse.agreement(within: Self.agreement) else {
             throw CommandFailure.failed(
                 "the nodes did not reach the same state within \(Int(Self.agreement.inSeconds)) s after the last fault")
         }
+        return end
+    }
+
+    private func waitForWatchers(through position: UInt64, _ parts: Parts, _ notes: ChaosNotes) async throws {
         let deadline = ContinuousClock.now + .seconds(30)
         for watcher in parts.watchers {
             while watcher.reading.next <= position, .now < deadline { try await Task.sleep(for: .milliseconds(50)) }
@@ -157,8 +161,6 @@ struct ChaosRun: Sendable {
                 notes.find("\(watcher.name) received events only up to \(watcher.reading.next - 1) of \(position)")
             }
         }
-        notes.tell("all nodes have the same boards after entry \(entry)")
-        return (entry, position)
     }
 
     private func judge(
