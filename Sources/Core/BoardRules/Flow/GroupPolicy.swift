@@ -106,5 +106,15 @@ public struct GroupRule: Sendable, Equatable {
 
 extension String {
     /// Groups and patterns are compared by their bytes.
-    package func hasSameBytes(as other: String) -> Bool { utf8.count == other.utf8.count && utf8.elementsEqual(other.utf8) }
+    package func hasSameBytes(as other: String) -> Bool {
+        utf8.count == other.utf8.count && withBytes(and: other) { $0.elementsEqual($1) }
+    }
+
+    /// Compares the bytes of two strings, faster than through `utf8`.
+    @inlinable package func withBytes(
+        and other: String, _ compare: (UnsafeBufferPointer<UInt8>, UnsafeBufferPointer<UInt8>) -> Bool
+    ) -> Bool {
+        var (left, right) = (self, other)
+        return left.withUTF8 { bytes in right.withUTF8 { compare(bytes, $0) } }
+    }
 }

@@ -6,7 +6,8 @@ struct SortedName: Sendable, Comparable {
     var index: Int32 = -1
 
     static func < (left: SortedName, right: SortedName) -> Bool {
-        left.board == right.board ? left.name.utf8.lexicographicallyPrecedes(right.name.utf8) : left.board < right.board
+        left.board == right.board
+            ? left.name.withBytes(and: right.name) { $0.lexicographicallyPrecedes($1) } : left.board < right.board
     }
 
     static func == (left: SortedName, right: SortedName) -> Bool {

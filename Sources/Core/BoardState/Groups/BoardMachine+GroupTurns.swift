@@ -5,25 +5,27 @@ extension BoardMachine {
 
     // MARK: Queues
 
-    func queueKey(of slot: Int32, in group: Int32) -> GroupTable.QueueKey {
-        GroupTable.QueueKey(group: group, priority: slots[slot].priority, name: slots[slot].name)
+    func queueKey(of slot: Int32, in group: Int32) -> GroupQueue.Key {
+        GroupQueue.Key(group: group, priority: slots[slot].priority, name: slots[slot].name)
     }
 
     /// Adds a job that has become ready to its queue, or removes one that no longer is.
     mutating func updateQueue(of slot: Int32, in index: Int32) {
         let (key, entry, isReady) = (queueKey(of: slot, in: index), namedEntry(slot), slots[slot].isReady)
-        let old = groups.queues[key]?.jobs?.first(key.priority)
-        if isReady { groups.queues[key, default: .init()].jobs.insert(entry) } else { groups.queues[key]?.jobs.remove(entry) }
+        var (old, new): (NamedEntry?, NamedEntry?) = (nil, nil)
+        groups.changeQueue(key) { queue in
+            old = queue.jobs?.first(key.priority)
+            if isReady { queue.jobs.insert(entry) } else { queue.jobs.remove(entry) }
+            new = queue.jobs?.first(key.priority)
+        }
         groups[index].ready += isReady ? 1 : -1
         if isReady { boards[Int(slots[slot].board)].flow.limited += 1 } else { boards[Int(slots[slot].board)].flow.limited -= 1 }
-        let new = groups.queues[key]?.jobs?.first(key.priority)
         if new != old {
             if let new { groups[index].heads.insert(new) }
             if let old { groups[index].heads.remove(old) }
             startOrEndTurns(of: index, key.priority)
             if new == nil {
-                groups.list(key, as: nil)
-                groups.queues[key] = nil
+                groups.removeQueue(key)
             } else if groups[index].heads?.count ?? 0 > Self.hiddenQueues {
                 setListed(key, true)
             }
@@ -56,8 +58,8 @@ extension BoardMachine {
         groups[index].listed ^= bit
     }
 
-    private mutating func setListed(_ key: GroupTable.QueueKey, _ isListed: Bool) {
-        guard (groups.queues[key]?.listing != nil) != isListed else { return }
+    private mutating func setListed(_ key: GroupQueue.Key, _ isListed: Bool) {
+        guard (groups.queue(key)?.listing != nil) != isListed else { return }
         let turn = groups[key.group].turn(key.priority, index: key.group)
         groups.list(key, as: isListed ? turn : nil)
     }
@@ -109,7 +111,7 @@ extension BoardMachine {
             else { return nil }
             return name.map { $0 == slots[slot].name } ?? !paused.contains(slots[slot].name) ? slot : nil
         }
-        if let name { return groups.queues[.init(group: index, priority: priority, name: name)]?.jobs?.first(priority)?.slot }
+        if let name { return groups.queue(.init(group: index, priority: priority, name: name))?.jobs?.first(priority)?.slot }
         return groups[index].heads?.first(priority) { paused.isEmpty || !paused.contains(slots[$0.slot].name) }?.slot
     }
 
@@ -127,14 +129,14 @@ extension BoardMachine {
             let current = groups[turn.group].turn(priority, index: turn.group)
             guard let name, current != turn else { return job(of: turn, named: name, or: ungrouped) }
             // Passes only rise, so the first entry that is up to date is the right one.
-            groups.list(GroupTable.QueueKey(group: turn.group, priority: priority, name: name), as: current)
+            groups.list(GroupQueue.Key(group: turn.group, priority: priority, name: name), as: current)
         }
         return ungrouped
     }
 
     func job(of turn: GroupTurn, named name: String?, or ungrouped: Int32?) -> Int32? {
-        let pass = groups.clocks[turn.board]?.ungrouped[Int(turn.priority.rawValue)] ?? 0
-        return ungrouped != nil && pass <= turn.pass ? ungrouped : next(in: turn.group, turn.priority, named: name)
+        if let ungrouped, groups.clocks[turn.board]?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass { return ungrouped }
+        return next(in: turn.group, turn.priority, named: name)
     }
 
     /// Counts the claim of a job that is still ready, on a board with groups.

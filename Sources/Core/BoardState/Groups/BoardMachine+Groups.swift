@@ -5,10 +5,7 @@ extension BoardMachine {
 
     /// The group of a job that is on a board or in the trash; nil if it has none.
     @inline(__always)
-    func group(of slot: Int32) -> Int32? {
-        guard let name = slots[slot].flow?.values.group else { return nil }
-        return groups.indexes[slots[slot].board, name]
-    }
+    func group(of slot: Int32) -> Int32? { slots[slot].flow?.values.group == nil ? nil : groups.index(ofJob: slot) }
 
     func rule(for group: String, on board: Int32) -> GroupRule? {
         boards[Int(board)].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }
@@ -29,7 +26,8 @@ extension BoardMachine {
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func move(_ slot: Int32, inGroup name: String, from old: JobState?, to new: JobState?) {
         let (board, position) = (slots[slot].board, slots[slot].position)
-        let index = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
+        if old == nil { groups.assign(job: slot, to: groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)) }
+        let index = groups.index(ofJob: slot)
         let entry = NamedEntry(position: position, slot: slot, priority: .normal)
         switch old {
         case .unclaimed: groups[index].unclaimed.remove(entry)

@@ -23,6 +23,9 @@ struct Group: Sendable {
     var unclaimed, claimed: NamedJobs?
     /// The first job of each of its queues.
     var heads: NamedJobs?
+    /// One of its queues, if there is a key. Most groups have no more, and need no lookup in the table.
+    var queueKey: GroupQueue.Key?
+    var queue = GroupQueue()
     var (ready, trashed) = (0, 0)
     /// How many of the ready jobs claims may get now; an upper bound if the group has a rate.
     var offered = 0
@@ -68,7 +71,8 @@ struct GroupTurn: Sendable, Comparable {
 extension SortedPages<GroupTurn> {
     /// The first turn of a board and priority that meets a condition.
     func first(_ board: Int32, _ priority: JobPriority, where fits: (GroupTurn) -> Bool = { _ in true }) -> GroupTurn? {
-        var location = location(after: GroupTurn(board: board, priority: priority))
+        let least = GroupTurn(board: board, priority: priority)
+        var location = first.map { least < $0 } == true ? start : location(after: least)
         while let turn = element(from: &location), turn.board == board, turn.priority == priority {
             if fits(turn) { return turn }
             location.moveOn()

@@ -1,28 +1,20 @@
 /// The groups of all boards, in numbered places that are reused. Numbers differ between nodes: outcomes, events and orders must
 /// not depend on them. `Docs/Design/Flow.md` explains the indexes.
 struct GroupTable: Sendable {
-    /// Identifies the ready jobs of one group that have the same name and priority.
-    struct QueueKey: Hashable, Sendable {
-        let group: Int32
-        let priority: JobPriority
-        let name: String
-    }
-
-    struct Queue: Sendable {
-        var jobs: NamedJobs?
-        /// Its entry in `byName`, whose pass may be out of date: lower than the group's.
-        var listing: GroupTurn?
-    }
+    private static var jobsPerPage: Int { 256 }
 
     private var records = Pages<Group>()
     private var free: [Int32] = []
+    /// The group of each job, by slot, to save a search by name. A page is empty until one of its slots gets a job with a group.
+    private var ofJobs: [[Int32]] = []
     private(set) var indexes = SplitDictionary<GroupKey, Int32>()
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
     private(set) var bytes = 0
     /// Exactly the groups from which a claim of any name can get a job.
     var open = SortedPages<GroupTurn>()
-    var queues = SplitDictionary<QueueKey, Queue>()
+    /// The queues that are not in their group's record.
+    private var otherQueues = SplitDictionary<GroupQueue.Key, GroupQueue>()
     /// For each board and job name, at least the groups from which a claim of that name can get a job.
     var byName = SplitDictionary<BoardKey, SortedPages<GroupTurn>>()
     /// For the boards on which a job was claimed while they had groups.
@@ -53,18 +45,59 @@ struct GroupTable: Sendable {
         free.append(index)
     }
 
-    /// Replaces a queue's entry in `byName`.
-    mutating func list(_ key: QueueKey, as turn: GroupTurn?) {
-        let old = queues[key]?.listing
-        guard let board = (turn ?? old)?.board else { return }
-        let name = BoardKey(board: board, key: key.name)
-        if let old { byName[name]?.remove(old) }
-        if let turn {
-            byName[name, default: SortedPages()].insert(turn)
-        } else if byName[name]?.isEmpty == true {
-            byName[name] = nil
+    // MARK: Jobs
+
+    /// The group of a job that has one, and is on a board or in the trash.
+    func index(ofJob slot: Int32) -> Int32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage] }
+
+    mutating func assign(job slot: Int32, to index: Int32) {
+        let (page, offset) = Int(slot).quotientAndRemainder(dividingBy: Self.jobsPerPage)
+        if page >= ofJobs.count { ofJobs += repeatElement([], count: page + 1 - ofJobs.count) }
+        if ofJobs[page].isEmpty { ofJobs[page] = Array(repeating: -1, count: Self.jobsPerPage) }
+        ofJobs[page][offset] = index
+    }
+
+    // MARK: Queues
+
+    /// The number of queues, by a recount.
+    var queueCount: Int { otherQueues.count + records.count { $0.queueKey != nil } }
+
+    func queue(_ key: GroupQueue.Key) -> GroupQueue? {
+        self[key.group].queueKey == key ? self[key.group].queue : otherQueues[key]
+    }
+
+    /// Changes a queue, which is created if there is none.
+    mutating func changeQueue(_ key: GroupQueue.Key, _ change: (inout GroupQueue) -> Void) {
+        if self[key.group].queueKey == nil, otherQueues[key] == nil { self[key.group].queueKey = key }
+        if self[key.group].queueKey == key {
+            change(&self[key.group].queue)
+        } else {
+            change(&otherQueues[key, default: GroupQueue()])
         }
-        queues[key]?.listing = turn
+    }
+
+    /// Precondition: the queue has no jobs.
+    mutating func removeQueue(_ key: GroupQueue.Key) {
+        list(key, as: nil)
+        if self[key.group].queueKey == key { self[key.group].queueKey = nil } else { otherQueues[key] = nil }
+    }
+
+    /// Replaces a queue's entry in `byName`.
+    mutating func list(_ key: GroupQueue.Key, as turn: GroupTurn?) {
+        let old = queue(key)?.listing
+        guard let board = (turn ?? old)?.board else { return }
+        Self.replace(old, by: turn, in: &byName[BoardKey(board: board, key: key.name)])
+        changeQueue(key) { $0.listing = turn }
+    }
+
+    private static func replace(_ old: GroupTurn?, by new: GroupTurn?, in turns: inout SortedPages<GroupTurn>?) {
+        if let old { turns?.remove(old) }
+        if let new {
+            if turns == nil { turns = SortedPages() }
+            turns?.insert(new)
+        } else if turns?.isEmpty == true {
+            turns = nil
+        }
     }
 }
 

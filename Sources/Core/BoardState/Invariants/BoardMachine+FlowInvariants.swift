@@ -8,7 +8,10 @@ extension BoardMachine {
         for slot in 0..<slots.capacity where slots[slot].position != 0 && slots[slot].state != .complete {
             guard let values = slots[slot].flow?.values else { continue }
             let job = slots[slot]
-            if values.group != nil { members[group(of: slot) ?? -1, default: []].append(slot) }
+            if let name = values.group {
+                try require(groups.indexes[job.board, name] == group(of: slot), "\(job.id) is in another group than \(name)")
+                members[groups.index(ofJob: slot), default: []].append(slot)
+            }
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
             guard values.isWaiting else { continue }
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
@@ -30,7 +33,7 @@ extension BoardMachine {
         try require(members.isEmpty, "the group of a job is missing")
         try require(groups.open.all == open.sorted(), "the open groups differ from those that have a job to claim")
         groups.byName.forEach { listings -= $1.count }
-        try require(queues == groups.queues.count && listings == 0, "the queues of the groups differ from a recount")
+        try require(queues == groups.queueCount && listings == 0, "the queues of the groups differ from a recount")
         for name in schedules.names.all { counted[Int(name.board)].schedules += 1 }
         try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
         let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
@@ -60,7 +63,7 @@ extension BoardMachine {
         let name = groups[index].name
         var (heads, listings) = (Set<Int32>(), 0)
         for (key, jobs) in Dictionary(grouping: ready, by: { queueKey(of: $0, in: index) }) {
-            let queue = groups.queues[key]
+            let queue = groups.queue(key)
             guard let head = jobs.map(namedEntry).min(), queue?.jobs?.first(key.priority) == head,
                 Self.slots(of: queue?.jobs) == Set(jobs)
             else { throw BrokenInvariant("a queue of group \(name) differs from its ready jobs") }

@@ -68,7 +68,7 @@ extension BoardMachine {
     private func jobsAhead(of slot: Int32, _ board: Int32) -> (count: Int, isExact: Bool) {
         let job = slots[slot]
         if let index = group(of: slot) {
-            guard case .several(let queue)? = groups.queues[queueKey(of: slot, in: index)]?.jobs else { return (0, false) }
+            guard case .several(let queue)? = groups.queue(queueKey(of: slot, in: index))?.jobs else { return (0, false) }
             let before = NamedEntry(position: job.turn - 1, slot: slot, priority: job.priority)
             return (queue.count(before: queue.location(after: before), pages: limits.pageScan).count, false)
         }

@@ -1,0 +1,12 @@
+/// The ready jobs of one group that have the same name and priority.
+struct GroupQueue: Sendable {
+    struct Key: Hashable, Sendable {
+        let group: Int32
+        let priority: JobPriority
+        let name: String
+    }
+
+    var jobs: NamedJobs?
+    /// Its entry in `GroupTable.byName`, whose pass may be out of date: lower than the group's.
+    var listing: GroupTurn?
+}
