@@ -52,12 +52,18 @@ struct BackupCheck {
             throw Violation("a generation is refused")
         }
         let disk = SimulatedDisk()
+        var isDone = false
         repeat {
             disk.callsUntilPowerLoss = Int(random.below(150))
-            let isDone = (try? cluster.write(node: 1, on: disk, options: Self.options, chance: 0)) != nil
+            do {
+                try cluster.write(node: 1, on: disk, options: Self.options, chance: 0)
+                isDone = true
+            } catch {
+                // Any other failure would repeat forever.
+                guard disk.callsUntilPowerLoss == 0 else { throw Violation("a restore fails: \(error)") }
+            }
             disk.crash(using: &random)
-            if isDone { break }
-        } while try RestoreMarker.isWritable(disk)
+        } while try !isDone && RestoreMarker.isWritable(disk)
         try RestoreMarker.refuse(on: disk)
         let found = try NodeRecovery.open(
             on: disk, node: NodeID(1), voters: [NodeID(1)], settings: settings, options: Self.options, seed: 0,
