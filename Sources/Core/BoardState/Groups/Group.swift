@@ -23,7 +23,7 @@ struct Group: Sendable {
     var unclaimed, claimed: NamedJobs?
     /// The first job of each of its queues.
     var heads: NamedJobs?
-    /// One of its queues, if there is a key. Most groups have no more, and need no lookup in the table.
+    /// Says which of its queues `queue` is; nil for none. Most groups have no other, and so need no lookup in the table.
     var queueKey: GroupQueue.Key?
     var queue = GroupQueue()
     var (ready, trashed) = (0, 0)
