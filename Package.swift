@@ -58,7 +58,7 @@ func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency] = [], exclude: [String] = []) -> Target {
-    .testTarget(name: name, dependencies: dependencies, exclude: exclude, swiftSettings: rules)
+    .testTarget(name: name, dependencies: dependencies + ["TestSupport"], exclude: exclude, swiftSettings: rules)
 }
 
 /// Places targets in a folder of `Sources`.
@@ -81,7 +81,8 @@ var package = Package(
         .library(name: "JobboardClient", targets: ["JobboardClient"]),
     ],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
+        // One minor version: the command reference and the errors about values depend on `_dumpHelp()` and on its wording.
+        .package(url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.2")),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         collections,
@@ -151,7 +152,7 @@ package.targets += layer(
     program(
         "JobboardLab",
         node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", "Transport", "TransportTLS"]
-            + [argumentParser] + nio))
+            + [argumentParser, embedded, .product(name: "NIOHTTP1", package: "swift-nio")] + nio))
 
 // Deprecated forms that keep programs of earlier releases working.
 package.targets += layer(
@@ -196,6 +197,7 @@ package.targets += [
         "ClusterTests",
         ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
             + ["ReleasedHelloJobboard"] + nio),
+    .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: rules),
 ]
 
 /// For code that uses deprecated forms on purpose. SwiftPM has no setting that silences one group of warnings, and it allows
@@ -218,34 +220,12 @@ let simulator = [
     "DiskSimulation", "Simulation",
 ]
 
-// For `Scripts/test`: simulated clusters run ten times as fast when optimised, and nothing else gains as much as it costs to
-// compile. Behind a variable, since SwiftPM refuses unsafe flags in a package that others depend on.
-if Context.environment["JOBBOARD_OPTIMIZE"] != nil {
-    for target in package.targets where simulator.contains(target.name) { target.swiftSettings = rules + [.unsafeFlags(["-O"])] }
-}
-
-// Microbenchmarks: root-package targets, since a nested package can't see `package` symbols; and behind variables, since
-// users should not have to build them. Times need a library, which users should not have to fetch; instruction counts
-// (Scripts/check-benchmarks) don't.
-let (timesPieces, countsPieces) = (
-    Context.environment["JOBBOARD_BENCHMARKS"] != nil, Context.environment["JOBBOARD_COUNTS"] != nil
-)
-if timesPieces || countsPieces {
-    package.targets.append(
-        .target(name: "Workloads", dependencies: node + ["DiskSimulation"], path: "Benchmarks/Workloads", swiftSettings: rules))
-}
-if timesPieces {
-    package.dependencies.append(.package(url: "https://github.com/ordo-one/benchmark", from: "1.38.1", traits: []))
-    package.targets.append(
-        .executableTarget(
-            name: "CoreBenchmarks", dependencies: ["Workloads", .product(name: "Benchmark", package: "benchmark")],
-            path: "Benchmarks/CoreBenchmarks", swiftSettings: rules,
-            plugins: [.plugin(name: "BenchmarkPlugin", package: "benchmark")]))
-} else if countsPieces {
-    // Never beside the other: the library's plugin runs every executable in this folder.
-    package.targets.append(
-        .executableTarget(
-            name: "InstructionCounts", dependencies: ["Workloads"], path: "Benchmarks/InstructionCounts", swiftSettings: rules))
+// Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
+// compile. Not in the checkout of a package that depends on this one, whose debug builds should stay quick.
+if !Context.packageDirectory.contains("/checkouts/") {
+    for target in package.targets where simulator.contains(target.name) {
+        target.swiftSettings = rules + [.unsafeFlags(["-O"], .when(configuration: .debug))]
+    }
 }
 
 // The documentation of the library, for `Scripts/documentation`.
@@ -280,7 +260,7 @@ if Context.environment["JOBBOARD_FUZZ"] != nil {
 // For `Scripts/check --core`: the core, the log and their unit tests alone.
 if Context.environment["JOBBOARD_CORE"] != nil {
     let tested = ["BoardRulesTests", "ConsensusTests", "EventLogTests", "NodeEngineTests", "NodeStorageTests"]
-    let core = simulator.filter { $0 != "Simulation" } + ["CLZ4"] + tested
+    let core = simulator.filter { $0 != "Simulation" } + ["CLZ4", "TestSupport"] + tested
     package.products = []
     package.dependencies = [collections, cryptography]
     package.targets.removeAll { !core.contains($0.name) }

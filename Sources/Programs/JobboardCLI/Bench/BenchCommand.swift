@@ -116,6 +116,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     func run() async throws {
         let bench = self
+        if BuildKind.isDebug { Console.note("warning: this is a debug build; measure with 'swift build -c release'") }
         guard let text = try await Interruption.cancelling({ try await bench.perform() }) else {
             throw CommandFailure.failed("interrupted")
         }

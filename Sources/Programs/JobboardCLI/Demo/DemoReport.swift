@@ -7,6 +7,7 @@ import WireFormat
 struct DemoReport {
     private static let shownFindings = 20
     private static let board = "default"
+    private static let debugNote = "\n          this is a debug build; 'Scripts/demo --release' shows the real rate"
 
     let verdict: DemoVerdict
     private let ending: DemoScenario.Ending
@@ -50,7 +51,7 @@ struct DemoReport {
             "",
             "jobs      \(Figures.grouped(ending.posted.count)) posted, claimed and consumed in "
                 + "\(Figures.fixed(ending.workTime.inSeconds, 1)) s: \(Figures.grouped(Int(rate))) jobs/s, including the "
-                + "fail-over",
+                + "fail-over" + (BuildKind.isDebug ? Self.debugNote : ""),
             "gap       \(Self.milliseconds(ending.gap.gapAfterKill)) without an acknowledgement after the leader was "
                 + "killed; longest overall \(Self.milliseconds(ending.gap.longestGap)) "
                 + "(\(Figures.grouped(ending.gap.acknowledged)) probes)",

@@ -1,0 +1,10 @@
+import Glibc
+package import Testing
+
+/// Whether this run includes the long tests, as `Scripts/test --all` does.
+package let runsAllTests: Bool = getenv("JOBBOARD_ALL_TESTS") != nil
+
+extension Trait where Self == ConditionTrait {
+    /// For a test that takes more than a few seconds. `swift test` skips it, and CI runs it.
+    package static var long: Self { .enabled(if: runsAllTests, "a long test; run it with Scripts/test --all") }
+}
