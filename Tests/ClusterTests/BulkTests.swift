@@ -1,9 +1,10 @@
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// Bulk operations on real processes.
-@Suite(.serialized) struct BulkTests {
+@Suite(.alone) struct BulkTests {
     @Test(.timeLimit(.minutes(5)))
     func `an operation whose leader is killed halfway changes each job once`() async throws {
         let cluster = try await TestCluster(nodes: 3)

@@ -1,8 +1,9 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Real processes in a real network, which fail repeatedly.
-@Suite(.serialized) struct ChaosTests {
+@Suite(.alone, .serialized) struct ChaosTests {
     /// CHAOS_SECONDS sets the duration, and CHAOS_SEED the seed.
     private static let environment = ProcessInfo.processInfo.environment
 

@@ -1,10 +1,11 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// Real processes that are killed.
-@Suite(.serialized) struct CrashTests {
+@Suite(.alone) struct CrashTests {
     /// How often all nodes are killed at once; CRASH_ROUNDS overrides it.
     private static let rounds = ProcessInfo.processInfo.environment["CRASH_ROUNDS"].flatMap { Int($0) } ?? 3
 
@@ -24,7 +25,7 @@ import WireFormat
             await withTaskGroup(of: JobID?.self) { group in
                 for number in 0..<200 {
                     group.addTask {
-                        let posted = try? await client.post(NewJob(name: "job-\(round)-\(number)"), timeout: .seconds(1))
+                        let posted = try? await client.post(NewJob(name: "job-\(round)-\(number)"), timeout: .seconds(60))
                         return posted?.job.id
                     }
                 }
@@ -32,7 +33,9 @@ import WireFormat
                 for await id in group {
                     if let id { acknowledged.insert(id) }
                     answered += 1
-                    if answered == 50 { for node in 1...3 { cluster.kill(node) } }
+                    guard answered == 50 else { continue }
+                    for node in 1...3 { cluster.kill(node) }
+                    group.cancelAll()
                 }
             }
             await client.shutdown()

@@ -1,9 +1,10 @@
 import CommandSupport
 import Foundation
 import ProcessHarness
+import TestSupport
 import Testing
 
-@Suite struct DescriptorLimitTests {
+@Suite(.alone) struct DescriptorLimitTests {
     @Test(.timeLimit(.minutes(10))) func `a node raises its soft limit of descriptors to the hard one`() async throws {
         let description = try ClusterDescription(name: "test", nodesOnLoopback: 1)
         let cluster = try TemporaryCluster(description, in: try TemporaryFolder(for: "test"))

@@ -1,8 +1,9 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// `bench --failover`, which starts its own nodes.
-@Suite(.serialized) struct FailoverTests {
+@Suite(.alone) struct FailoverTests {
     @Test(.timeLimit(.minutes(3))) func `the leader is killed as often as wanted`() throws {
         let result = try TestCluster.run(["bench", "--local-nodes", "3", "--failover", "2", "--concurrency", "4", "--json"])
         #expect(result.status == 0, "\(result.errors)")

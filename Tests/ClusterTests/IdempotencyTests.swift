@@ -1,10 +1,11 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// Idempotency keys on real processes.
-@Suite(.serialized) struct IdempotencyTests {
+@Suite(.alone) struct IdempotencyTests {
     @Test(.timeLimit(.minutes(3)))
     func `a post that is repeated on another node after the leader was killed adds no second job`() async throws {
         let cluster = try await TestCluster(nodes: 3)

@@ -1,9 +1,10 @@
 import Jobboard
 import JobboardTesting
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(10))) struct JobBoardTests {
+@Suite(.alone, .timeLimit(.minutes(10))) struct JobBoardTests {
     @Test func `a real node keeps what every board promises`() async throws {
         let cluster = try await TestCluster(nodes: 1)
         let client = try JobboardClient(nodes: cluster.addresses)

@@ -2,11 +2,12 @@ import CommandSupport
 import Foundation
 import Jobboard
 import ProcessHarness
+import TestSupport
 import Testing
 import WireFormat
 
 /// Fails when a field is added to `NewJob` or `Job` but not to `JobField.all`, or to the table but not to every interface.
-struct JobFieldTests {
+@Suite(.alone) struct JobFieldTests {
     @Test func `the table has every stored property of a new job and of a job`() {
         let job = Job(
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,

@@ -1,9 +1,10 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 
 /// Old events of real nodes, beyond those in memory.
-@Suite(.serialized) struct JournalTests {
+@Suite(.alone) struct JournalTests {
     /// More than a node keeps in memory.
     private static let posts = 30
     private static let jobsInPost = 4096

@@ -1,9 +1,10 @@
 import Foundation
 import ProcessHarness
+import TestSupport
 import Testing
 
 /// Command lines written for 8e58e42, against a real node.
-@Suite(.serialized) struct LegacyCommandTests {
+@Suite(.alone, .serialized) struct LegacyCommandTests {
     private static let id = "00000000-0000-4000-8000-000000000001"
 
     private func run(_ line: String, on cluster: TestCluster) throws -> (status: Int32, output: String, errors: String) {

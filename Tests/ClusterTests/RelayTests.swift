@@ -1,9 +1,10 @@
 import NIOCore
 import NIOPosix
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite struct RelayTests {
+@Suite(.alone) struct RelayTests {
     private func hello(from address: String, unreachable: String? = nil) async throws -> ClientHello {
         let port = try #require(Int(address.split(separator: ":").last ?? ""))
         let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)

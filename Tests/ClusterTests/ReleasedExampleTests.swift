@@ -1,9 +1,10 @@
 import Jobboard
 import ProcessHarness
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(10))) struct ReleasedExampleTests {
+@Suite(.alone, .timeLimit(.minutes(10))) struct ReleasedExampleTests {
     @Test func `the example program of 8e58e42 works off its jobs`() async throws {
         let cluster = try await TestCluster(nodes: 1)
         let client = try JobboardClient(nodes: cluster.addresses, board: "hello")

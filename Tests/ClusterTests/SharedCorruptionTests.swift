@@ -1,10 +1,11 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// The same blocks are corrupt on every node, in different bytes.
-@Suite struct SharedCorruptionTests {
+@Suite(.alone) struct SharedCorruptionTests {
     private struct Dice: RandomNumberGenerator {
         var state: UInt64
 
@@ -51,11 +52,11 @@ import WireFormat
             #expect(try !Self.isWhole(cluster.dataFolder(node)))
         }
         for node in 1...3 { try cluster.start(node) }
-        try await eventually(within: .seconds(120), "all jobs are back") {
+        try await eventually("all jobs are back") {
             try await client.count(state: .unclaimed, timeout: .seconds(5)) == 20_000
         }
         for (address, node) in zip(cluster.addresses, 1...) {
-            try await eventually(within: .seconds(120), "node \(node) is repaired") {
+            try await eventually("node \(node) is repaired") {
                 let status = try await client.status(of: address, timeout: .seconds(5))
                 return status.unclaimed == 20_000 && status.repair.missingBlocks == 0
             }

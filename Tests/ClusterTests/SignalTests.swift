@@ -1,9 +1,10 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 
 /// The effect of signals on a running node.
-@Suite struct SignalTests {
+@Suite(.alone) struct SignalTests {
     @Test(.timeLimit(.minutes(3))) func `SIGHUP reads the log level again, and SIGUSR1 and SIGUSR2 end nothing`() async throws {
         let cluster = try await TestCluster(nodes: 1)
         let client = try JobboardClient(nodes: cluster.addresses)

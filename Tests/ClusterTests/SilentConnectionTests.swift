@@ -1,10 +1,11 @@
 import Foundation
 import Glibc
 import Jobboard
+import TestSupport
 import Testing
 
 /// More silent connections than a node has descriptors.
-@Suite(.serialized) struct SilentConnectionTests {
+@Suite(.alone) struct SilentConnectionTests {
     private static let descriptors = 1024
     private static let flood = 1100
 

@@ -1,9 +1,10 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 
 /// Nodes whose standard error is not read.
-@Suite(.serialized) struct StalledLogTests {
+@Suite(.alone) struct StalledLogTests {
     /// Regression: log lines were written with blocking writes on the event loop. Such a node did not start, or hung at its next
     /// log line, and did not end when it was asked to.
     @Test(.timeLimit(.minutes(10))) func `a node whose log lines are not read serves its clients and ends when it is asked to`()
@@ -36,7 +37,7 @@ import Testing
     private static func end(_ cluster: TestCluster) async throws {
         let process = try #require(cluster.process(of: 1))
         kill(process, SIGTERM)
-        try await eventually(within: .seconds(15), "the node has ended") { cluster.process(of: 1) == nil }
+        try await eventually("the node has ended") { cluster.process(of: 1) == nil }
         #expect(cluster.stop(1) == 0)
     }
 

@@ -2,11 +2,12 @@ import CommandSupport
 import Foundation
 import Jobboard
 import ProcessHarness
+import TestSupport
 import Testing
 import WireFormat
 
 /// What becomes of running jobs when `jobboard work` is stopped, as a deploy does.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct StoppingWorkerTests {
+@Suite(.alone, .serialized, .timeLimit(.minutes(3))) struct StoppingWorkerTests {
     private let cluster: TestCluster
     private let client: JobboardClient
     private let job: JobID

@@ -1,8 +1,9 @@
 import Foundation
+import TestSupport
 import Testing
 
 /// Real processes under attack from unknown clients and peers, beside a well-behaved client.
-@Suite(.serialized) struct StrangersTests {
+@Suite(.alone) struct StrangersTests {
     /// STRANGERS_SECONDS sets the duration, and STRANGERS_SEED the seed.
     private static let environment = ProcessInfo.processInfo.environment
 

@@ -1,9 +1,10 @@
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// Real nodes whose streams pass through proxies, one for each direction between two nodes. Datagrams don't get through.
-@Suite(.serialized) struct StreamFaultTests {
+@Suite(.alone, .serialized) struct StreamFaultTests {
     /// An altered length turns all following data into a part of one frame that never ends. There is no other sign: the TCP
     /// connection works, and since the stream is open, it is not dialled again. When the leader then fails, the other two nodes
     /// can't elect a new one.

@@ -4,7 +4,7 @@ import Jobboard
 import ProcessHarness
 import WireFormat
 
-/// A `TemporaryCluster` that ends with the test. Its calls block the thread of the test.
+/// A `TemporaryCluster` that ends with the test. Its calls block the thread of the test. For suites that run `.alone`.
 final class TestCluster {
     struct Failure: Error, CustomStringConvertible {
         var description: String
@@ -128,22 +128,12 @@ final class TestCluster {
     }
 }
 
-/// Repeats a check until it succeeds, and throws after the limit.
-///
-/// Other tests can occupy all threads for minutes, so that a short pause takes long. That is not the cluster's fault, so each
-/// pause counts as at most a second: the check is always repeated often enough.
-func eventually(
-    within limit: Duration = .seconds(30), _ what: String, _ isRight: () async throws -> Bool
-) async throws {
-    var spent = Duration.zero
-    var last = ContinuousClock.now
-    while true {
-        if (try? await isRight()) == true { return }
-        guard spent < limit else { throw TestCluster.Failure(description: "not in time: \(what)") }
+/// Repeats a check until it succeeds. The limit only catches hangs.
+func eventually(_ what: String, _ isRight: () async throws -> Bool) async throws {
+    let end = ContinuousClock.now + .seconds(120)
+    while (try? await isRight()) != true {
+        guard .now < end else { throw TestCluster.Failure(description: "not in time: \(what)") }
         try await Task.sleep(for: .milliseconds(10))
-        let now = ContinuousClock.now
-        spent += min(now - last, .seconds(1))
-        last = now
     }
 }
 

@@ -1,10 +1,11 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// `jobboard transfer-leader` with real nodes.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct TransferLeaderTests {
+@Suite(.alone, .timeLimit(.minutes(3))) struct TransferLeaderTests {
     @Test func `the wanted node becomes the leader, and a node that can't is refused`() async throws {
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)

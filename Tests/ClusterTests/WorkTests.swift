@@ -1,9 +1,10 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 
 /// `jobboard work` as a process, with a real node. Shell scripts get the command as `$0` and the node's address as `$1`.
-@Suite(.serialized, .timeLimit(.minutes(3))) struct WorkTests {
+@Suite(.alone, .serialized, .timeLimit(.minutes(3))) struct WorkTests {
     private let cluster: TestCluster
     private let client: JobboardClient
 
@@ -161,10 +162,12 @@ import Testing
         let id = try await post()
         let result = try await run(
             """
-            "$0" work --nodes $1 --who w --lease 60s --timeout 1s --until-idle 1s -- sleep 2 &
-            for i in $(seq 300); do "$0" list --nodes $1 --state CLAIMED -o id | grep -q . && break; sleep 0.1; done
-            kill -STOP $2; sleep 8; kill -CONT $2; wait $!
-            """, "\(try #require(cluster.process(of: 1)))")
+            : >"$3"
+            "$0" work --nodes $1 --who w --lease 10m --timeout 1s --until-idle 1s -- sh -c "kill -STOP $2" 2>"$3" &
+            for i in $(seq 1200); do grep -q 'outcome failed' "$3" && break; sleep 0.1; done
+            kill -CONT $2; wait $!; status=$?
+            cat "$3" >&2; exit $status
+            """, "\(try #require(cluster.process(of: 1)))", cluster.folder.appending(path: "errors").path)
         #expect(result.status == 0 && result.errors.contains("reporting the job's outcome failed, retrying"), "\(result.errors)")
         let job = try await client.job(id, timeout: .seconds(30))
         #expect(job.state == .complete && job.claims == 1)
@@ -199,7 +202,9 @@ import Testing
         let result = try await run("\"$0\" post --nodes $1 --batch 2 --from \"$2\"", file.path)
         #expect(result.status == 2)
         #expect(result.errors.contains("all lines before line 3 are posted; continue from line 3: tail -n +3 \(file.path) | "))
-        #expect(try await run("\"$0\" list --nodes $1 -o jsonl | jq -r .name 2>/dev/null || true").output == "j1\nj2\n")
+        var names: [String] = []
+        for try await job in client.jobs(states: [.unclaimed]) { names.append(job.name) }
+        #expect(names == ["j1", "j2"])
         // Continues from there, and skips refused lines.
         let rest = try await run("tail -n +3 \"$2\" | \"$0\" post --nodes $1 --batch 4 --from - --skip-bad \"$2.bad\"", file.path)
         #expect(rest.status == 4 && rest.errors.contains("1 lines were refused; they are in \(file.path).bad"), "\(rest.errors)")

@@ -1,10 +1,11 @@
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 import WireFormat
 
 /// Real workers whose sessions own their claims, on a real cluster.
-@Suite(.serialized, .timeLimit(.minutes(5))) struct WorkerSessionTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct WorkerSessionTests {
     private static let workers = 4
     private static let jobs = 20
 

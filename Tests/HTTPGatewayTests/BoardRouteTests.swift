@@ -1,11 +1,12 @@
 import BoardRules
 import Foundation
+import TestSupport
 import Testing
 import WireFormat
 
 @testable import HTTPGateway
 
-@Suite struct BoardRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct BoardRouteTests {
     @Test func `boards come with their counters, a page at a time`() async throws {
         try await TestGateway.with { gateway in
             for board in ["c", "a", "b"] {

@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct BulkRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct BulkRouteTests {
     @Test func `everything that matches is counted first, and then changed in the background`() async throws {
         try await TestGateway.with { gateway in
             _ = try await gateway.post("/v1/boards/b/jobs", #"[{"name":"x"},{"name":"x"},{"name":"y"}]"#)

@@ -1,11 +1,12 @@
-import WireFormat
 import Foundation
 import NIOCore
+import TestSupport
 import Testing
+import WireFormat
 
 @testable import HTTPGateway
 
-@Suite struct ConnectionTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct ConnectionTests {
     @Test func `a client that goes away while it waits gets no job`() async throws {
         try await TestGateway.with { gateway in
             let gone = try await HTTPConnection.open(gateway.port)
@@ -43,13 +44,9 @@ import Testing
         } _: { gateway in
             for start in ["G", "POST /v1/boards/b/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 50\r\n"] {
                 let slow = try await HTTPConnection.open(gateway.port)
-                let began = ContinuousClock.now
                 try await slow.write(start)
-                // Until the other side has had enough.
-                while (try? await slow.write("x")) != nil, .now - began < .seconds(20) {
-                    try await Task.sleep(for: .milliseconds(50))
-                }
-                #expect(.now - began < .seconds(10))
+                // Few enough bytes that the limit on the size of a head can't be the reason.
+                try await eventually("the connection is closed") { (try? await slow.write("x")) == nil ? true : nil }
             }
         }
     }
@@ -106,12 +103,9 @@ import Testing
             $0.limits.connections = 0
             $0.limits.requestTime = .milliseconds(300)
         } _: { gateway in
-            let began = ContinuousClock.now
             var silent: [HTTPConnection] = []
             for _ in 0..<40 { silent.append(try await HTTPConnection.open(gateway.port)) }
             for connection in silent { try await connection.waitForEnd() }
-            // The time for idle connections is longer.
-            #expect(.now - began < .seconds(60))
         }
     }
 
@@ -159,7 +153,7 @@ import Testing
 
     /// An open stream would hold up a server that waits for its answers to end.
     @Test func `a shutdown ends streams and waits at once`() async throws {
-        let (began, first) = try await TestGateway.with { gateway in
+        let first = try await TestGateway.with { gateway in
             var first: HTTPConnection?
             for _ in 0..<10 {
                 let stream = try await HTTPConnection.open(gateway.port)
@@ -170,10 +164,10 @@ import Testing
                 Self.kept.append([stream, claim])
                 first = first ?? claim
             }
-            return (ContinuousClock.now, first)
+            try await eventually("all of them wait") { try await Self.waits(gateway) == 20 ? true : nil }
+            return first
         }
-        #expect(.now - began < .seconds(5))
-        // Nothing was claimed, so it is safe to claim again.
+        // Not the 204 of a wait that ran out. Nothing was claimed, so it is safe to claim again.
         #expect(try await first?.response().status == 503)
         Self.kept.clear()
     }

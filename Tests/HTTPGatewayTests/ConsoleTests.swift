@@ -1,10 +1,11 @@
 import Crypto
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct ConsoleTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct ConsoleTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent()
         .appending(path: "../../Sources/Node/CConsole").standardizedFileURL
 

@@ -1,11 +1,12 @@
 import BoardRules
 import Foundation
 import HTTPTypes
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct DocumentTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct DocumentTests {
     @Test func `the document has the routes of the table and no others, each of which the router finds`() async throws {
         let text = try await TestGateway.with { try await $0.get("/openapi.json").body }
         let document = try #require(try JSONSerialization.jsonObject(with: Data(text)) as? [String: Any])

@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct EventRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct EventRouteTests {
     /// Messages of a stream as they come.
     private struct Messages {
         let connection: HTTPConnection

@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct FinishRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct FinishRouteTests {
     /// Posts jobs and claims some. Returns the keys that name each claim.
     private static func claim(_ count: Int, of posted: Int, _ gateway: TestGateway) async throws -> [String] {
         let jobs = Array(repeating: #"{"name":"x"}"#, count: posted).joined(separator: ",")

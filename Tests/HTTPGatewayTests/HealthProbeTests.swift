@@ -1,7 +1,8 @@
 import HTTPGateway
+import TestSupport
 import Testing
 
-@Suite struct HealthProbeTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct HealthProbeTests {
     /// Nothing listens at port 1 of loopback, as nothing does at a node's client port while it reads its log.
     @Test(arguments: [(false, 200), (true, 503)])
     func `a node with closed ports is live only while it starts`(isListening: Bool, status: Int) async throws {

@@ -1,10 +1,11 @@
 import Foundation
 import HTTPTypes
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct IdempotencyTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct IdempotencyTests {
     private static let jobs = "/v1/boards/b/jobs"
 
     @Test func `a post under the same key is made once, and answered the same`() async throws {

@@ -1,10 +1,11 @@
 import Foundation
+import TestSupport
 import Testing
 import WireFormat
 
 @testable import HTTPGateway
 
-@Suite struct JobRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct JobRouteTests {
     @Test func `a job goes its way by hand`() async throws {
         try await TestGateway.with { gateway in
             let jobs = "/v1/boards/default/jobs"

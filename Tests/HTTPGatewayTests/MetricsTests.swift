@@ -1,11 +1,12 @@
 import BoardRules
 import Foundation
+import TestSupport
 import Testing
 import WireFormat
 
 @testable import HTTPGateway
 
-@Suite struct MetricsTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct MetricsTests {
     private static let folder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "../../Deploy")
 
     /// A rule over a series that no node serves would never fire.

@@ -1,12 +1,13 @@
-import WireFormat
 import Foundation
 import NIOHTTP1
+import TestSupport
 import Testing
+import WireFormat
 
 @testable import HTTPGateway
 
 /// Requests that are odd as HTTP, or that say the same thing twice.
-@Suite struct RequestFormTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct RequestFormTests {
     private static func send(_ gateway: TestGateway, _ text: String) async throws -> HTTPConnection.Response {
         let connection = try await HTTPConnection.open(gateway.port)
         try await connection.write(text)

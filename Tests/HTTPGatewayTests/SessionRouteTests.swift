@@ -1,9 +1,10 @@
 import Foundation
+import TestSupport
 import Testing
 
 @testable import HTTPGateway
 
-@Suite struct SessionRouteTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct SessionRouteTests {
     private static func open(_ gateway: TestGateway, who: String = "host") async throws -> (token: String, number: UInt64) {
         let opened = try await gateway.post("/v1/sessions", #"{"who":"\#(who)","ttl_ms":60000}"#)
         #expect(opened.status == 201, "\(opened.text)")

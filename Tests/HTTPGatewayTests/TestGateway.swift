@@ -1,14 +1,13 @@
 import Foundation
 import HTTPGateway
 import Logging
-import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeServer
 import NodeStorage
 import ServiceLifecycle
 
-/// One node with its HTTP interface, in this process, on loopback and in a folder of its own.
+/// One node with its HTTP interface, in this process, on loopback and in a folder of its own. For suites that run `.alone`.
 final class TestGateway: Sendable {
     let port: Int
     let clientPort: Int
@@ -26,8 +25,6 @@ final class TestGateway: Sendable {
         isReady: Bool = true, isSmall: Bool = false, _ change: @Sendable (inout GatewaySettings) -> Void = { _ in },
         _ body: (TestGateway) async throws -> Result
     ) async throws -> Result {
-        await turn.take()
-        defer { turn.give() }
         let folder = FileManager.default.temporaryDirectory.appending(path: "jobboard-http-\(UUID().uuidString)")
         defer { try? FileManager.default.removeItem(at: folder) }
         let ports = try await freePorts(2)
@@ -40,6 +37,8 @@ final class TestGateway: Sendable {
         let address = "127.0.0.1:\(ports[0])"
         var settings = GatewaySettings(host: "127.0.0.1", port: 0, nodes: [address], own: address)
         settings.version = "test"
+        // These never end in a test, so that a connection or a wait that ends has ended for the reason under test.
+        (settings.limits.idleTime, settings.limits.drainTime) = (.seconds(3600), .seconds(3600))
         change(&settings)
         let gateway = Gateway(settings, logger: logger)
         let server = try NodeServer(
@@ -64,9 +63,6 @@ final class TestGateway: Sendable {
         return try result.get()
     }
 
-    /// One gateway at a time: tests of other parts count the descriptors of this process.
-    private static let turn = Turn()
-
     /// Ports that no process listens on at this moment.
     static func freePorts(_ count: Int) async throws -> [Int] {
         var channels: [any Channel] = []
@@ -77,31 +73,6 @@ final class TestGateway: Sendable {
         let ports = channels.compactMap { $0.localAddress?.port }
         for channel in channels { try await channel.close() }
         return ports
-    }
-}
-
-/// Lets one task go on at a time, in the order in which they came.
-private final class Turn: Sendable {
-    private let state = NIOLockedValueBox((isTaken: false, waiting: [CheckedContinuation<Void, Never>]()))
-
-    func take() async {
-        await withCheckedContinuation { continuation in
-            let isFree = state.withLockedValue { state in
-                if state.isTaken { state.waiting.append(continuation) }
-                defer { state.isTaken = true }
-                return !state.isTaken
-            }
-            if isFree { continuation.resume() }
-        }
-    }
-
-    func give() {
-        let next = state.withLockedValue { state in
-            guard state.waiting.isEmpty else { return state.waiting.removeFirst() as CheckedContinuation<Void, Never>? }
-            state.isTaken = false
-            return nil
-        }
-        next?.resume()
     }
 }
 

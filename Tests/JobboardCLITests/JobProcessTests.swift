@@ -2,11 +2,12 @@ import ArgumentParser
 import CommandSupport
 import Foundation
 import Jobboard
+import TestSupport
 import Testing
 
 @testable import JobboardCLI
 
-@Suite(.timeLimit(.minutes(2))) struct JobProcessTests {
+@Suite(.alone, .timeLimit(.minutes(2))) struct JobProcessTests {
     private static let thread = try? CommandThread()
 
     /// Like the program at its start.
@@ -112,9 +113,9 @@ import Testing
 
     @Test func `a silent process that has left the group keeps running, and is not waited for`() async throws {
         let thread = try CommandThread()
-        let process = JobProcess(
-            command: Self.command(["sh", "-c", "setsid sh -c 'echo $$ >&2; exec sleep 3000' & sleep 0.5; exit 0"]), input: [],
-            thread: thread)
+        // The command ends only when the other process has left its group and become `sleep`.
+        let script = "setsid sleep 3000 & echo $! >&2; until grep -qF '(sleep) S' /proc/$!/stat; do sleep 0.01; done"
+        let process = JobProcess(command: Self.command(["sh", "-c", script]), input: [], thread: thread)
         let result = try await process.run()
         await thread.untilNoneIsLeft()
         let escaped = try #require(pid_t(result.lastErrorLines))

@@ -2,10 +2,11 @@ import BoardRules
 import Jobboard
 import NIOCore
 import NIOPosix
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(10))) struct ClientOverTheWireTests {
+@Suite(.alone, .timeLimit(.minutes(10))) struct ClientOverTheWireTests {
     private let id = JobID(high: 1, low: 2)
 
     @Test func `a write reaches the leader that the node names, and a later one that a refusal names`() async throws {

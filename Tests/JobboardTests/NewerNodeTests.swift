@@ -2,11 +2,12 @@ import BoardRules
 import Jobboard
 import NIOCore
 import NIOPosix
+import TestSupport
 import Testing
 import WireFormat
 
 /// A client beside nodes of other versions.
-@Suite(.timeLimit(.minutes(5))) struct NewerNodeTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct NewerNodeTests {
     private static func frame(_ body: [UInt8]) -> [UInt8] { [UInt8(body.count), 0, 0, 0] + body }
 
     private static func varint(_ value: UInt64) -> [UInt8] {

@@ -1,10 +1,11 @@
 import BoardRules
 import Jobboard
 import NIOCore
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(5))) struct WatchOverTheWireTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct WatchOverTheWireTests {
     private func event(_ position: UInt64) -> JobEvent {
         JobEvent(
             position: position, kind: .posted, time: JobTimestamp(milliseconds: 1), board: "b",

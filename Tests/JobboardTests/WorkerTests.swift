@@ -3,30 +3,34 @@ import Jobboard
 import Logging
 import NIOConcurrencyHelpers
 import ServiceLifecycle
+import TestSupport
 import Testing
 import WireFormat
 
-extension FakeNode.Received {
-    /// If this is a heartbeat, says that the session lives.
-    fileprivate var answersHeartbeat: Bool {
-        guard case .heartbeat = request else { return false }
-        answer(.alive(session: 1, milliseconds: 6000, fences: [5], jobs: []))
-        return true
-    }
-}
+/// The worker's clock moves only when a test says so.
+@Suite(.alone, .timeLimit(.minutes(10))) struct WorkerTests {
+    /// So long that the real timeout of a heartbeat, a quarter of it, never ends.
+    private static let lease = Duration.seconds(4 * 3600)
+    /// The pauses before a verdict or a heartbeat is sent again.
+    private static let retries = Duration.zero...Duration.seconds(2)
 
-/// The time limit only catches hangs: on a busy machine with two cores, each of these tests can take minutes.
-@Suite(.timeLimit(.minutes(10))) struct WorkerTests {
     private let credential = ClaimCredential(board: "b", job: JobID(high: 1, low: 2), who: "w", fence: 5)
+    private let clock = SteppedClock()
 
-    /// Starts a worker that is connected to a fake node, and gives it its first job.
+    /// Starts a worker that is connected to a fake node, gives it its first job, and waits until the handler has begun.
     private func start(
         _ options: JobboardWorker.Configuration = JobboardWorker.Configuration(), handler: @escaping JobboardWorker.Handler
     ) async throws -> Running {
+        var options = options
+        options.lease = Self.lease
         let node = try await FakeNode.start()
         let client = try JobboardClient(nodes: [node.address])
-        let worker = JobboardWorker(board: client, name: "w", configuration: options)
-        worker.register(handler: handler)
+        let worker = JobboardWorker(board: client, name: "w", configuration: options, clock: clock)
+        let (begun, begin) = AsyncStream.makeStream(of: Void.self)
+        worker.register { (context: JobboardWorker.Context) in
+            begin.finish()
+            return try await handler(context)
+        }
         let services = ServiceGroup(services: [worker], logger: Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() }))
         let run = Task { try await services.run() }
         var requests = node.requests.makeAsyncIterator()
@@ -34,26 +38,25 @@ extension FakeNode.Received {
         guard case .claimNext(let wanted) = claim.command?.command else { throw Unexpected() }
         #expect(wanted.who == "w" && wanted.session != nil && wanted.leaseMilliseconds == nil)
         claim.answer(.outcome(.claimed([claimedJob(2, fence: 5)])))
-        return Running(client: client, services: services, run: run, requests: requests)
+        for await _ in begun {}
+        return Running(client: client, services: services, run: run, clock: clock, requests: requests)
     }
 
     @Test func `a claim that only heartbeats name is given back`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(4)
-        var running = try await start(options) { _ in
-            try await Task.sleep(for: .seconds(3600))
+        var running = try await start { _ in
+            await Self.untilCancelled()
             return .consume()
         }
         let jobs = [2, 3].map { ClaimedJob(board: "b", id: JobID(high: 1, low: $0)) }
-        var received = try await running.next()
-        while case .heartbeat = received.request {
-            received.answer(.alive(session: 1, milliseconds: 4000, fences: [5, 6], jobs: jobs))
-            received = try await running.next()
-        }
+        for _ in 0..<2 { try await running.heartbeat().answer(Self.alive(fences: [5, 6], jobs: jobs)) }
         let stray = ClaimCredential(board: "b", job: jobs[1].id, who: "w", fence: 6)
-        #expect(received.command?.command == .abandon(stray, delayMilliseconds: nil, failure: nil))
+        #expect(try await running.next().command?.command == .abandon(stray, delayMilliseconds: nil, failure: nil))
         running.run.cancel()
         await running.client.shutdown()
+    }
+
+    private static func alive(fences: [UInt64] = [5], jobs: [ClaimedJob] = []) -> Response {
+        .alive(session: 1, milliseconds: 4 * 3_600_000, fences: fences, jobs: jobs)
     }
 
     private struct Unexpected: Error {}
@@ -62,6 +65,7 @@ extension FakeNode.Received {
         let client: JobboardClient
         let services: ServiceGroup
         let run: Task<Void, any Error>
+        let clock: SteppedClock
         var requests: AsyncStream<FakeNode.Received>.AsyncIterator
 
         /// The next request that is not a claim. Claims are not answered.
@@ -72,6 +76,24 @@ extension FakeNode.Received {
                 default: break
                 }
                 guard case .claimNext = received.command?.command else { return received }
+            }
+            throw Unexpected()
+        }
+
+        /// Lets the time until the next heartbeat pass, and returns it.
+        mutating func heartbeat() async throws -> FakeNode.Received {
+            try await clock.endSleep(of: (WorkerTests.lease / 5)...(WorkerTests.lease / 4))
+            let received = try await next()
+            guard case .heartbeat = received.request else { throw Unexpected() }
+            return received
+        }
+
+        /// Requires that the next request is a claim, and so no verdict.
+        mutating func claim() async throws {
+            while let received = await requests.next(isolation: #isolation) {
+                if case .cancel = received.request { continue }
+                if case .claimNext = received.command?.command { return }
+                break
             }
             throw Unexpected()
         }
@@ -97,8 +119,7 @@ extension FakeNode.Received {
         let received = try await running.next()
         #expect(received.command?.command == .consume(credential, result: [49], followUps: []))
         received.answer(.outcome(.changed(claimedJob())))
-        let next = try #require(await running.requests.next())
-        guard case .claimNext = next.command?.command else { throw Unexpected() }
+        try await running.claim()
         try await running.end()
     }
 
@@ -112,75 +133,59 @@ extension FakeNode.Received {
     }
 
     @Test func `handlers are cancelled when the worker's session is lost, and their verdicts are dropped`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(1)
         let cancelled = NIOLockedValueBox(false)
-        var running = try await start(options) { _ in
+        var running = try await start { _ in
             await Self.untilCancelled()
             cancelled.withLockedValue { $0 = true }
             return .consume()
         }
-        let heartbeat = try await running.next()
-        guard case .heartbeat = heartbeat.request else { throw Unexpected() }
-        heartbeat.answer(.failed(BoardMachine.owningSessionExpired))
-        // The next request is a claim under another session, and not the verdict.
-        var next = try #require(await running.requests.next())
-        while next.answersHeartbeat { next = try #require(await running.requests.next()) }
-        guard case .claimNext = next.command?.command else { throw Unexpected() }
+        try await running.heartbeat().answer(.failed(BoardMachine.owningSessionExpired))
+        try await running.claim()
         #expect(cancelled.withLockedValue { $0 })
         try await running.end()
     }
 
     @Test func `a handler whose claim was taken away is cancelled`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(1)
-        var running = try await start(options) { _ in
+        var running = try await start { _ in
             await Self.untilCancelled()
             return .consume()
         }
-        // All of them, since the first may have been sent before the claim was answered.
-        var next = try await running.next()
+        // The first heartbeat may be sent before the worker watches the claim, and then says nothing about it.
+        let beating = Task { [clock] in
+            while true { try await clock.endSleep(of: (Self.lease / 5)...(Self.lease / 4)) }
+        }
+        var next = try #require(await running.requests.next())
         while case .heartbeat = next.request {
-            next.answer(.alive(session: 1, milliseconds: 1000, fences: [], jobs: []))
+            next.answer(Self.alive(fences: []))
             next = try #require(await running.requests.next())
         }
+        beating.cancel()
         guard case .claimNext = next.command?.command else { throw Unexpected() }
         try await running.end()
     }
 
     @Test func `handlers are cancelled when no heartbeat is answered for the session's time to live`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(1)
-        var running = try await start(options) { _ in
+        var running = try await start { _ in
             await Self.untilCancelled()
             return .consume()
         }
-        // The node does not answer heartbeats, so the worker repeats them.
-        while let received = await running.requests.next() {
-            if case .claimNext = received.command?.command { break }
-            switch received.request {
-            case .heartbeat, .cancel: continue
-            default: throw Unexpected()
-            }
-        }
+        let heartbeat = try await running.heartbeat()
+        clock.advance(by: Self.lease * 3 / 4)
+        heartbeat.answer(.failed(JobboardError(.internal, "no answer")))
+        try await clock.endSleep(of: Self.retries)
+        try await running.claim()
         try await running.end()
     }
 
     @Test func `as long as heartbeats are answered, a handler may take its time`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(6)
         let (stream, finish) = AsyncStream.makeStream(of: Void.self)
-        var running = try await start(options) { _ in
+        var running = try await start { _ in
             for await _ in stream {}
             return .consume()
         }
-        for _ in 0..<5 {
-            let heartbeat = try await running.next()
-            guard heartbeat.answersHeartbeat else { throw Unexpected() }
-        }
+        for _ in 0..<5 { try await running.heartbeat().answer(Self.alive()) }
         finish.finish()
-        var last = try await running.next()
-        while last.answersHeartbeat { last = try await running.next() }
+        let last = try await running.next()
         #expect(last.command?.command == .consume(credential, result: nil, followUps: []))
         last.answer(.outcome(.changed(claimedJob())))
         try await running.end()
@@ -190,13 +195,10 @@ extension FakeNode.Received {
     func `a shutdown that cancels gives unfinished jobs back and claims no more`(error: any Error) async throws {
         var options = JobboardWorker.Configuration()
         options.shutdown = .cancel
-        let (begun, begin) = AsyncStream.makeStream(of: Void.self)
         var running = try await start(options) { _ in
-            begin.finish()
             await Self.untilCancelled()
             throw error
         }
-        for await _ in begun {}
         await running.services.triggerGracefulShutdown()
         let received = try await running.next()
         #expect(received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
@@ -206,14 +208,11 @@ extension FakeNode.Received {
     }
 
     @Test func `a shutdown that waits lets handlers finish`() async throws {
-        let (begun, begin) = AsyncStream.makeStream(of: Void.self)
         let (stream, finish) = AsyncStream.makeStream(of: Void.self)
         var running = try await start { _ in
-            begin.finish()
             for await _ in stream {}
             return .consume()
         }
-        for await _ in begun {}
         await running.services.triggerGracefulShutdown()
         finish.finish()
         let received = try await running.next()
@@ -224,74 +223,45 @@ extension FakeNode.Received {
     }
 
     @Test func `a verdict that can't be taken at present is sent again, while the claim is kept`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .seconds(6)
-        var running = try await start(options) { _ in .consume() }
-        var consumes = 0
-        var heartbeats = 0
+        var running = try await start { _ in .consume() }
+        var verdict = try await running.next()
         // This takes longer than the session may be silent.
-        while consumes < 3 || heartbeats < 5 {
-            let received = try await running.next()
-            if received.answersHeartbeat {
-                heartbeats += 1
-                continue
-            }
-            switch received.command?.command {
-            case .consume(credential, result: nil, followUps: []):
-                consumes += 1
-                received.answer(.outcome(.refused(JobboardError(.readOnly, "no room"))))
-            case nil: break
-            default: throw Unexpected()
-            }
+        for _ in 0..<5 {
+            #expect(verdict.command?.command == .consume(credential, result: nil, followUps: []))
+            try await running.heartbeat().answer(Self.alive())
+            verdict.answer(.outcome(.refused(JobboardError(.readOnly, "no room"))))
+            try await clock.endSleep(of: Self.retries)
+            verdict = try await running.next()
         }
-        var last = try await running.next()
-        while last.answersHeartbeat { last = try await running.next() }
-        #expect(last.command?.command == .consume(credential, result: nil, followUps: []))
-        last.answer(.outcome(.changed(claimedJob())))
-        // The worker is done with the job and claims the next one. A heartbeat may still arrive first.
-        while let next = await running.requests.next() {
-            if case .claimNext = next.command?.command { break }
-        }
+        #expect(verdict.command?.command == .consume(credential, result: nil, followUps: []))
+        verdict.answer(.outcome(.changed(claimedJob())))
+        try await running.claim()
         try await running.end()
     }
 
     @Test func `a verdict is not sent again once the claim is lost`() async throws {
-        var options = JobboardWorker.Configuration()
-        options.lease = .milliseconds(1500)
-        var running = try await start(options) { _ in .consume() }
-        var isLost = false
-        var consumesAfterLoss = 0
-        while let received = await running.requests.next() {
-            if case .heartbeat = received.request {
-                isLost = true
-                received.answer(.failed(BoardMachine.owningSessionExpired))
-                continue
-            }
-            switch received.command?.command {
-            case .consume:
-                if isLost { consumesAfterLoss += 1 }
-                // One verdict may have been sent before the heartbeat was answered. It is answered after that, so the worker
-                // knows that the claim is lost before it could send another.
-                #expect(consumesAfterLoss <= 1)
-                received.answer(.outcome(.refused(JobboardError(.readOnly, "no room"))))
-            case .claimNext:
-                #expect(isLost)
-                return try await running.end()
-            case nil: break
-            default: throw Unexpected()
-            }
-        }
+        var running = try await start { _ in .consume() }
+        let verdict = try await running.next()
+        let heartbeat = try await running.heartbeat()
+        verdict.answer(.outcome(.refused(JobboardError(.readOnly, "no room"))))
+        heartbeat.answer(.failed(BoardMachine.owningSessionExpired))
+        // The clock stands, so the job ends only if the pause before the next attempt is cancelled.
+        try await running.claim()
+        try await running.end()
     }
 
     @Test func `a handler that could not begin gives its job back without a failure, and claims pause`() async throws {
         var running = try await start { _ in throw JobboardWorker.CannotRun("no memory", isPassing: true) }
         let received = try await running.next()
         #expect(received.command?.command == .abandon(credential, delayMilliseconds: nil, failure: nil))
-        let answered = ContinuousClock.now
         received.answer(.outcome(.changed(claimedJob())))
-        let next = try #require(await running.requests.next())
-        guard case .claimNext = next.command?.command else { throw Unexpected() }
-        #expect(ContinuousClock.now - answered >= .seconds(1))
+        // Requests keep their order, so a claim during the pause would arrive before this one.
+        try await clock.waitForSleep(of: Duration.seconds(1)...Duration.seconds(2))
+        let marker = Task { [client = running.client] in try await client.post(NewJob(name: "marker")) }
+        guard case .post = try #require(await running.requests.next()).command?.command else { throw Unexpected() }
+        clock.advance(by: .seconds(2))
+        try await running.claim()
+        marker.cancel()
         try await running.end()
     }
 

@@ -3,12 +3,13 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
+import TestSupport
 import Testing
 
 @testable import NodeServer
 
 /// What real sockets do after errors.
-@Suite struct SocketErrorTests {
+@Suite(.alone) struct SocketErrorTests {
     /// Waits for the condition on the loop, at most 20 s.
     private static func wait(on loop: any EventLoop, _ isSo: @escaping @Sendable () -> Bool) async throws -> Bool {
         for _ in 0..<2000 {
