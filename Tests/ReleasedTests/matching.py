@@ -24,6 +24,8 @@ def _time_placeholder(value):
 
 def masked(value, varies, key=None):
     """Puts placeholders for times, prose, and the values of the keys in `varies`, which may also name a whole type."""
+    if f"{key}?" in varies:
+        return "<any>"
     if isinstance(value, dict):
         return {name: masked(item, varies, name) for name, item in value.items()}
     if isinstance(value, list):

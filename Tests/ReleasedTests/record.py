@@ -1,30 +1,45 @@
-"""Records the conversations and the interface of a release.
+"""Records a release: its conversations, its interface, its Python API, a stored cluster and a backup.
 
-    python3 Tests/ReleasedTests/record.py PROGRAM FOLDER
+    python3 Tests/ReleasedTests/record.py PROGRAM COMMIT
+
+PROGRAM is a build of COMMIT. The records go to Releases/VERSION, which must not exist.
 """
 
 import http.client
 import re
+import shutil
 import subprocess
 import sys
+import tempfile
 from contextlib import closing
 from pathlib import Path
 
 import interface
+import python_api
+import record_stored
 import scenarios
 import wire
 from cluster import Cluster, free_port, is_ready, wait_for
-from matching import masked
-from releases import save
+from releases import RELEASES, ROOT, save
 from steps import Conversation
 
 # Docs/Formats/Messages.md lists them.
-REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61}
+REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 80, 90, 100}
 WAIT_FOR_END, CANCEL = 8, 10
-# Only the Swift library sends these, so they are spelled out: tag, number, envelope, board, milliseconds.
-WAITS_FOR_CLAIMABLE = [b"\x07\x01\x00\x04mail\x64", b"\x07\x02\x00\x05empty\x64"]
-FIELDS = {"content-type", "location", "allow", "idempotency-replayed", "jobboard-read"}
-# Every key of Docs/Configuration.md besides `cluster` and `nodes`. The two kinds of secret exclude each other.
+# No command sends these to a single node, or not in the same way twice. Each is a tag and a body.
+SPELLED_OUT = [
+    (7, b"\x04mail\x64"), (7, b"\x05empty\x64"),  # Wait 100 ms for a claimable job.
+    (70, b"\x01\x01\x09"),  # Transfer the leadership of term 1 to an unknown node.
+    (71, b"\x02\x00"),  # Raise the format to 2.
+    (72, b"\x01\x00\x03\x01\x02\x03"),  # A dry run of making 1, 2 and 3 the voters.
+    (80, b"\x00"),  # Ask who the caller is.
+    (90, b"\x00\x01backup-1\x01\x00"), (90, b"\x00\x02backup-1\x00\x08"),  # Start a backup, and read 8 bytes.
+    (90, b"\x00\x03backup-1"), (90, b"\x00\x04"),  # Close it, and report it as stored.
+]
+# `serve` and `gateway` run in the conversations, and `demo` starts a cluster of its own.
+NEED_NO_STEP = {"serve", "gateway", "demo"}
+KEYS_OF_EVERY_CLUSTER = {"cluster", "nodes[].host", "nodes[].peer_port", "nodes[].client_port", "nodes[].http_port"}
+# The keys that no conversation uses. The two kinds of secret exclude each other.
 CLUSTER_FILES = [
     {"secret": "0123456789abcdef" * 4},
     {
@@ -35,20 +50,9 @@ CLUSTER_FILES = [
 ]
 
 
-def conversation(program, steps):
-    recorded = []
-    with Cluster(program) as cluster:
-        talk = Conversation(cluster.start())
-        for step in steps:
-            answer, varies = talk.perform(step), step.get("varies", [])
-            if "fields" in answer:
-                answer["fields"] = masked({name: value for name, value in answer["fields"].items() if name in FIELDS}, varies)
-            # The pause before a browser reconnects is random.
-            output = ["<string>" if str(item).startswith("retry:") else item for item in masked(answer.pop("out"), varies)]
-            recorded.append({key: step[key] for key in step if key != "varies"} | answer)
-            if "out" not in varies:
-                recorded[-1]["out"] = output
-    return recorded
+def conversation(program, steps, size=1):
+    with Cluster(program, size) as cluster:
+        return list(map(Conversation.begin(cluster, steps).record, steps))
 
 
 def tags(frames):
@@ -60,7 +64,7 @@ def binary_conversation(program):
         proxy = wire.Proxy(cluster.start().nodes[1]["client_port"])
         cluster.environment["JOBBOARD_NODES"] = proxy.address
         talk = Conversation(cluster, free_port())
-        for step in scenarios.CLIENT_COMMANDS:
+        for step in scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS:
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for("the gateway", lambda: is_ready(talk.http_port))
@@ -73,7 +77,8 @@ def binary_conversation(program):
             wait_for("the wait", lambda: tags(proxy.frames).count(WAIT_FOR_END) > waits)
         wait_for("the cancellation", lambda: CANCEL in tags(proxy.frames))
         wait_for("the gateway's next request", lambda: is_ready(talk.http_port))
-        proxy.ask([bytes.fromhex(proxy.frames[0]["sent"]), *WAITS_FOR_CLAIMABLE])
+        requests = [bytes([tag, number, 0]) + body for number, (tag, body) in enumerate(SPELLED_OUT, 1)]
+        proxy.ask([bytes.fromhex(proxy.frames[0]["sent"]), *requests])
         frames = list(proxy.frames)
     if missing := REQUEST_TAGS - set(tags(frames)):
         sys.exit(f"record.py: no step makes the requests with the tags {sorted(missing)}; add some to scenarios.py")
@@ -83,30 +88,86 @@ def binary_conversation(program):
 def names(program):
     with Cluster(program, 3) as cluster:
         cluster.start()
-        found = {
+        return {
             "commands": interface.commands(cluster), "cluster files": CLUSTER_FILES,
             "routes": sorted(interface.routes(cluster)), "metrics": sorted(interface.metrics(cluster)),
         }
-    asked = [" ".join(step["http"]).partition("?")[0] for step in scenarios.ROUTES]
+
+
+def keys(settings, prefix=""):
+    """The keys of a cluster file, as Docs/Configuration.md names them."""
+    for key, value in settings.items():
+        yield prefix + key
+        if isinstance(value, dict):
+            yield from keys(value, f"{key}.")
+        elif key == "nodes":
+            yield from (name for node in value for name in keys(node, "nodes[]."))
+
+
+def without_steps(found, steps, sources):
+    """Yields the routes, commands and cluster file keys that the scenarios lack."""
+    asked = [" ".join(step["http"]).partition("?")[0] for step in steps if "http" in step]
     for route in {" ".join(fact.split()[:2]) for fact in found["routes"] if not fact.startswith("schema")}:
         if not any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", route), request) for request in asked):
-            sys.exit(f"record.py: no step asks for {route}; add one to scenarios.py")
-    return found
+            yield route
+    lines = [" ".join(step["run"]) + " " for step in steps if "run" in step]
+    commands = [line[len("## jobboard "):] for line in read_lines(sources, "CommandReference") if line.startswith("## jobboard ")]
+    yield from (name for name in set(commands) - NEED_NO_STEP if not any(line.startswith(f"{name} ") for line in lines))
+    files = [*CLUSTER_FILES, *(step["serve"] for step in steps if "serve" in step)]
+    documented = {match[1] for line in read_lines(sources, "Configuration") if (match := re.match(r"\| `(\S+)` \|", line))}
+    yield from documented - KEYS_OF_EVERY_CLUSTER - {key for settings in files for key in keys(settings)}
+
+
+def read_lines(sources, page):
+    return (sources / f"Docs/{page}.md").read_text().splitlines()
+
+
+def check_versions(version, sources):
+    texts = [path.read_text() for name in ("pyproject.toml", "*/__init__.py") for path in sources.glob(f"Clients/*/{name}")]
+    found = {number for text in texts for number in re.findall(r'(?:version(?:__)? = "|jobboard[-\w]*==)([\d.]+)', text)}
+    if found != {version}:
+        sys.exit(f"record.py: the program has the version {version}, but the packages in Clients name {sorted(found)}")
+
+
+def output(*command, **options):
+    return subprocess.run(command, stdout=subprocess.PIPE, check=True, **options).stdout
+
+
+def record(program, sources, folder):
+    commands = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios.OTHER_COMMANDS
+    found = names(program)
+    steps = commands + scenarios.ROUTES + scenarios.SECURITY + scenarios.MEMBERS
+    if missing := sorted(without_steps(found, steps, sources)):
+        sys.exit(f"record.py: no step uses {', '.join(missing)}; add some to scenarios.py")
+    records = {
+        "interface": found,
+        "python": python_api.promised(python_api.listing(sources / "Clients")),
+        "commands": conversation(program, commands),
+        "http": conversation(program, scenarios.ROUTES),
+        "binary": binary_conversation(program),
+        "security": conversation(program, scenarios.SECURITY),
+        "members": conversation(program, scenarios.MEMBERS, size=4),
+    }
+    for name, value in records.items():
+        save(folder / f"{name}.json.xz", value)
+    record_stored.record(program, folder)
 
 
 def main():
     if len(sys.argv) != 3:
         sys.exit(__doc__)
-    program, folder = sys.argv[1], Path(sys.argv[2])
-    records = {
-        "commands": conversation(program, scenarios.CLIENT_COMMANDS + scenarios.OTHER_COMMANDS),
-        "http": conversation(program, scenarios.ROUTES),
-        "binary": binary_conversation(program),
-        "interface": names(program),
-    }
-    folder.mkdir(parents=True, exist_ok=True)
-    for name, record in records.items():
-        save(folder / f"{name}.json.xz", record)
+    program = Path(sys.argv[1]).resolve()
+    version = output(program, "--version", text=True).split()[1]
+    if (RELEASES / version).exists():
+        sys.exit(f"record.py: {version} is recorded already, and records never change")
+    commit = output("git", "-C", ROOT, "rev-parse", "--verify", f"{sys.argv[2]}^{{commit}}", text=True).strip()
+    with tempfile.TemporaryDirectory() as sources, tempfile.TemporaryDirectory() as folder:
+        output("tar", "-x", "-C", sources, input=output("git", "-C", ROOT, "archive", commit, "Clients", "Docs"))
+        check_versions(version, Path(sources))
+        record(program, Path(sources), Path(folder))
+        Path(folder, "commit").write_text(commit + "\n")
+        shutil.copytree(folder, RELEASES / version)
+    print(f"recorded {version} in {RELEASES / version}")
 
 
 if __name__ == "__main__":

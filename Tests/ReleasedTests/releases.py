@@ -5,11 +5,14 @@ import lzma
 import os
 from pathlib import Path
 
-RELEASES = Path(__file__).resolve().parent / "Releases"
+ROOT = Path(__file__).resolve().parents[2]
+RELEASES = ROOT / "Tests/ReleasedTests/Releases"
 # The data of this commit needs a migration, and nothing else of it is recorded.
 UNNUMBERED = RELEASES / "8e58e42"
 NUMBERED = sorted(RELEASES.glob("*.*.*"))
-# A format can be frozen before a release has it. Its folder holds only stored clusters.
+# These have every kind of record; 0.1.0 had no Python packages, backups, TLS or changes of members.
+SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
+# Stored clusters that a commit between two releases wrote.
 FORMATS = sorted(RELEASES.glob("format-*"))
 
 

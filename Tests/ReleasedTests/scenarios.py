@@ -1,8 +1,8 @@
 """What the recorder asks a release, on a new cluster of one node. steps.py describes the form of a step.
 
 Ids are fixed and durations are whole hours, so that no timer fires and nearly every byte of the answers is reproducible.
-`varies` names the keys whose values are not. "<number>", "<string>" and "<any>" mean all such values, and "out"
-the whole output.
+`varies` names the keys whose values are not; "key?" may also be null. "<number>", "<string>" and "<any>" mean all such values,
+and "out" the whole output.
 """
 
 import json
@@ -12,7 +12,12 @@ HOUR = 3_600_000
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 LATER = "2099-01-01T00:00:00Z"
 DETAILS = {"words": "grüß 😀", "big": 123456789012345678901234567890, "deep": [[{"a": None}]]}
-STATUS = ["<number>", "address", "client_address", "state_digest", "version"]
+STATUS = ["<number>", "address", "client_address", "http_address", "state_digest", "version"]
+# A later version starts its clusters at a later format.
+FORMATS = ["address", "version", "format", "old_format", "newest_format", "folder_format"]
+# As rare as a schedule can be. Its next run depends on the date, and is null until the leader has planned it.
+LEAP_DAY, NEXT_RUN = "0 0 29 2 *", ["next?"]
+SUCCESS = '"exit": 0'
 
 
 def uuid(number):
@@ -113,6 +118,64 @@ CLIENT_COMMANDS = [
     run("watch --all-boards --from 1", lines=25),
     run("watch name=resize --from a0.1", lines=3),
     run("status --digest -o json", varies=STATUS),
+    run("list --all-boards --newest --state unclaimed,complete"),
+    run(f"wait {A} --for 1h"),
+    run(f"set {C} --delay 3h"),
+    run("count name=next"),
+    run("bulk set name=next --delay 2h --dry-run"),
+    run("bulk retry name=b --dry-run"),
+    run("bulk restore name=b --dry-run"),
+    run("bulk purge name=b --dry-run"),
+    run("upgrade status -o json", varies=FORMATS),
+    run("upgrade finalize --yes -o json", varies=FORMATS),
+]
+
+
+def flow(line, **more):
+    return run(f"{line} --board flow", **more)
+
+
+FLOW_COMMANDS = [
+    run("board set flow --max-jobs 50 --retry-order last --yes"),
+    flow("group set 'customer:*' --running 1 --weight 2 --order fifo --max-jobs 2 --yes"),
+    flow("group set api --rate 1/2h --burst 1 --reset --yes"),
+    flow(f"post first --uuid {A} --group customer:1"),
+    flow(f"post second --uuid {B} --group customer:1"),
+    flow(f"post third --uuid {MISSING} --group customer:1"),
+    flow(f"post call --uuid {C} --group api"),
+    flow(f"post call --uuid {D} --group api"),
+    flow(f"post deploy --uuid {E} --after {A} --after {B}"),
+    flow(f"post report --uuid {F} --after-group customer:1 --after-failed wait"),
+    flow(f"post orphan --uuid {G} --after {MISSING}"),
+    flow(f"post save --uuid {H} --key save --on-conflict extend_delay --delay 2h --max-delay 3h"),
+    flow("claim --next --who w1 --count 9 --lease 1h"),
+    flow(f"claim {B} --who w1"),
+    flow(f"claim {E} --who w1"),
+    *(flow(f"explain {job}") for job in (B, D, E, F)),
+    flow("group list"),
+    flow("group list --policies"),
+    flow("group show api"),
+    flow("list group=customer:1"),
+    flow(f"trash {B} --who me"),
+    flow(f"show {E}"),
+    flow(f"restore {B} --with-dependants"),
+    flow(f"consume {A} --who w1"),
+    flow(f"show {E}"),
+    flow("group delete api --yes"),
+    flow("group delete api --yes"),
+    flow(f"schedule set leap --cron '{LEAP_DAY}' --tz Asia/Tokyo --overlap queue-one --catch-up none --jitter 1h --name backup"
+         " --details 7 --priority low --group nightly --tag a --expires-after 9h --lease 3h --max-failures 7 --max-lost-claims 4"
+         " --yes", varies=NEXT_RUN),
+    flow("schedule set poll --every 90s --dry-run", varies=["<string>"]),
+    flow("schedule next leap --count 2", varies=["<string>"]),
+    flow("schedule pause leap --yes"),
+    flow("schedule list"),
+    flow("schedule resume leap --yes", varies=NEXT_RUN),
+    flow("schedule show leap", varies=NEXT_RUN),
+    run("board show flow"),
+    flow("schedule run missing --yes"),
+    flow("schedule delete leap --yes"),
+    flow("schedule show leap"),
 ]
 
 # These depend on timing or need no node, so they are not part of the binary conversation.
@@ -130,6 +193,28 @@ OTHER_COMMANDS = [
     run("secret new", varies=["<string>"]),
     run("bench --jobs 5 --concurrency 1 --warm-up 0 --json", varies=["<any>"]),
     run("no-such-command"),
+    run(f"schedule set leap --cron '{LEAP_DAY}' --board manual --yes", varies=NEXT_RUN),
+    run("schedule run leap --board manual --yes", varies=["uuid"]),
+    run("post --from - --board csv --skip 1 --encoding utf-8 -o id", stdin=f"name,uuid,priority\nold,{A},low\nnew,{B},high\n"),
+    run("post --from - --board csv --keep-state -o id", stdin=json.dumps([{"name": "gone", "uuid": C, "state": "TRASHED"}])),
+    run(f"wait {C} --board csv"),
+    run(f"wait {B} --board csv --for 10ms"),
+    run("work --who w3 --board csv --board mail --name new --drain 1h --log-format json --until-idle 500ms -- echo done"),
+    run("check livez --config cluster.json --node 1", varies=["<string>"]),
+    run("check readyz --config cluster.json --node auto", varies=["<string>"]),
+    run("check backlog --board flow --warning 1 --critical 100", varies=["<string>"]),
+    run("check backlog --board flow --warning 50 --critical 100 --warning-age 1h --critical-age 2h", varies=["<string>"]),
+    run("check lag --warning 1000 --critical 2000", varies=["<string>"]),
+    run("check disk", varies=["<string>"]),
+    run("backup create jobs.backup --from 1 --rate 1GB --full-log -o json", varies=["<number>", "<string>"]),
+    run("backup folder.backup --data n1 --committed-only -o json", varies=["<number>", "<string>"]),
+    run("backup inspect jobs.backup -o json", varies=["<number>", "<string>"]),
+    run("backup verify jobs.backup -o json", varies=["<number>", "<string>"]),
+    run("backup verify cluster.json"),
+    run("restore-backup jobs.backup --config cluster.json --node 1 --data restored --until 20", varies=["<string>"]),
+    run("restore-backup jobs.backup --config cluster.json --node 1 --data n1"),
+    run("upgrade data --config cluster.json missing"),
+    run("completion bash", varies=["out"]),
 ]
 
 ROUTES = [
@@ -196,6 +281,49 @@ ROUTES = [
     get(f"events?from=a0.1&kinds=CLAIMED,CONSUMED&job={C}"),
     get("events?from=1", headers={"Accept": "application/x-ndjson"}, lines=3),
     get("/v1/events", headers={"Accept": "text/event-stream", "Last-Event-ID": "a0.2"}, lines=12),
+    post("groups/set", {
+        "pattern": "customer:*", "running": 1, "rates": [{"count": 1, "per_ms": 2 * HOUR, "burst": 2}], "weight": 2,
+        "order": "fifo", "max_jobs": 2, "reset": True,
+    }),
+    post("set", {"max_jobs": 50, "retry_order": "last"}),
+    post("jobs", [
+        {"name": "first", "uuid": uuid(11), "group": "customer:1"}, {"name": "second", "uuid": uuid(12), "group": "customer:1"},
+        {"name": "deploy", "uuid": uuid(13), "after": [uuid(11), uuid(12)]},
+        {"name": "report", "uuid": uuid(14), "after_group": "customer:1", "after_failed": "run"},
+        {"name": "save", "uuid": uuid(15), "key": "s", "on_conflict": "extend_delay", "delay_ms": HOUR, "max_delay_ms": 2 * HOUR},
+    ]),
+    post("jobs", {"name": "third", "uuid": uuid(16), "group": "customer:1"}),
+    post(f"jobs/{uuid(11)}/claim", {"who": "w5", "lease_ms": HOUR}),
+    post("/v1/finish", {
+        "who": "w5", "claim": {"boards": [{"board": "empty"}], "count": 2, "lease_ms": HOUR},
+        "jobs": [
+            {"board": "web", "uuid": uuid(11), "fence": "{fence}", "action": "consume", "result": 7},
+            {"board": "web", "uuid": MISSING, "fence": 1, "action": "abandon", "failure": "disk full"},
+        ],
+    }),
+    post(f"jobs/{uuid(13)}/claim", {"who": "w5"}),
+    get(f"jobs/{uuid(14)}/explain"),
+    get("groups?pattern=customer:*&limit=10"),
+    post(f"jobs/{uuid(12)}/trash", {"who": "me"}),
+    post(f"jobs/{uuid(12)}/restore-with-dependants", {}),
+    get("jobs?order=newest&limit=4&older_than_ms=0&uuid_prefix=00000000"),
+    post("groups/delete", {"pattern": "customer:*"}),
+    post("schedules/leap/set", {
+        "cron": LEAP_DAY, "tz": "Asia/Tokyo", "overlap": "skip", "catch_up": "all", "jitter_ms": HOUR,
+        "job": {"name": "backup", "details": DETAILS, "group": "nightly"},
+    }, varies=NEXT_RUN),
+    post("schedules/leap/run", {}, varies=["uuid"]),
+    post("schedules/leap/run", {}),
+    post("schedules/leap/pause", {}),
+    get("schedules?limit=10"),
+    post("schedules/leap/resume", {}, varies=NEXT_RUN),
+    get("schedules/leap", varies=NEXT_RUN),
+    post("schedules/leap/delete", {}),
+    get("schedules/leap"),
+    get("schedule-times?cron=0+2+*+*+*&tz=Asia/Tokyo&count=2", varies=["<string>"]),
+    get("schedule-times?every_ms=90000&count=1", varies=["<string>"]),
+    post("/v1/login", {"token": "unused"}),
+    post("/v1/logout", {}),
     get("/livez"),
     get("/healthz"),
     get("/readyz"),
@@ -224,4 +352,77 @@ THROUGH_GATEWAY = [
     get(f"jobs/{H}?wait_ms=100"),
     request("DELETE", "/v1/sessions/{token}"),
     request("PUT", "/v1/sessions/{token}"),
+]
+
+TLS = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
+ACCESS, TRUST = "--access-file access.json", {"tls_ca": "pki/ca.pem"}
+SECURITY_METRICS = [
+    "access_file_digest gauge", "access_refused_total counter", "certificate_expiry_seconds gauge", "plain_connections gauge",
+    "http_failed_handshakes_total counter", "http_plain_requests_total counter", "security_reload_failed gauge",
+]
+BEARER = {**TRUST, "headers": {"Authorization": "Bearer {token}"}}
+
+
+def serve(*nodes, **settings):
+    return {"serve": {"nodes": [{"id": node} for node in nodes], **settings}}
+
+
+def acting(principal, line, **more):
+    return run(f"{line} --tls-ca pki/ca.pem --token-file {principal}.token", **more)
+
+
+# This and the next conversation start their nodes themselves.
+SECURITY = [
+    run("certs ca --dir pki --valid-for 30d", varies=["out"]),
+    run("certs node --dir pki --config cluster.json --node 1 --host localhost --valid-for 9d", varies=["out"]),
+    run("certs gateway --dir pki --out gateway --host jobs.example", varies=["out"]),
+    run(f"tokens add ops --roles admin --file ops.token {ACCESS}"),
+    run(f"tokens add mailer --roles post,work --boards web --who-prefix mailer- --file mailer.token {ACCESS}"),
+    # From here on, the tokens and the access file are those of the release.
+    {"files": ["access.json", "ops.token", "mailer.token"]},
+    run(f"tokens add guest --roles read --valid-for 5h {ACCESS}", varies=["<string>"]),
+    run(f"tokens list {ACCESS}", varies=["id"]),
+    run(f"tokens revoke guest --id {{id}} --yes {ACCESS}", varies=["id"]),
+    {"serve": {
+        "nodes": [{"id": 1, "listen": "127.0.0.1"}], "tls": TLS | {"peers": "require", "clients": "require"},
+        "access_file": "access.json",
+    }},
+    acting("mailer", f"post mail --uuid {A} --board web"),
+    acting("mailer", f"post mail --uuid {A} --board other"),
+    acting("mailer", "list --board web"),
+    acting("mailer", f"claim {A} --who stranger --board web"),
+    acting("mailer", f"claim {A} --who mailer-1 --lease 1h --board web"),
+    acting("ops", "list --board web"),
+    acting("ops", "status -o json", varies=["<number>", "<string>", "state_digest?"]),
+    run("count", variables={"JOBBOARD_TLS_CA": "pki/ca.pem", "JOBBOARD_TOKEN_FILE": "ops.token"}),
+    run("count --tls-ca pki/ca.pem"),
+    get("/v1/whoami", **BEARER),
+    get("/v1/whoami", **TRUST),
+    get("jobs", **BEARER),
+    post(f"jobs/{A}/consume", {"who": "mailer-1"}, **BEARER),
+    post("/v1/login", {"token": "{token}"}, **TRUST),
+    post("/v1/logout", {}, **TRUST),
+    get("/readyz"),
+    {"files": ["ops.token"]},
+    *(get("/metrics", until=f"# TYPE jobboard_{name}", varies=["out"], **BEARER) for name in SECURITY_METRICS),
+]
+
+# Who leads, and how far each node is, depend on timing. A change is refused until the nodes have connected.
+NODES = ["client_address", "role", "connected?", "lag?", "silence_ms?", "version?"]
+MEMBERS = [
+    serve(1),
+    run(f"post kept --uuid {A}"),
+    run("members add 2 --yes"),
+    serve(1, 2, 3),
+    run("members add 2 3 --dry-run -o json", until=SUCCESS),
+    run("members add 2 3 --yes -o json", until=SUCCESS),
+    run("members list -o json", until='"phase": "stable"', varies=NODES),
+    run("members cancel --yes -o json", until=SUCCESS),
+    run("transfer-leader 2 -o json", until=SUCCESS, varies=["old_leader", "term", "gap_ms"]),
+    serve(1, 2, 3, 4),
+    run("members replace 3 4 --yes -o json", until=SUCCESS),
+    serve(1, 2, 4),
+    run("members remove 2 4 --yes -o json", until=SUCCESS),
+    serve(1),
+    run(f"show {A}"),
 ]

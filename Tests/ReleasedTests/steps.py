@@ -1,8 +1,11 @@
 """Performs the steps of a conversation on the command line or over HTTP.
 
-A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, with `body` and `headers`). `lines` ends a
-stream after that many lines, and `until` repeats a step until its output has that text. In a step, `{fence}`, `{token}`,
-`{cursor}` and `{id}` stand for the last value that an answer had under that key.
+A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, with `body`, `headers`, and `tls_ca` for HTTPS).
+`lines` ends a stream after that many lines, and `until` repeats a step until its answer has that text. In a step, `{fence}`,
+`{token}`, `{cursor}`, `{id}` and `{uuid}` stand for the last value that an answer had under that key.
+
+Two kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
+`files` writes files that the release wrote; one that ends in `.token` sets `{token}`.
 
 An answer is `exit` (the exit code or status), `out` (a list of JSON values and other lines), and `error` (the code on standard
 error) or `fields` (the response's header fields). `above` names keys whose values must all exceed a number.
@@ -11,13 +14,16 @@ error) or `fields` (the response's header fields). `above` names keys whose valu
 import http.client
 import json
 import re
+import signal
+import ssl
 import subprocess
 import threading
 
 from cluster import PATIENCE, wait_for
-from matching import differences
+from matching import differences, masked
 
-_REMEMBERED = ("fence", "token", "cursor", "id")
+_REMEMBERED = ("fence", "token", "cursor", "id", "uuid")
+_FIELDS = {"content-type", "location", "allow", "idempotency-replayed", "jobboard-read", "www-authenticate"}
 
 
 def _parsed(text):
@@ -31,13 +37,30 @@ def _parsed(text):
         return [value for line in lines if line for value in _parsed(line)]
 
 
+def _write_cluster_file(cluster, settings):
+    """The settings list `nodes` without their hosts and ports. Returns their ids."""
+    nodes = [cluster.nodes[node["id"]] | node for node in settings["nodes"]]
+    (cluster.folder / "cluster.json").write_text(json.dumps(cluster.settings | settings | {"nodes": nodes}))
+    cluster.environment["JOBBOARD_NODES"] = ",".join(f"127.0.0.1:{node['client_port']}" for node in nodes)
+    return [node["id"] for node in nodes]
+
+
 class Conversation:
     def __init__(self, cluster, http_port=None):
         self.cluster = cluster
         self.http_port = http_port or cluster.http_port
         self._last = {}
 
+    @classmethod
+    def begin(cls, cluster, steps):
+        """Starts the cluster, unless one of the steps does."""
+        return cls(cluster if any("serve" in step for step in steps) else cluster.start())
+
     def perform(self, step):
+        if "serve" in step:
+            return self._serve(step["serve"])
+        if "files" in step:
+            return self._write(step["files"])
         text = json.dumps(step)
         for key, value in self._last.items():
             if isinstance(value, int):
@@ -53,9 +76,23 @@ class Conversation:
         self._remember(answer["out"])
         return answer
 
+    def record(self, step):
+        """Performs a step of a scenario. Returns it with its answer, in which placeholders stand for what `varies`."""
+        if "files" in step:
+            step = {"files": {name: (self.cluster.folder / name).read_text() for name in step["files"]}}
+        if (answer := self.perform(step)) is None:
+            return step
+        varies = step.get("varies", [])
+        if "fields" in answer:
+            answer["fields"] = masked({name: value for name, value in answer["fields"].items() if name in _FIELDS}, varies)
+        # The pause before a browser reconnects is random.
+        output = ["<string>" if str(item).startswith("retry:") else item for item in masked(answer.pop("out"), varies)]
+        return {key: step[key] for key in step if key != "varies"} | answer | ({} if "out" in varies else {"out": output})
+
     def check(self, step):
         """Performs a recorded step. Returns how the answer differs from the recorded one."""
-        answer = self.perform(step)
+        if (answer := self.perform(step)) is None:
+            return []
         found = list(differences({key: step[key] for key in ("exit", "out", "error", "fields") if key in step}, answer))
         for key, bound in step.get("above", {}).items():
             found += [f"{key} {item[key]} is not above {bound}" for item in answer["out"] if item[key] <= bound]
@@ -67,6 +104,26 @@ class Conversation:
             value = list(value.values())
         for item in value if isinstance(value, list) else []:
             self._remember(item)
+
+    def _serve(self, settings):
+        cluster, nodes = self.cluster, _write_cluster_file(self.cluster, settings)
+        if not cluster.running:
+            cluster.start(*nodes)
+            return
+        for node in nodes:
+            if node in cluster.running:
+                cluster.running[node].send_signal(signal.SIGHUP)
+                continue
+            # It won't be ready until it is added.
+            with open(cluster.folder / f"n{node}.log", "a") as log:
+                cluster.running[node] = cluster.spawn(cluster.serve_arguments(node), stderr=log)
+
+    def _write(self, files):
+        for name, text in files.items():
+            (self.cluster.folder / name).write_text(text)
+            (self.cluster.folder / name).chmod(0o600)
+            if name.endswith(".token"):
+                self._last["token"] = text.strip()
 
     def _run(self, step):
         if "lines" in step:
@@ -85,7 +142,11 @@ class Conversation:
     def _request(self, step):
         body = json.dumps(step["body"]) if "body" in step else None
         headers = ({"Content-Type": "application/json"} if body else {}) | step.get("headers", {})
-        connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=PATIENCE)
+        if "tls_ca" in step:
+            trust = ssl.create_default_context(cafile=self.cluster.folder / step["tls_ca"])
+            connection = http.client.HTTPSConnection("127.0.0.1", self.http_port, timeout=PATIENCE, context=trust)
+        else:
+            connection = http.client.HTTPConnection("127.0.0.1", self.http_port, timeout=PATIENCE)
         try:
             connection.request(*step["http"], body, headers)
             response = connection.getresponse()

@@ -4,7 +4,7 @@ import unittest
 
 import wire
 from cluster import Cluster
-from releases import NUMBERED, load, program
+from releases import NUMBERED, SINCE_0_2, load, program
 from steps import Conversation
 
 
@@ -29,16 +29,19 @@ def allow_own_address(value):
 
 
 class Conversations(unittest.TestCase):
-    def replay(self, name, differences):
-        for release in NUMBERED:
-            with self.subTest(release=release.name), Cluster(program()) as cluster:
-                found = differences(load(release / f"{name}.json.xz"), cluster.start())
+    def replay(self, name, differences, releases=NUMBERED, size=1):
+        for release in releases:
+            with self.subTest(release=release.name), Cluster(program(), size) as cluster:
+                record = load(release / f"{name}.json.xz")
+                if release.name == "0.1.0":
+                    record = [allow_own_address(allow_bodies(step)) for step in record]
+                found = differences(record, cluster)
                 self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
     @staticmethod
     def check_steps(steps, cluster):
-        talk = Conversation(cluster)
-        return [line for step in steps for line in talk.check(allow_own_address(allow_bodies(step)))]
+        talk = Conversation.begin(cluster, steps)
+        return [line for step in steps for line in talk.check(step)]
 
     def test_command_line(self):
         self.replay("commands", self.check_steps)
@@ -47,4 +50,10 @@ class Conversations(unittest.TestCase):
         self.replay("http", self.check_steps)
 
     def test_binary_protocol(self):
-        self.replay("binary", lambda frames, cluster: wire.replay(frames, cluster.nodes[1]["client_port"]))
+        self.replay("binary", lambda frames, cluster: wire.replay(frames, cluster.start().nodes[1]["client_port"]))
+
+    def test_security(self):
+        self.replay("security", self.check_steps, SINCE_0_2)
+
+    def test_members(self):
+        self.replay("members", self.check_steps, SINCE_0_2, size=4)

@@ -97,7 +97,9 @@ class Interface(unittest.TestCase):
         def is_read(variable):
             variables = {"JOBBOARD_NODES": "", variable: os.fsdecode(b"\xff")}
             done = self.cluster.run([*uses[variable], "--help"], variables=variables)
-            return done.returncode == 2 and variable in done.stderr
+            # For Nagios, `check` reports a usage error as UNKNOWN, on standard output.
+            status, message = (3, done.stdout) if uses[variable][0] == "check" else (2, done.stderr)
+            return done.returncode == status and variable in message
 
         with ThreadPoolExecutor(2) as pool:
             self.assert_none([name for name, read in zip(uses, pool.map(is_read, uses), strict=True) if not read])

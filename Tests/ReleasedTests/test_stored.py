@@ -1,16 +1,19 @@
 """Data that a release wrote opens whole, or is refused untouched."""
 
+import itertools
+import json
+import lzma
 import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import Cluster, contents
-from releases import FORMATS, NUMBERED, UNNUMBERED, load, program
+from releases import FORMATS, NUMBERED, SINCE_0_2, UNNUMBERED, load, program
 from steps import Conversation
 
 
 def expected_of(archive):
-    return load(archive.with_name(archive.name.replace(".tar.", ".expected.json.")))
+    return load(archive.with_name(f"{archive.name.partition('.')[0]}.expected.json.xz"))
 
 
 def holds_after_restore(step):
@@ -18,6 +21,11 @@ def holds_after_restore(step):
     if "http" in step:
         return not step["http"][1].partition("?")[0].endswith(("/history", "/events"))
     return step["run"][0] not in ("history", "watch", "members", "upgrade")
+
+
+def posts(dump):
+    dump.check_returncode()
+    return {(event["board"], event["uuid"]) for event in map(json.loads, dump.stdout.splitlines()) if event["event"] == "POSTED"}
 
 
 def conversion(cluster, *nodes):
@@ -32,6 +40,12 @@ class StoredClusters(unittest.TestCase):
         found += [line for step in writes for line in talk.check(step)]
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
+    def check_restore(self, cluster, file, expected):
+        done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
+        self.assertEqual(done.returncode, 0, done)
+        reads, writes = (list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes"))
+        self.check_answers(cluster.start(), reads, writes)
+
     def test_stored_clusters_open_whole(self):
         for release in NUMBERED + FORMATS:
             archives = sorted(release.glob("*.tar.xz"))
@@ -45,14 +59,36 @@ class StoredClusters(unittest.TestCase):
         for archive in [archive for release in NUMBERED + FORMATS for archive in sorted(release.glob("*.tar.xz"))]:
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:
                 before, file = contents(old.folder), new.folder / "stored.backup"
-                node = new.serve_arguments(1)[1:]
-                for command in [["backup", file, "--data", old.folder / "n1"], ["restore-backup", file, *node]]:
-                    done = new.run(command)
-                    self.assertEqual(done.returncode, 0, done)
+                done = new.run(["backup", file, "--data", old.folder / "n1"])
+                self.assertEqual(done.returncode, 0, done)
                 self.assertEqual(contents(old.folder), before)
+                self.check_restore(new, file, expected_of(archive))
+
+    def test_stored_backups_verify_and_restore(self):
+        for archive in (release / "compacted.backup.xz" for release in SINCE_0_2):
+            with self.subTest(archive=archive), Cluster(program()) as cluster:
+                (cluster.folder / "stored.backup").write_bytes(lzma.decompress(archive.read_bytes()))
                 expected = expected_of(archive)
-                reads, writes = (list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes"))
-                self.check_answers(new.start(), reads, writes)
+                self.check_answers(cluster, expected["backup"], [])
+                self.check_restore(cluster, "stored.backup", expected)
+
+    def test_compacted_clusters_have_lost_the_start_of_their_logs(self):
+        """So the answers about the board `snapshot` come from a snapshot, and those about `log` from the entries after it."""
+        for archive in (release / "compacted.tar.xz" for release in SINCE_0_2):
+            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
+                pages = [page for step in expected_of(archive)["reads"] for page in step["out"] if "jobs" in page]
+                jobs = [job for page in pages for job in page["jobs"]]
+                for board, key in itertools.product(("snapshot", "log"), ("group", "schedule", "after", "after_group")):
+                    self.assertTrue(any(job["board"] == board and job.get(key) for job in jobs), f"{board} has no {key}")
+                late = {(job["board"], job["uuid"]) for job in jobs if job["board"] == "log"}
+                for node in cluster.nodes:
+                    snapshots = sorted(cluster.folder.glob(f"n{node}/snapshot-*"))
+                    dump = ["log", "dump", f"n{node}", "--all"]
+                    self.assertEqual(posts(cluster.run([*dump, "--from", int(snapshots[-1].name[-8:]) + 1])), late)
+                    self.assertEqual({post for post in posts(cluster.run(dump)) if post[0] != "filler"}, late)
+                    for path in snapshots:
+                        path.unlink()
+                    self.assertEqual(cluster.run(dump).returncode, 1)
 
     def test_clusters_of_8e58e42_open_whole_after_their_conversion(self):
         for archive in sorted(UNNUMBERED.glob("*.tar.xz")):

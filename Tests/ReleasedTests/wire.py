@@ -16,6 +16,7 @@ from matching import differences, relative_time
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
+_BACKUP, _FLOW = 90, 100
 
 
 class _Reader:
@@ -50,7 +51,7 @@ def _text(data):
 
 
 def _status(reader):
-    """Reads a status up to its budgets, and keeps what doesn't depend on the machine or on timing."""
+    """Reads a status, and keeps what doesn't depend on the machine or on timing."""
     flags = reader.varint()
     # The other flags announce measurements, which are left out until there are any.
     status = {"flags": flags & 0b1_1011_1111, "role": reader.take(1)[0], "cluster": reader.string()}
@@ -63,7 +64,32 @@ def _status(reader):
     if flags & 1 << 6:
         reader.varints(9)  # The scrubber's progress, if it has started.
     status["budgets"] = {reader.string(): len(reader.varints(3)) for _ in range(reader.varint())}
-    return status
+    if flags & 1 << 8:
+        reader.varints(7)  # Changes of the leader by reason, then the latest ones.
+        reader.varints(4 * reader.varint())
+    reader.varints(17 * (flags >> 9 & 0b11).bit_count())  # Histograms.
+    return status | _membership(reader)
+
+
+def _membership(reader):
+    """The end of the status of a node without TLS, which 0.2.0 added."""
+    parts = reader.varint()
+    if parts & 1 << 1:
+        reader.varints(2)  # The generation and the last backup.
+    reader.string(), reader.take(6)  # The version and its formats.
+    reader.varint()
+    found = {"parts": parts & 0b1111, "phase, waits": list(reader.take(2)), "nodes": []}
+    for _ in range(reader.varint()):
+        flags = reader.varint()
+        found["nodes"].append([flags & 0b11, reader.varint(), _text(reader.string().encode()), reader.take(1)[0]])
+        reader.varints(2 if flags & 1 << 2 else 1)
+    return found
+
+
+def _schedule(reader):
+    """Leaves out the next run, which depends on the date, and whether the leader has planned it yet."""
+    flags, counters, _ = reader.varint(), reader.varints(5), reader.varint()
+    return [flags & ~0b10, counters, _text(reader.rest)]
 
 
 def described(body):
@@ -86,6 +112,16 @@ def described(body):
         fences = reader.rest
         reader.varints(reader.varint())
         reader.rest = fences[: len(fences) - len(reader.rest)]
+    elif answer["tag"] == _BACKUP:
+        # The file's magic and format.
+        reader.rest = reader.take(reader.varint())[:8]
+    elif answer["tag"] == _FLOW and reader.rest.startswith(b"\x02\x00"):
+        reader.take(2)
+        items = [reader.take(int.from_bytes(reader.take(4), "little")) for _ in range(reader.varint())]
+        answer["schedules"] = [_schedule(_Reader(item)) for item in items]
+    elif answer["tag"] == _FLOW and reader.rest.startswith(b"\x04\x00"):
+        reader.take(2)
+        answer["offsets of times"] = reader.varints(2 * reader.varint())[1::2]
     elif answer["tag"] == _SESSIONS:
         # The last field says how long the only session has been silent.
         reader.rest = re.sub(rb"[\x80-\xff]*[\x00-\x7f]\Z", b"", reader.rest)
@@ -99,6 +135,11 @@ def _is_keepalive(body):
         return False
     reader.varint(), reader.string(), reader.string()
     return reader.varint() == 0
+
+
+def _is_pending(body):
+    """Whether a backup's next bytes are not ready yet, so that the client must ask again."""
+    return body[0] == _BACKUP and not described(body)["body"]
 
 
 def _receive(stream):
@@ -126,7 +167,9 @@ class _Connection:
         while not self._arrived[number]:
             if (body := _receive(self._stream)) is None:
                 raise AssertionError(f"the node closed the connection after the request {self.last_request.hex()}")
-            if not _is_keepalive(body):
+            if _is_pending(body):
+                self.send(self.last_request)
+            elif not _is_keepalive(body):
                 answer = described(body)
                 self._arrived[answer["number"]].append(answer)
         return self._arrived[number].pop(0)
@@ -165,7 +208,8 @@ class Proxy:
         with socket.create_connection(self._listener.getsockname(), PATIENCE) as connection, connection.makefile("rb") as stream:
             for body in bodies:
                 _send(connection, body)
-                _receive(stream)
+                while _is_pending(_receive(stream)):
+                    _send(connection, body)
 
     def _accept(self):
         name = 0
@@ -181,6 +225,8 @@ class Proxy:
             while (body := _receive(stream)) is not None:
                 if is_request:
                     self.frames.append({"connection": name, "sent": body.hex()})
+                elif _is_pending(body):
+                    self.frames.remove(next(frame for frame in reversed(self.frames) if frame["connection"] == name))
                 elif not _is_keepalive(body):
                     self.frames.append({"connection": name, "answer": described(body)})
                 # A client that learned the node's own address would go around the proxy.
