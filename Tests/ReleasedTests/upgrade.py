@@ -30,11 +30,16 @@ def json_lines(text):
     return [json.loads(line) for line in text.split("\n")[:-1]]
 
 
+def newest_format(program, client):
+    with Cluster(program) as cluster:
+        return json.loads(cluster.start().run(["upgrade", "status", "-o", "json"], client).stdout)["nodes"][0]["newest_format"]
+
+
 class Load:
     """The clients of one version: a worker and a watcher that stay connected throughout, and a stream of commands."""
 
-    def __init__(self, cluster, name, program):
-        self.cluster, self.name, self.program = cluster, name, program
+    def __init__(self, cluster, name, program, uses_flow):
+        self.cluster, self.name, self.program, self._uses_flow = cluster, name, program, uses_flow
         self.posted, self.rounds, self.is_wanted = [], 0, False
         self._consumed = []
         self._record, self._events = cluster.folder / f"{name}.consumed", cluster.folder / f"{name}.events"
@@ -57,6 +62,8 @@ class Load:
             batch = "".join(json.dumps({"name": "batch", "details": os.urandom(500).hex()}) + "\n" for _ in range(20))
             self.posted += [job["uuid"] for job in self.call("post", "--from", "-", stdin=batch)]
             self._single_job()
+            if self._uses_flow:
+                self._flow()
             self.rounds += 1
 
     def _single_job(self):
@@ -70,6 +77,18 @@ class Load:
         self.call("consume", job, *own, "--fence", fence + 1, expected=4)
         self.call("consume", job, *own, "--fence", fence, "--result", "[1]", "--idempotency-key", job)
         self._consumed.append({"uuid": job, "fence": fence})
+
+    def _flow(self):
+        """Leaves policies, schedules, groups and waiting jobs in the log and in the snapshots."""
+        board, (first, second) = ["--board", f"flow-{self.name}"], (str(uuid.uuid4()) for _ in range(2))
+        jobs = [{"name": "a", "uuid": first, "group": f"g{self.rounds}"}, {"name": "b", "uuid": second, "after": [first]}]
+        self.call("group", "set", "g*", "--running", 1, "--weight", self.rounds % 9 + 1, "--yes", *board)
+        self.call("schedule", "set", "leap", "--cron", "0 0 29 2 *", "--details", self.rounds, "--yes", *board)
+        self.call("schedule", "run", "leap", "--yes", *board)
+        self.call("post", "--from", "-", *board, stdin=json.dumps(jobs))
+        self.call("claim", second, "--who", self.name, *board, expected=4)
+        if self.rounds % 2:
+            self.call("trash", first, "--who", self.name, *board)
 
     def _read(self, path):
         log = (self.cluster.folder / f"{self.name}.log").read_text()
@@ -88,7 +107,9 @@ class Upgrade:
         self.cluster, self.programs = cluster, programs
         self.versions = dict.fromkeys(cluster.nodes, "old")
         self._running = []
-        self.loads = [Load(cluster, name, program) for name, program in programs.items()]
+        self.old_format = newest_format(programs["old"], client=programs["new"])
+        self.raises_format = newest_format(programs["new"], client=programs["new"]) > self.old_format
+        self.loads = [Load(cluster, name, program, uses_flow=self.old_format >= 2) for name, program in programs.items()]
 
     def statuses(self):
         """Asks with the old client, which must understand the nodes of both versions."""
@@ -169,23 +190,28 @@ class Upgrade:
 
 
 def finalize(upgrade):
-    """Refused while a node is old. Afterwards the clients of both versions go on, and the old version refuses the folders."""
+    """A new format is refused while a node is old, and afterwards the old version refuses the folders. Without a new format,
+    finalizing changes nothing. The clients of both versions continue in either case."""
     cluster, new = upgrade.cluster, upgrade.programs["new"]
     for remaining in (2, 1, 0):
         upgrade.restart("new")
         with upgrade.under_load():
             done = cluster.run(["upgrade", "finalize", "--yes"], new)
-            require("unsupported" in done.stderr if remaining else done.returncode == 0, done)
+            require("unsupported" in done.stderr if remaining and upgrade.raises_format else done.returncode == 0, done)
             upgrade.await_rounds()
             upgrade.await_snapshots()
         upgrade.check()
     cluster.stop(1)
-    before = contents(cluster.folder / "n1")
-    done = cluster.run(cluster.serve_arguments(1), upgrade.programs["old"])
-    require(done.returncode > 0 and "newer" in done.stderr and contents(cluster.folder / "n1") == before, done)
-    print("finalized; the old version says:", done.stderr.splitlines()[-1], flush=True)
+    if upgrade.raises_format:
+        before = contents(cluster.folder / "n1")
+        done = cluster.run(cluster.serve_arguments(1), upgrade.programs["old"])
+        require(done.returncode > 0 and "newer" in done.stderr and contents(cluster.folder / "n1") == before, done)
+        print("finalized; the old version says:", done.stderr.splitlines()[-1], flush=True)
+    else:
+        print("finalized; the format is the same, so node 1 returns to the old version", flush=True)
+        upgrade.versions[1] = "old"
     with upgrade.under_load():
-        cluster.start(1, program=new)
+        cluster.start(1, program=upgrade.programs[upgrade.versions[1]])
         upgrade.await_rounds()
     upgrade.check()
 

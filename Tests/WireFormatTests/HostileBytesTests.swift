@@ -11,7 +11,7 @@ struct HostileBytesTests {
         var dice = Dice(seed: 10)
         for _ in 0..<5 {
             for sample in format.samples(&dice) {
-                for length in 0..<sample.count where !Self.isWholeInLastRelease(sample.prefix(length), format) {
+                for length in 0..<sample.count where !Self.isWholeInFormatOne(sample.prefix(length), format) {
                     #expect(throws: WireError.self) { try format.recode(Array(sample.prefix(length))) }
                 }
             }
@@ -19,7 +19,7 @@ struct HostileBytesTests {
     }
 
     /// 0.1.0 ends the answer to a heartbeat after the fences, and a status before its part about TLS.
-    private static func isWholeInLastRelease(_ body: ArraySlice<UInt8>, _ format: Format) -> Bool {
+    private static func isWholeInFormatOne(_ body: ArraySlice<UInt8>, _ format: Format) -> Bool {
         guard format.testDescription == "responses" else { return false }
         switch response(body) {
         case .alive(_, _, _, [])?, .status?: return response(body) == response(body + [0])
@@ -31,7 +31,7 @@ struct HostileBytesTests {
         try? body.withUnsafeBytes { try ClientCodec.decodeResponse($0).1 }
     }
 
-    @Test func `the answer to a heartbeat from the last release is read`() {
+    @Test func `the answer to a heartbeat from an old node is read`() {
         #expect(Self.response([20, 1, 7, 100, 1, 5]) == .alive(session: 7, milliseconds: 100, fences: [5], jobs: []))
     }
 
