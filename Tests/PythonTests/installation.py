@@ -6,11 +6,12 @@ import subprocess
 import sys
 from pathlib import Path
 
+import jobboard
 import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCES = {
-    "wheels": ["--find-links", ROOT / ".build-python/dist", "jobboard[server]==0.2.0", "taskflow-jobboard"],
+    "wheels": ["--find-links", ROOT / ".build-python/dist", f"jobboard[server]=={jobboard.__version__}", "taskflow-jobboard"],
     "git": [
         f"jobboard[server] @ git+file://{ROOT}#subdirectory=Clients/python",
         f"taskflow-jobboard @ git+file://{ROOT}#subdirectory=Clients/taskflow",

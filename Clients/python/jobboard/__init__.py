@@ -26,7 +26,7 @@ else:
         raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
 
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 __all__ = [
     "Abandon",
     "App",
