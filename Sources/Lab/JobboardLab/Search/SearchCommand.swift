@@ -8,11 +8,14 @@ import WireFormat
 struct SearchCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "search",
-        abstract: "Visit every state that three or four nodes can reach within small bounds.",
+        abstract: "Explore the states that three or four nodes can reach within small bounds.",
         discussion: """
             While 'simulate' takes random paths, this command takes all of them: it copies the nodes' consensus state at every \
             branch, and tries each order in which messages arrive, are lost or repeated, writes complete, timeouts expire and \
             processes crash. States that differ only in the names of the nodes count as one.
+
+            A search is complete if it has visited every state within its bounds. It stops early, without failing, when it \
+            reaches --states or --depth. The last line says which happened.
 
             --named selects predefined bounds, which other options can change. Without it the search starts with three empty \
             nodes, and only the events that you enable can happen.
@@ -105,14 +108,21 @@ struct SearchCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        guard allNamed else { return try search(bounds(named)) }
+        guard allNamed else {
+            let end = try search(named)
+            if !json { try Console.write("\nno violation; \(end.text)\n") }
+            return
+        }
+        var ends: [(name: String, end: SearchEnd)] = []
         for name in SearchBounds.named.keys.sorted() {
             if !json { try Console.write("\n\(name)\n") }
-            try search(bounds(name))
+            ends.append((name, try search(name)))
         }
+        if !json { try Console.write("\n" + SearchEnd.summary(ends)) }
     }
 
-    private func search(_ bounds: SearchBounds) throws {
+    private func search(_ name: String?) throws -> SearchEnd {
+        let bounds = bounds(name)
         var search = ExhaustiveSearch(bounds)
         let clock = ContinuousClock()
         let start = clock.now
@@ -124,7 +134,9 @@ struct SearchCommand: AsyncParsableCommand {
             throw CommandFailure(.failed, code: "violation", failure.violation)
         }
         let seconds = (clock.now - start) / .seconds(1)
-        try Console.write(json ? SearchText.json(report, seconds) : SearchText.table(report, seconds))
+        let end = SearchEnd(report, within: bounds)
+        try Console.write(json ? SearchText.json(report, seconds, name, end) : SearchText.table(report, seconds))
+        return end
     }
 }
 
@@ -152,13 +164,15 @@ private enum SearchText {
         ]
     }
 
-    static func json(_ report: SearchReport, _ seconds: Double) -> String {
+    static func json(_ report: SearchReport, _ seconds: Double, _ name: String?, _ end: SearchEnd) -> String {
         var writer = JSONWriter()
         writer.beginObject()
+        writer.field("named", name)
         writer.field("states", UInt64(report.states))
         writer.field("transitions", UInt64(report.transitions))
         writer.field("depth", UInt64(report.depth))
         writer.field("exhausted", report.isExhausted)
+        writer.field("stopped_by", end.limit)
         writer.field("violations", UInt64(0))
         writer.field("wall_ms", UInt64(seconds * 1000))
         for (name, count) in coverage(report) {
