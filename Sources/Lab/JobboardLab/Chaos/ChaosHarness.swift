@@ -8,7 +8,7 @@ import Synchronization
 /// A real cluster to inject faults into, with its own network and disks if this process may create them.
 ///
 /// Nodes are named by the number of their machine, which differs from their id once the members have changed.
-final class ChaosHarness: Sendable {
+final class ChaosHarness: LabHarness {
     let cluster: TemporaryCluster
     /// nil on plain loopback.
     let network: ChaosNetwork?
@@ -50,7 +50,6 @@ final class ChaosHarness: Sendable {
     }
 
     var voters: [Int] { members.withLock { $0.voters } }
-    var machines: ClosedRange<Int> { 1...cluster.nodeCount }
     var historyFile: String { "\(cluster.folder.path)/history.jsonl" }
 
     func dataFolder(ofNode node: Int) -> String {

@@ -41,8 +41,8 @@ struct ChaosRun: Sendable {
     }
 
     private struct Parts {
-        var nodes: ChaosNodes
-        var pulse: ChaosPulse
+        var nodes: LabNodes
+        var pulse: LabPulse
         var meter = ProgressMeter()
         var recorder: HistoryRecorder
         var ledger: EventLedger
@@ -53,9 +53,10 @@ struct ChaosRun: Sendable {
     func run(on harness: ChaosHarness, _ notes: ChaosNotes) async throws -> Ending {
         let meter = ProgressMeter()
         let ledger = EventLedger(notes)
-        let nodes = ChaosNodes(harness, notes)
+        let nodes = LabNodes(harness, notes)
+        let pulse = try LabPulse(nodes, every: .milliseconds(250), timeout: .milliseconds(800), comparesBoards: true)
         let parts = Parts(
-            nodes: nodes, pulse: try ChaosPulse(harness, nodes, notes), meter: meter,
+            nodes: nodes, pulse: pulse, meter: meter,
             recorder: try HistoryRecorder(harness.historyFile, meter), ledger: ledger, flow: FlowLedger(notes),
             watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) })
         do {
@@ -108,7 +109,7 @@ struct ChaosRun: Sendable {
                 throw CommandFailure.failed("no leader was elected within \(Int(Self.firstLeader.inSeconds)) s")
             }
             for node in harness.voters where await parts.pulse.look(node)?.membership != nil { hasMembers = true }
-            try parts.nodes.lookAfter()
+            try parts.nodes.lookAfter(harness)
             try await Task.sleep(for: .milliseconds(50))
         }
     }

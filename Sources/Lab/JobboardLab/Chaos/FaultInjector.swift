@@ -16,8 +16,8 @@ struct FaultInjector {
     static let timeout: Duration = .seconds(120)
 
     let harness: ChaosHarness
-    let nodes: ChaosNodes
-    let pulse: ChaosPulse
+    let nodes: LabNodes
+    let pulse: LabPulse
     let meter: ProgressMeter
     let notes: ChaosNotes
     let recorder: HistoryRecorder
@@ -28,7 +28,7 @@ struct FaultInjector {
     var cuts = LinkCuts()
 
     init(
-        _ harness: ChaosHarness, _ nodes: ChaosNodes, _ pulse: ChaosPulse, _ meter: ProgressMeter, _ notes: ChaosNotes,
+        _ harness: ChaosHarness, _ nodes: LabNodes, _ pulse: LabPulse, _ meter: ProgressMeter, _ notes: ChaosNotes,
         _ recorder: HistoryRecorder, _ watchers: [ChaosWatcher], _ schedule: FaultSchedule
     ) {
         self.harness = harness
@@ -61,7 +61,7 @@ struct FaultInjector {
     func rest(_ time: Duration) async throws {
         let end = ContinuousClock.now + time
         while .now < end {
-            try nodes.lookAfter()
+            try nodes.lookAfter(harness)
             meter.connected(cuts.hasConnectedMajority(of: harness.voters.count, up: nodes.up))
             try await Task.sleep(for: min(Self.look, end - .now))
         }

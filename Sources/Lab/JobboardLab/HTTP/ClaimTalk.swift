@@ -1,4 +1,6 @@
 import BoardRules
+import NIOCore
+import NIOHTTP1
 import WireFormat
 
 /// Claims one job after another, and waits for each. A claim whose answer is lost is made again under its idempotency key.
@@ -27,14 +29,14 @@ struct ClaimTalk: CrowdTalk {
         return jobs
     }
 
-    mutating func take(_ part: ResponseReader.Part) -> CrowdReaction {
+    mutating func take(_ part: HTTPClientResponsePart) -> CrowdReaction {
         switch part {
-        case .head(let status):
+        case .head(let head):
             body = []
-            isGranted = status == 200
+            isGranted = head.status == .ok
             return .goOn
         case .body(let bytes):
-            body += bytes
+            body += bytes.readableBytesView
             return .goOn
         case .end:
             guard isGranted else { return .moveOn }

@@ -1,3 +1,5 @@
+import NIOHTTP1
+
 /// A client with one connection. If that is lost, or a node can't serve it, it goes to the next node after a moment.
 final class CrowdMember<Talk: CrowdTalk> {
     private static var pause: Duration { .milliseconds(300) }
@@ -5,7 +7,7 @@ final class CrowdMember<Talk: CrowdTalk> {
     private(set) var talk: Talk
     private(set) var connection: RawConnection?
     private var moves = 0
-    private var reader = ResponseReader()
+    private var decoder = ResponseDecoder()
     private var node: Int
     private var due = ContinuousClock.now
 
@@ -20,8 +22,13 @@ final class CrowdMember<Talk: CrowdTalk> {
     func connectIfDue(_ ports: [Int], from source: UInt8) {
         guard connection == nil, .now >= due else { return }
         connection = RawConnection(to: ports[node % ports.count], from: source)
-        reader = ResponseReader()
+        decoder = ResponseDecoder()
         due = .now + Self.pause
+        ask()
+    }
+
+    private func ask() {
+        decoder.expectResponse()
         connection?.send(Array(talk.request.utf8))
     }
 
@@ -29,15 +36,15 @@ final class CrowdMember<Talk: CrowdTalk> {
         guard let connection else { return }
         connection.pump()
         connection.read(isKept: true)
-        reader.add(connection.takeReceived())
-        while let part = reader.next() {
+        let isHTTP = decoder.add(connection.takeReceived())
+        while let part = decoder.next() {
             switch talk.take(part) {
             case .goOn: break
-            case .ask: connection.send(Array(talk.request.utf8))
+            case .ask: ask()
             case .moveOn: return moveOn()
             }
         }
-        if connection.isClosed { moveOn() }
+        if connection.isClosed || !isHTTP { moveOn() }
     }
 
     /// How often it had to connect again since the last call.
@@ -70,5 +77,5 @@ enum CrowdReaction: Equatable {
 protocol CrowdTalk {
     /// The request that it makes now, as the text of HTTP.
     var request: String { get }
-    mutating func take(_ part: ResponseReader.Part) -> CrowdReaction
+    mutating func take(_ part: HTTPClientResponsePart) -> CrowdReaction
 }

@@ -1,3 +1,6 @@
+import NIOCore
+import NIOHTTP1
+
 /// Reads a board's events as Server-Sent Events, and goes on behind the last one seen after each interruption.
 struct EventTalk: CrowdTalk {
     private static let bookmark = Array("event: bookmark\n".utf8)
@@ -26,17 +29,17 @@ struct EventTalk: CrowdTalk {
             + "Last-Event-ID: a0.\(last)\r\n\r\n"
     }
 
-    mutating func take(_ part: ResponseReader.Part) -> CrowdReaction {
+    mutating func take(_ part: HTTPClientResponsePart) -> CrowdReaction {
         switch part {
-        case .head(let status):
+        case .head(let head):
             text = []
             isFollowing = false
-            return status == 200 ? .goOn : .moveOn
+            return head.status == .ok ? .goOn : .moveOn
         case .body(let bytes):
-            text += bytes
+            text += bytes.readableBytesView
             // `firstRange(of:)` would cost more than the node spends on a message.
             while let end = text.indices.dropFirst().first(where: { text[$0] == 10 && text[$0 - 1] == 10 }) {
-                take(message: text[..<(end - 1)])
+                take(lines: text[..<(end - 1)])
                 text.removeFirst(end + 1)
             }
             return .goOn
@@ -46,12 +49,12 @@ struct EventTalk: CrowdTalk {
         }
     }
 
-    private mutating func take(message: ArraySlice<UInt8>) {
-        guard let line = message.split(separator: 10).first(where: { $0.starts(with: Self.id) }),
+    private mutating func take(lines: ArraySlice<UInt8>) {
+        guard let line = lines.split(separator: 10).first(where: { $0.starts(with: Self.id) }),
             let position = UInt64(String(decoding: line.dropFirst(Self.id.count), as: UTF8.self))
         else { return }
         isFollowing = true
-        if !message.starts(with: Self.bookmark) {
+        if !lines.starts(with: Self.bookmark) {
             if position <= last { repeated += 1 }
             events += 1
             digest = digest &* 31 &+ position

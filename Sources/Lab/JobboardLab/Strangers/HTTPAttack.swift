@@ -1,4 +1,5 @@
 import Consensus
+import NIOHTTP1
 import Transport
 
 /// Requests of HTTP that cost a node more than they cost the sender: JSON that is malformed, deeply nested or as large as it
@@ -13,7 +14,7 @@ final class HTTPAttack: Attack {
     private let ports: [Int]
     private let tls: TLSDialer?
     private var dice: SplitMix64
-    private var open: [(connection: RawConnection, reader: ResponseReader, since: ContinuousClock.Instant)] = []
+    private var open: [(connection: RawConnection, decoder: ResponseDecoder, since: ContinuousClock.Instant)] = []
     private var slow: [RawConnection] = []
     private var smallPace: AttackPace
     private var largePace: AttackPace
@@ -92,7 +93,9 @@ final class HTTPAttack: Attack {
         connection.send(request)
         tally.sent += 1
         tally.sentBytes += request.count
-        open.append((connection, ResponseReader(), .now))
+        let decoder = ResponseDecoder()
+        decoder.expectResponse()
+        open.append((connection, decoder, .now))
     }
 
     private func drip() {
@@ -111,9 +114,9 @@ final class HTTPAttack: Attack {
         let connection = open[offset].connection
         connection.pump()
         connection.read(isKept: true)
-        open[offset].reader.add(connection.takeReceived())
-        if case .head(let status)? = open[offset].reader.next() {
-            if status < 400 { tally.answered += 1 } else { tally.refused += 1 }
+        _ = open[offset].decoder.add(connection.takeReceived())
+        if case .head(let head)? = open[offset].decoder.next() {
+            if head.status.code < 400 { tally.answered += 1 } else { tally.refused += 1 }
             connection.close()
         } else if connection.isClosed {
             tally.closed += 1

@@ -8,7 +8,7 @@ import WireFormat
 
 /// The cluster under attack. Its nodes have few descriptors and, if requested, one node's standard error is a pipe that is never
 /// read.
-final class StrangersHarness: Sendable {
+final class StrangersHarness: LabHarness {
     private static let stalledNode = 1
 
     let cluster: TemporaryCluster
@@ -50,9 +50,7 @@ final class StrangersHarness: Sendable {
         stalledLog?.closeBoth()
     }
 
-    var nodeCount: Int { cluster.nodeCount }
-    /// The nodes' client addresses, in the order of their numbers.
-    var addresses: [String] { cluster.addresses }
+    var voters: [Int] { Array(machines) }
 
     var targets: [AttackScene.Target] {
         cluster.description.nodes.enumerated().map { offset, node in
@@ -67,6 +65,13 @@ final class StrangersHarness: Sendable {
         options.limit(descriptors: descriptors)
         if node == Self.stalledNode { options.output = stalledLog?.write }
         try cluster.start(node, options)
+    }
+
+    /// The pulse tells the attacks which node leads. It asks for no digests, which would add to the nodes' load.
+    func makePulse(_ nodes: LabNodes, _ scene: AttackScene) throws -> LabPulse {
+        try LabPulse(nodes, every: .milliseconds(500), timeout: .seconds(2), comparesBoards: false) {
+            scene.setLeader(UInt64($0))
+        }
     }
 
     func makeClient(

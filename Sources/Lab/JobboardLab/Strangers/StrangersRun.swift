@@ -21,19 +21,19 @@ struct StrangersRun: Sendable {
     /// The results for the report.
     struct Ending: Sendable {
         var honest: HonestClient.Reading
-        var peaks: [StrangersNodes.Peak]
+        var peaks: [LabNodes.Peak]
         var tallies: [AttackKind: AttackTally]
         var elections: Int
         var attackTime: Duration
     }
 
     func run(on harness: StrangersHarness, _ scene: AttackScene, _ notes: ChaosNotes) async throws -> Ending {
-        let nodes = StrangersNodes(harness, notes, memoryLimit: memoryLimit)
-        let pulse = try StrangersPulse(harness, scene)
+        let nodes = LabNodes(harness, notes)
+        let pulse = try harness.makePulse(nodes, scene)
         let honest = try HonestClient(harness, timeout: timeout, mayBeFull: mayBeFull)
         let background = Task {
             await withTaskGroup(of: Void.self) { group in
-                group.addTask { await nodes.watch() }
+                group.addTask { await nodes.watch(memoryLimit: memoryLimit) }
                 group.addTask { await pulse.run() }
                 group.addTask { await honest.watch() }
             }
@@ -46,7 +46,7 @@ struct StrangersRun: Sendable {
         }
         scene.end()
         background.cancel()
-        await nodes.clear()
+        await nodes.kill(harness.voters)
         // Wait before the event loops shut down, since an open request would otherwise never be answered.
         await background.value
         await honest.close()
@@ -55,10 +55,10 @@ struct StrangersRun: Sendable {
     }
 
     private func run(
-        _ harness: StrangersHarness, _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: StrangersNodes, _ pulse: StrangersPulse,
+        _ harness: StrangersHarness, _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: LabNodes, _ pulse: LabPulse,
         _ honest: HonestClient
     ) async throws -> Ending {
-        for target in harness.targets { try nodes.start(target.node) }
+        for node in harness.voters { try nodes.start(node) }
         guard await pulse.settled(within: Self.firstLeader, while: { nodes.lost.isEmpty }) else {
             throw CommandFailure.failed("the nodes did not elect a leader")
         }
@@ -72,20 +72,20 @@ struct StrangersRun: Sendable {
         try await recover(notes, nodes, pulse, honest)
         load.cancel()
         await load.value
-        for target in harness.targets {
+        for node in harness.voters {
             try Task.checkCancellation()
-            try await restart(target.node, notes, nodes, pulse)
+            try await restart(node, notes, nodes, pulse)
         }
         await judge(honest, notes)
         let peaks = nodes.peaks
-        await nodes.stop()
+        await nodes.end()
         return Ending(
             honest: honest.reading, peaks: peaks, tallies: scene.tallies, elections: disturbed, attackTime: attackTime)
     }
 
     /// Attacks until the time is up. Stops early if a node is lost, since the run has failed then.
     private func attack(
-        _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: StrangersNodes, _ honest: HonestClient
+        _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: LabNodes, _ honest: HonestClient
     ) async throws -> Duration {
         honest.begin(.attack)
         notes.tell("attacking for \(Int(duration.inSeconds)) s: \(attacks.map(\.rawValue).joined(separator: ", "))")
@@ -112,7 +112,7 @@ struct StrangersRun: Sendable {
 
     /// After the attacks all nodes must answer and agree on a leader, and their memory must stop growing.
     private func recover(
-        _ notes: ChaosNotes, _ nodes: StrangersNodes, _ pulse: StrangersPulse, _ honest: HonestClient
+        _ notes: ChaosNotes, _ nodes: LabNodes, _ pulse: LabPulse, _ honest: HonestClient
     ) async throws {
         honest.begin(.after)
         for node in nodes.lost { try nodes.start(node) }
@@ -134,10 +134,10 @@ struct StrangersRun: Sendable {
 
     /// Kills and restarts a node: it must be able to load the logs and snapshots that the attacks left behind.
     private func restart(
-        _ node: UInt64, _ notes: ChaosNotes, _ nodes: StrangersNodes, _ pulse: StrangersPulse
+        _ node: Int, _ notes: ChaosNotes, _ nodes: LabNodes, _ pulse: LabPulse
     ) async throws {
         let commit = pulse.commit
-        await nodes.kill(node)
+        await nodes.kill([node])
         try nodes.start(node)
         let start = ContinuousClock.now
         let isBack = await pulse.caughtUp(node, with: commit, within: Self.restart)

@@ -60,15 +60,15 @@ struct WorkersRun: Sendable {
     }
 
     func run(on harness: StrangersHarness, _ notes: ChaosNotes) async throws -> Ending {
-        let nodes = StrangersNodes(harness, notes, memoryLimit: memoryLimit)
+        let nodes = LabNodes(harness, notes)
         let scene = AttackScene(
             cluster: harness.cluster.description.name, targets: harness.targets, rate: 100, descriptors: workers, producerBytes: 0
         )
-        let pulse = try StrangersPulse(harness, scene)
+        let pulse = try harness.makePulse(nodes, scene)
         let honest = try HonestClient(harness, timeout: .seconds(10), mayBeFull: false)
         let watch = Task {
             await withTaskGroup(of: Void.self) { group in
-                group.addTask { await nodes.watch() }
+                group.addTask { await nodes.watch(memoryLimit: memoryLimit) }
                 group.addTask { await pulse.run() }
             }
         }
@@ -81,17 +81,17 @@ struct WorkersRun: Sendable {
         scene.end()
         watch.cancel()
         await watch.value
-        await nodes.stop()
+        await nodes.end()
         await honest.close()
         await pulse.close()
         return try result.get()
     }
 
     private func run(
-        _ harness: StrangersHarness, _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: StrangersNodes, _ pulse: StrangersPulse,
+        _ harness: StrangersHarness, _ scene: AttackScene, _ notes: ChaosNotes, _ nodes: LabNodes, _ pulse: LabPulse,
         _ honest: HonestClient
     ) async throws -> Ending {
-        for target in harness.targets { try nodes.start(target.node) }
+        for node in harness.voters { try nodes.start(node) }
         guard await pulse.settled(within: .seconds(60), while: { nodes.lost.isEmpty }) else {
             throw CommandFailure.failed("the nodes did not elect a leader")
         }
@@ -140,7 +140,7 @@ struct WorkersRun: Sendable {
         try Task.checkCancellation()
     }
 
-    private func idleShares(_ nodes: StrangersNodes) async throws -> [Double] {
+    private func idleShares(_ nodes: LabNodes) async throws -> [Double] {
         let pids = nodes.pids
         let before = pids.map { ProcessUsage.read(pid: $0)?.cpuSeconds ?? 0 }
         let start = ContinuousClock.now
