@@ -15,7 +15,7 @@ try:
     import aiohttp
     from yarl import URL
 except ImportError as error:
-    raise ImportError("the asyncio interface needs aiohttp: pip install 'jobboard[asyncio]'") from error
+    raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error
 
 
 class AsyncTransport:

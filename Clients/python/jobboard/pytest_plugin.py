@@ -18,7 +18,7 @@ def jobboard_node() -> Iterator[LocalCluster | str]:
     elif url := os.environ.get("JOBBOARD_URL"):
         yield url
     else:
-        pytest.fail("no jobboard server: run pip install 'jobboard[server]', or set JOBBOARD_URL", pytrace=False)
+        pytest.fail("no jobboard server: put the program on PATH, or set JOBBOARD_PROGRAM or JOBBOARD_URL", pytrace=False)
 
 
 @pytest.fixture
@@ -32,6 +32,6 @@ def job_board(jobboard_node: LocalCluster | str) -> Iterator[TestBoard]:
 def replicated_job_board() -> Iterator[TestBoard]:
     """Like `job_board`, on three nodes of its own, with `kill_leader()`."""
     if find_program() is None:
-        pytest.skip("three nodes need the server: pip install 'jobboard[server]'")
+        pytest.skip("three nodes need the server: put the jobboard program on PATH, or set JOBBOARD_PROGRAM")
     with LocalCluster(3) as cluster, TestBoard(cluster) as board:
         yield board

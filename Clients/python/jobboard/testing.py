@@ -67,7 +67,7 @@ class LocalCluster:
     def __init__(self, size: int = 1, program: str | None = None, *, secure: bool = False) -> None:
         found = program or find_program()
         if found is None:
-            raise FileNotFoundError("the jobboard program is not installed; run: pip install 'jobboard[server]'")
+            raise FileNotFoundError("the jobboard program is not installed; put it on PATH, or set JOBBOARD_PROGRAM")
         self.program, self.size, self.secure = found, size, secure
         self.tls_ca = self.token_file = ""
         self.urls: list[str] = []
