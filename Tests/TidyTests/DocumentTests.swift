@@ -65,7 +65,7 @@ struct DocumentTests {
         }
         try #require(expected.count > 10)
         let rows = SourceTree.table("| exit code | meaning | error codes |")
-        for (code, number) in expected.sorted(by: { $0.key < $1.key }) where code != "unauthorized" && code != "forbidden" {
+        for (code, number) in expected.sorted(by: { $0.key < $1.key }) {
             #expect(rows.first { $0[2].quoted.contains(code) }?[0] == number, "the exit code of \(code)")
         }
         #expect(Set(rows.map { $0[0] }) == Set(numbers.values))

@@ -48,7 +48,7 @@ struct LinkTests {
         }
     }
 
-    /// `Sources/Node/EventLog`, `EventLog/Disk/Disk.swift` and `Disk.swift` all name files here.
+    /// `Sources/Node/EventLog`, `EventLog/Disk/Disk.swift`, `Disk/Disk.swift` and `Disk.swift` all name files here.
     @Test func `every source file and folder that is named exists`() throws {
         let folders: Set = ["Sources", "Tests", "Benchmarks", "Docs", "Scripts", "Examples", "Deploy", "Clients"]
         let sources = SourceTree.root.appending(path: "Sources")
@@ -70,6 +70,8 @@ struct LinkTests {
                     #expect(Self.exists(String(path)), "\(file.path) names \(path)")
                 } else if let layer = layers[first] {
                     #expect(Self.exists("Sources/\(layer)/\(path)"), "\(file.path) names \(path)")
+                } else if path.hasSuffix(".swift") {
+                    #expect(SourceTree.swift.contains { $0.path.hasSuffix("/\(path)") }, "\(file.path) names \(path)")
                 }
             }
         }
