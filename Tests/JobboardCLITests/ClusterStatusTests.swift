@@ -15,9 +15,12 @@ import WireFormat
         return .init(address: "h:\(node)", status: status)
     }
 
-    private static func down(_ node: UInt64, _ message: String = "request timed out; connection refused") -> ClusterStatus.Report
-    {
-        .init(address: "h:\(node)", error: JobboardError(.unavailable, message))
+    private static func down(
+        _ node: UInt64, _ kind: JobboardError.Cause.Kind = .connectionRefused, _ message: String = "request timed out"
+    ) -> ClusterStatus.Report {
+        var error = JobboardError(.unavailable, message)
+        error.cause = .init(kind, message)
+        return .init(address: "h:\(node)", error: error)
     }
 
     @Test func `a cluster with a leader and a majority is well`() {
@@ -40,16 +43,23 @@ import WireFormat
     }
 
     @Test(arguments: [
-        ("request timed out; connection refused", NodeTrouble.unreachable),
-        ("request timed out; no connection within 1000 ms", .unreachable),
-        ("request timed out; h:1 did not complete the handshake", .hung),
-        ("request timed out; no node could be reached", .hung),
-        ("request timed out; connection closed", .refused),
-        ("request timed out; h:1 belongs to cluster 'other'", .refused),
+        (JobboardError.Cause.Kind.connectionRefused, NodeTrouble.unreachable), (.unreachable, .unreachable), (.other, .hung),
+        (.noLeader, .hung), (.closed, .refused), (.reset, .refused), (.otherCluster, .refused), (.tls, .refused),
+        (.httpPort, .refused),
     ])
-    func `dead, hung and refusing nodes are told apart`(message: String, trouble: NodeTrouble) {
-        #expect(Self.down(1, message).trouble == trouble)
-        #expect(ClusterStatus.table([Self.down(1, message)]).contains(trouble.rawValue))
+    func `dead, hung and refusing nodes are told apart`(kind: JobboardError.Cause.Kind, trouble: NodeTrouble) {
+        #expect(Self.down(1, kind).trouble == trouble)
+        #expect(ClusterStatus.table([Self.down(1, kind)]).contains(trouble.rawValue))
+    }
+
+    @Test func `a wrong port or certificate is explained, and a host's name is not taken for one`() {
+        for kind in [JobboardError.Cause.Kind.tls, .httpPort] {
+            #expect(ClusterStatus.failure([Self.down(1), Self.down(2, kind, "the advice")])?.message == "the advice")
+        }
+        #expect(ClusterStatus.table([Self.down(1, .tls, "the advice")]).contains("h:1: the advice\n"))
+        let misleading = Self.down(1, .other, "TLS-http_port:1 stopped answering")
+        #expect(misleading.trouble == .hung && ClusterStatus.failure([misleading])?.message == "no node answered")
+        #expect(!ClusterStatus.table([misleading]).contains("TLS"))
     }
 
     @Test func `what was repaired long ago is no damage`() {

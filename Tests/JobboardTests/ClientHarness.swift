@@ -69,9 +69,9 @@ final class ClientHarness {
     }
 
     @discardableResult
-    func disconnect() -> Actions<Int> {
+    func disconnect(_ kind: JobboardError.Cause.Kind = .other) -> Actions<Int> {
         let connection = self.connection
-        return play { $0.disconnected(connection, because: "gone", now: $1, actions: &$2) }
+        return play { $0.disconnected(connection, because: .init(kind, "gone"), now: $1, actions: &$2) }
     }
 
     @discardableResult

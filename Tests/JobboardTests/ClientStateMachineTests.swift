@@ -330,6 +330,6 @@ import WireFormat
             $0.received(.outcome(.posted([], duplicates: [])), number: sent.number, on: old, now: $1, actions: &$2)
         }
         #expect(late.completions.isEmpty)
-        #expect(harness.play { $0.disconnected(old, because: "again", now: $1, actions: &$2) }.connect == nil)
+        #expect(harness.play { $0.disconnected(old, because: .init(.other, "again"), now: $1, actions: &$2) }.connect == nil)
     }
 }

@@ -16,20 +16,22 @@ struct SourceTree {
     static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
 
     /// In order of path. The corpus of the fuzzer and the mutants' patches are no text of ours.
-    static let files: [File] = {
+    static let files = read([".swift", ".md", ".txt"])
+
+    /// The files with these endings.
+    static func read(_ kinds: [String]) -> [File] {
         var paths = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "Package.swift"]
         for folder in ["Sources", "Tests", "Benchmarks", "Docs", "Examples", "Clients"] {
             let all =
                 FileManager.default.enumerator(atPath: root.appending(path: folder).path)?.compactMap { $0 as? String } ?? []
             paths += all.map { "\(folder)/\($0)" }
         }
-        let kinds = [".swift", ".md", ".txt"]
         let chosen = paths.filter { path in kinds.contains { path.hasSuffix($0) } && !path.contains("/.build/") }
         return chosen.sorted().compactMap { path in
             guard let text = try? String(contentsOf: root.appending(path: path), encoding: .utf8) else { return nil }
             return File(path: path, text: text)
         }
-    }()
+    }
 
     static let swift = files.filter(\.isSwift)
 

@@ -112,7 +112,6 @@ enum StoredMessages {
         "the length of a pause",
         "the limit of a bulk operation must be at least 1",
         "the longest pause after a failure",
-        "the number",
         "the number of jobs to claim",
         "the progress",
         "the rate of a bulk operation is % to % jobs a second",

@@ -88,7 +88,9 @@ extension JobboardClient {
                 number = try await sendHeartbeat(of: session.token, timeout: timeout).session
             } catch {
                 if error.code == .sessionExpired { throw error }
-                throw JobboardError(error.code, error.message, outcome: .unknown)
+                var uncertain = JobboardError(error.code, error.message, outcome: .unknown)
+                uncertain.cause = error.cause
+                throw uncertain
             }
         }
         guard job.session == number else {

@@ -17,6 +17,21 @@ extension JobboardError {
     }
 }
 
+// Released formats carry these facts only in the message. No other code reads a node's messages.
+extension JobboardError {
+    /// For a refusal of one job of several in a post: the job's number, from 1, and the message without it.
+    package var refusedJob: (number: Int, message: String)? {
+        guard let named = message.prefixMatch(of: #/job (\d+) of \d+: /#), let number = Int(named.1) else { return nil }
+        return (number, String(message[named.range.upperBound...]))
+    }
+
+    /// The caller showed no token, rather than a wrong one.
+    package var lacksToken: Bool { code == .unauthorized && message.hasSuffix(Self.tokenRequired.message) }
+
+    /// The job's owner, unless the message names it already.
+    package var unnamedOwner: String? { owner.flatMap { message.contains($0) ? nil : $0 } }
+}
+
 /// Replaces the start of a stored message. `%` stands for one word: a number, a job id, a tag or a board name.
 ///
 /// Free text from users, such as an owner, a job name or a reason, always follows the fixed part of a message. It is never

@@ -1,5 +1,4 @@
 package import BoardRules
-import Transport
 
 /// Why a node did not answer a request.
 package enum NodeTrouble: String, Sendable {
@@ -12,14 +11,10 @@ package enum NodeTrouble: String, Sendable {
 
     /// - Parameter error: the error of a request that was sent to this node alone.
     package init(_ error: JobboardError) {
-        if ConnectionTrouble.unreachable.contains(where: { error.message.contains($0) }) {
-            self = .unreachable
-        } else if error.code != .unavailable
-            || (ConnectionTrouble.ended + [MisdirectedHTTP.serverFound]).contains(where: { error.message.contains($0) })
-        {
-            self = .refused
-        } else {
-            self = .hung
+        switch error.cause?.kind ?? .other {
+        case .connectionRefused, .unreachable: self = .unreachable
+        case .closed, .reset, .tls, .httpPort, .otherCluster: self = .refused
+        case .noLeader, .other: self = error.code == .unavailable ? .hung : .refused
         }
     }
 }

@@ -11,14 +11,6 @@ import NIOPosix
 
 /// Describes for operators, in a few words, why a connection failed or ended. NIO's own descriptions are for its developers.
 package enum ConnectionTrouble {
-    /// Texts that mean that no connection could be made.
-    package static let unreachable = [
-        "connection refused", "no route to host", "connection timed out", "can't resolve host",
-        "no connection within",
-    ]
-    /// Texts that mean that the other side has closed an established connection.
-    package static let ended = ["connection closed", "connection reset", "belongs to cluster", "TLS"]
-
     package static func text(_ error: any Error) -> String {
         switch error {
         case let error as NIOConnectionError: text(error)

@@ -69,22 +69,28 @@ final class TLSLayer: ChannelDuplexHandler {
         // Our frames and HTTP's lengths reveal truncation, so an abrupt end is an ordinary one.
         case NIOSSLError.uncleanShutdown, NIOSSLError.shutdownFailed: break
         case is NIOSSLError, is NIOSSLExtraError, is BoringSSLError:
-            if let cause = cause(of: "\(error)") { context.fireErrorCaught(TLSFailure(cause)) }
+            if let cause = cause(of: error) { context.fireErrorCaught(TLSFailure(cause)) }
         default: context.fireErrorCaught(error)
         }
     }
 
-    /// NIOSSL has BoringSSL's reasons only as text. Nil for a client that merely left.
-    private func cause(of error: String) -> String? {
+    /// Nil for a client that merely left.
+    private func cause(of error: any Error) -> String? {
+        // NIOSSL has the names of BoringSSL's reason codes only in its description.
+        let description = "\(error)"
         let causes = [
             ("CERTIFICATE_VERIFY_FAILED", "its TLS certificate has expired or is not signed by a trusted authority"),
             ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "it showed no TLS certificate"),
             ("UNSUPPORTED_PROTOCOL", "it does not support TLS 1.3"), ("PROTOCOL_VERSION", "it does not support TLS 1.3"),
             ("ALERT_UNKNOWN_CA", "it does not trust our TLS authority"), ("CERTIFICATE", "it rejected our TLS certificate"),
         ]
-        if let known = causes.first(where: { error.contains($0.0) }) { return known.1 }
-        guard case .dialling(let host, _) = side else { return error.contains("EOF") ? nil : "invalid TLS data" }
-        if error.lowercased().contains("hostname") { return "its TLS certificate is not valid for \(host)" }
+        if let known = causes.first(where: { description.contains($0.0) }) { return known.1 }
+        guard case .dialling(let host, _) = side else {
+            return error as? NIOSSLError == .handshakeFailed(.sslError([.eofDuringHandshake])) ? nil : "invalid TLS data"
+        }
+        if let error = error as? NIOSSLExtraError, [.failedToValidateHostname, .serverHostnameImpossibleToMatch].contains(error) {
+            return "its TLS certificate is not valid for \(host)"
+        }
         return isSecured ? "invalid TLS data" : "it did not complete the TLS handshake; is TLS configured there?"
     }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import EventLog
 import BoardRules
+import Jobboard
 import NodeEngine
 import NodeServer
 import Primitives
@@ -59,18 +60,13 @@ package struct CommandFailure: Error, Equatable {
             return
         }
         let message = AnyCommand.message(for: error)
-        let form = ValueForm.hint(for: message).map { ": expected \($0)" } ?? ""
-        let help = Self.quotedHelp(in: AnyCommand.fullMessage(for: error)).map { " (see \($0))" } ?? ""
+        let form = ParserMessage.refusal(in: message).flatMap(ValueForm.hint).map { ": expected \($0)" } ?? ""
+        let help = ParserMessage.quotedHelp(in: AnyCommand.fullMessage(for: error)).map { " (see \($0))" } ?? ""
         self = .usage(Self.oneLine(message) + form + help)
     }
 
     /// Lets the parser describe its errors, which contain the command that they concern.
     private struct AnyCommand: ParsableArguments {}
-
-    /// The parser's pointer to the right help: "See 'jobboard claim --help' for more information."
-    private static func quotedHelp(in text: String) -> Substring? {
-        text.firstRange(of: /'jobboard[a-z -]* --help'/).map { text[$0] }
-    }
 
     /// The text after the program's name on standard error.
     package var line: String { code.isEmpty ? message : "\(code): \(message)" }
@@ -80,8 +76,8 @@ package struct CommandFailure: Error, Equatable {
 
     private static func message(of error: JobboardError) -> String {
         var text = oneLine(error.message)
-        if let owner = error.owner.map(oneLine), !text.contains(owner) { text += " (owned by \(owner))" }
-        if error.code == .unauthorized, text.hasSuffix("requires a token") { text += "; pass --token-file" }
+        if let owner = error.unnamedOwner { text += " (owned by \(oneLine(owner)))" }
+        if error.lacksToken { text += "; pass --token-file" }
         if error.outcome == .unknown { text += " (outcome unknown: the request may have been applied)" }
         return text
     }

@@ -16,6 +16,8 @@ File = str | os.PathLike[str]
 CA_VARIABLE, TOKEN_VARIABLE = "JOBBOARD_TLS_CA", "JOBBOARD_TOKEN_FILE"
 _ISSUED_TOKEN = re.compile(r"jbt_[\w-]{16,}")
 _MOST_BYTES = 4 << 20
+# OpenSSL's verify codes for an unknown issuer (2, 20) and for a self-signed certificate (18, 19).
+_UNKNOWN_AUTHORITY = (2, 18, 19, 20)
 
 
 @dataclass(frozen=True, repr=False)
@@ -76,7 +78,7 @@ def tls_reason(error: ssl.SSLError) -> str:
     """One line, without OpenSSL's codes."""
     if isinstance(error, ssl.SSLCertVerificationError):
         cause = error.verify_message.rstrip(".")
-        return f"{cause}; is the CA file missing or wrong?" if "issuer" in cause or "self" in cause else cause
+        return f"{cause}; is the CA file missing or wrong?" if error.verify_code in _UNKNOWN_AUTHORITY else cause
     if (reason := getattr(error, "reason", None)) in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE"):
         return "the answer is not TLS; is TLS turned on at this port?"
     return f"TLS failed: {(reason or type(error).__name__).lower().replace('_', ' ')}"

@@ -1,3 +1,5 @@
+import BoardRules
+
 /// How the client's attempts to reach the leader have gone since the last success.
 struct Attempts {
     var backoff: Backoff
@@ -5,8 +7,8 @@ struct Attempts {
     var failures = 0
     /// Moves to a node that another one named as the leader.
     var redirects = 0
-    /// The latest problem, for error messages.
-    var trouble = "no node could be reached"
+    /// The latest problem, for the errors of calls that time out.
+    var trouble = JobboardError.Cause(.other, "no node could be reached")
 
     mutating func succeeded() {
         (failures, redirects) = (0, 0)

@@ -53,7 +53,7 @@ extension ClientStateMachine {
     private mutating func otherTerm(_ term: UInt64, addressed: UInt64, now: Moment) {
         guard case .ready(let node, let health) = state else { return }
         guard term == addressed else { return health.term = term }
-        attempts.trouble = "\(node) rejected a command addressed to its current term"
+        attempts.trouble = .init(.other, "\(node) rejected a command addressed to its current term", at: node)
         hold(now: now)
     }
 
@@ -67,7 +67,10 @@ extension ClientStateMachine {
             // The move happens at the end of the batch, so that the other answers in it still count.
             health.move = next
         } else {
-            attempts.trouble = elsewhere.reason == .notLeader ? "\(node) has no known leader" : "\(node) does not have the board"
+            attempts.trouble =
+                elsewhere.reason == .notLeader
+                ? .init(.noLeader, "\(node) has no known leader", at: node)
+                : .init(.other, "\(node) does not have the board", at: node)
             hold(now: now, atLeast: .milliseconds(Int64(elsewhere.retryMilliseconds)))
         }
     }
@@ -84,7 +87,9 @@ extension ClientStateMachine {
             takeBack(number)
             if error.code == .overloaded, !calls[number].uncertain { renumber(number) }
             requeue(number)
-            if case .ready(let node, _) = state { attempts.trouble = "\(node) answered \(error.reworded)" }
+            if case .ready(let node, _) = state {
+                attempts.trouble = .init(.other, "\(node) answered \(error.reworded)", at: node)
+            }
             hold(now: now)
         default:
             var error = error

@@ -71,7 +71,9 @@ extension ClientStateMachine {
         }
         if !early.isEmpty {
             queue.prepend(contentsOf: early)
-            if case .ready(let node, _) = state { attempts.trouble = "\(node) is the leader of an outdated term" }
+            if case .ready(let node, _) = state {
+                attempts.trouble = .init(.other, "\(node) is the leader of an outdated term", at: node)
+            }
             hold(now: now)
         }
         if !health.owesAnswer, before.0 == 0, before.1 == 0 || promptOnWire > 0 { awaitAnswer(now: now) }

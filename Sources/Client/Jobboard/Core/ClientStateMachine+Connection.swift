@@ -1,4 +1,5 @@
 import DequeModule
+package import BoardRules
 package import WireFormat
 
 extension ClientStateMachine {
@@ -13,7 +14,8 @@ extension ClientStateMachine {
     package mutating func greeted(_ hello: ClientHello, on which: UInt64, now: Moment, actions: inout Actions<Waiter>) {
         guard which == connection, case .greeting(let node, _) = state else { return }
         guard configuration.cluster.isEmpty || hello.cluster == configuration.cluster else {
-            return leave(node, because: "\(node) belongs to cluster '\(hello.cluster)'", now: now, actions: &actions)
+            let cause = JobboardError.Cause(.otherCluster, "\(node) belongs to cluster '\(hello.cluster)'", at: node)
+            return leave(node, because: cause, now: now, actions: &actions)
         }
         if configuration.learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
         state = .ready(node, Health(term: hello.term))
@@ -32,7 +34,7 @@ extension ClientStateMachine {
 
     /// The connection could not be made, was closed, or carried invalid data.
     package mutating func disconnected(
-        _ which: UInt64, because reason: String, now: Moment, actions: inout Actions<Waiter>
+        _ which: UInt64, because cause: JobboardError.Cause, now: Moment, actions: inout Actions<Waiter>
     ) {
         guard which == connection else { return }
         switch state {
@@ -41,8 +43,8 @@ extension ClientStateMachine {
             if currentNode == nil { directory.missed(node, now: now) }
             directory.failed(node, now: now)
             // A node that can't serve yet says so and then closes the connection.
-            if attempts.trouble != "\(node) has no known leader" || reason != "connection closed" {
-                attempts.trouble = "\(node): \(reason)"
+            if attempts.trouble.kind != .noLeader || attempts.trouble.node != node || cause.kind != .closed {
+                attempts.trouble = .init(cause.kind, "\(node): \(cause.text)", at: node)
             }
             reclaim(actions: &actions)
             reconnect(now: now, actions: &actions)
@@ -66,10 +68,10 @@ extension ClientStateMachine {
     }
 
     /// Disconnects from a node and tries the next.
-    mutating func leave(_ node: String, because reason: String, now: Moment, actions: inout Actions<Waiter>) {
+    mutating func leave(_ node: String, because cause: JobboardError.Cause, now: Moment, actions: inout Actions<Waiter>) {
         if currentNode == nil { directory.missed(node, now: now) }
         directory.failed(node, now: now)
-        attempts.trouble = reason
+        attempts.trouble = cause
         actions.closes.append(connection)
         reclaim(actions: &actions)
         reconnect(now: now, actions: &actions)
@@ -86,7 +88,7 @@ extension ClientStateMachine {
             connect(actions: &actions)
         } else {
             // The nodes refer to each other. Give them time to agree.
-            attempts.trouble = "the nodes keep redirecting to each other"
+            attempts.trouble = .init(.other, "the nodes keep redirecting to each other")
             state = .backingOff(until: now.adding(attempts.backoff.next()))
         }
     }

@@ -14,7 +14,7 @@ extension ClientStateMachine {
         case .greeting(let node, let until) where until <= now:
             directory.handshakeTimedOut(at: node)
             directory.fellSilent(node, now: now)
-            leave(node, because: "\(node) did not complete the handshake", now: now, actions: &actions)
+            leave(node, because: .init(.other, "\(node) did not complete the handshake", at: node), now: now, actions: &actions)
         case .ready(let node, let health):
             check(node, health, now: now, actions: &actions)
         case .backingOff, .greeting:
@@ -76,7 +76,7 @@ extension ClientStateMachine {
     private mutating func check(_ node: String, _ health: Health, now: Moment, actions: inout Actions<Waiter>) {
         if let due = health.answerDue, due <= now {
             directory.fellSilent(node, now: now)
-            leave(node, because: "\(node) stopped answering", now: now, actions: &actions)
+            leave(node, because: .init(.other, "\(node) stopped answering", at: node), now: now, actions: &actions)
         } else if let since = health.troubledSince, let hold = health.hold, hold <= now,
             since.adding(configuration.noQuorumTimeout) <= now, configuration.followsLeader
         {
@@ -92,9 +92,10 @@ extension ClientStateMachine {
                 continue
             }
             if let waiter = calls[number].waiter {
-                let error = JobboardError(
-                    calls[number].isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble)",
+                var error = JobboardError(
+                    calls[number].isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble.text)",
                     outcome: calls[number].effect)
+                error.cause = attempts.trouble
                 actions.completions.append(.init(waiter: waiter, reply: .failed(error)))
                 dismiss(number, now: now, actions: &actions)
                 if calls.contains(number) { next = min(next, calls[number].deadline) }

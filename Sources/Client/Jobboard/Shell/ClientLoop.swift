@@ -101,16 +101,16 @@ final class ClientLoop: NodeConversation {
         perform(actions)
     }
 
-    func disconnected(_ connection: UInt64, because reason: String) {
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause) {
         logger.debug(
-            "connection lost", metadata: ["jobboard.connection": "\(connection)", "jobboard.reason": "\(reason)"])
+            "connection lost", metadata: ["jobboard.connection": "\(connection)", "jobboard.reason": "\(cause.text)"])
         var actions = Actions<Waiter>()
         swap(&actions, &gathered)
         if connection == channelConnection {
             channel = nil
             flag.set(false)
         }
-        machine.disconnected(connection, because: reason, now: now, actions: &actions)
+        machine.disconnected(connection, because: cause, now: now, actions: &actions)
         machine.pump(now: now, actions: &actions)
         perform(actions)
     }

@@ -1,3 +1,4 @@
+import BoardRules
 import NIOCore
 import Transport
 import WireFormat
@@ -33,7 +34,10 @@ final class NodeChannelHandler: ChannelInboundHandler {
         do {
             while owner != nil, let frame = try splitter.next(maximum: maximumFrame) { try handle(frame) }
         } catch {
-            end(context, because: !greeted && splitter.holdsHTTP ? MisdirectedHTTP.serverFound : "invalid data: \(error)")
+            let isHTTP = !greeted && splitter.holdsHTTP
+            end(
+                context, because: isHTTP ? .init(.httpPort, MisdirectedHTTP.serverFound) : .init(.other, "invalid data: \(error)")
+            )
         }
     }
 
@@ -43,18 +47,18 @@ final class NodeChannelHandler: ChannelInboundHandler {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        end(context, because: ConnectionTrouble.text(error))
+        end(context, because: .init(error))
     }
 
     func channelInactive(context: ChannelHandlerContext) {
-        end(context, because: "connection closed")
+        end(context, because: .init(ChannelError.eof))
         context.fireChannelInactive()
     }
 
-    private func end(_ context: ChannelHandlerContext, because reason: String) {
+    private func end(_ context: ChannelHandlerContext, because cause: JobboardError.Cause) {
         guard let owner else { return }
         self.owner = nil
-        owner.disconnected(connection, because: reason)
+        owner.disconnected(connection, because: cause)
         context.close(promise: nil)
     }
 

@@ -42,7 +42,8 @@ struct NodeConnector: Sendable {
         let bound = NIOLoopBound(owner, eventLoop: eventLoop)
         guard let address = JobboardClient.Endpoint.parse(node) else {
             // Report this later: the owner may still be carrying out other actions.
-            eventLoop.execute { bound.value.disconnected(connection, because: "'\(node)' is not a valid host:port address") }
+            let cause = JobboardError.Cause(.other, "'\(node)' is not a valid host:port address")
+            eventLoop.execute { bound.value.disconnected(connection, because: cause) }
             return
         }
         var bootstrap = ClientBootstrap(group: eventLoop)
@@ -61,7 +62,7 @@ struct NodeConnector: Sendable {
         }
         let attempt = bootstrap.connect(toHost: address.host, port: address.port, within: timeout, on: eventLoop)
         attempt.hop(to: eventLoop).whenFailure { error in
-            bound.value.disconnected(connection, because: ConnectionTrouble.text(error))
+            bound.value.disconnected(connection, because: .init(error))
         }
     }
 }

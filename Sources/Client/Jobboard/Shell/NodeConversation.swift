@@ -1,3 +1,4 @@
+import BoardRules
 import NIOCore
 import WireFormat
 
@@ -9,5 +10,5 @@ protocol NodeConversation: AnyObject {
     func received(_ response: Response, number: UInt64, on connection: UInt64)
     /// All answers of one read have been passed on.
     func readEnded(on connection: UInt64)
-    func disconnected(_ connection: UInt64, because reason: String)
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause)
 }

@@ -81,8 +81,8 @@ final class WatchLoop: NodeConversation {
 
     func readEnded(on connection: UInt64) {}
 
-    func disconnected(_ connection: UInt64, because reason: String) {
-        logger.debug("watch lost its connection", metadata: ["jobboard.reason": "\(reason)"])
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause) {
+        logger.debug("watch lost its connection", metadata: ["jobboard.reason": "\(cause.text)"])
         if connection == channelConnection { channel = nil }
         perform(machine.disconnected(connection, now: now))
     }

@@ -1,3 +1,4 @@
+import BoardRules
 import BoardState
 import Jobboard
 import WireFormat
@@ -8,7 +9,7 @@ protocol Conversation: AnyObject {
     func connected(_ connection: UInt64, now: Moment) -> [Wish]
     func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [Wish]
     func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [Wish]
-    func disconnected(_ connection: UInt64, because reason: String, now: Moment) -> [Wish]
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish]
     func wakeUp(now: Moment) -> [Wish]
 }
 
@@ -71,8 +72,8 @@ final class CallConversation: Conversation {
         step(now) { $0.received(response, number: number, on: connection, now: now, actions: &$1) }
     }
 
-    func disconnected(_ connection: UInt64, because reason: String, now: Moment) -> [Wish] {
-        step(now) { $0.disconnected(connection, because: reason, now: now, actions: &$1) }
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish] {
+        step(now) { $0.disconnected(connection, because: cause, now: now, actions: &$1) }
     }
 
     func wakeUp(now: Moment) -> [Wish] {
@@ -134,7 +135,7 @@ final class WatchConversation: Conversation {
         wishes(machine.received(response, on: connection, now: now))
     }
 
-    func disconnected(_ connection: UInt64, because reason: String, now: Moment) -> [Wish] {
+    func disconnected(_ connection: UInt64, because cause: JobboardError.Cause, now: Moment) -> [Wish] {
         wishes(machine.disconnected(connection, now: now))
     }
 

@@ -1,3 +1,4 @@
+import BoardRules
 import Jobboard
 import NodeEngine
 import WireFormat
@@ -51,7 +52,8 @@ extension TestWorld {
             // If the process is not running, the connection is refused at once; if the network is cut, the client's connection
             // times out.
             let isCut = cutLinks.contains(conversations[line.conversation].link)
-            return plan(.disconnect(line, reason: "unreachable"), after: isCut ? Self.connectTimeout : Self.delay)
+            let cause = JobboardError.Cause(isCut ? .unreachable : .connectionRefused, "unreachable")
+            return plan(.disconnect(line, cause), after: isCut ? Self.connectTimeout : Self.delay)
         }
         let hello = ClientHello(
             cluster: settings.cluster, node: UInt64(line.node + 1), leader: engine.leaderAddress, term: engine.ledTerm,
@@ -61,11 +63,11 @@ extension TestWorld {
         plan(.greet(line, hello), after: 2 * Self.delay)
     }
 
-    mutating func disconnect(_ line: Line, _ reason: String) {
+    mutating func disconnect(_ line: Line, _ cause: JobboardError.Cause) {
         guard lines[line.conversation]?.connection == line.connection else { return }
         lines[line.conversation] = nil
         let machine = conversations[line.conversation].machine
-        perform(machine.disconnected(line.connection, because: reason, now: moment), of: line.conversation)
+        perform(machine.disconnected(line.connection, because: cause, now: moment), of: line.conversation)
     }
 
     mutating func reply(_ client: ClientReference, _ response: Response, from node: Int) {

@@ -1,3 +1,4 @@
+import BoardRules
 import BoardState
 import Consensus
 import NodeEngine
@@ -25,7 +26,7 @@ extension TestWorld {
         nodes[node].unwritten = []
         for other in nodes.indices { step(other, [.peerStreamLost(nodes[node].id)]) }
         for line in lines.values.sorted(by: { $0.conversation < $1.conversation }) where line.node == node {
-            plan(.disconnect(line, reason: "connection closed"), after: Self.delay)
+            plan(.disconnect(line, .init(.closed, "connection closed")), after: Self.delay)
         }
     }
 

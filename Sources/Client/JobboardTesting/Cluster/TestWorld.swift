@@ -28,7 +28,7 @@ struct TestWorld {
         case greet(Line, ClientHello)
         case request(Line, number: UInt64, Request)
         case reply(Line, number: UInt64, Response)
-        case disconnect(Line, reason: String)
+        case disconnect(Line, JobboardError.Cause)
         case wake(conversation: Int)
     }
 
@@ -137,7 +137,7 @@ struct TestWorld {
             step(line.node, [.request(ClientReference(connection: line.number, request: number), request)])
         case .reply(let line, let number, let response):
             talk(line) { $0.received(response, number: number, on: line.connection, now: $1) }
-        case .disconnect(let line, let reason): disconnect(line, reason)
+        case .disconnect(let line, let cause): disconnect(line, cause)
         case .wake(let conversation): wake(conversation)
         }
     }

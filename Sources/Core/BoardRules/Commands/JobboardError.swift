@@ -125,6 +125,8 @@ public struct JobboardError: Error, Sendable {
     public var oldest: UInt64?
     /// The local cause, such as an `EncodingError`; nil for errors that the cluster returned.
     public var underlying: (any Error)?
+    /// For a call that timed out: why its last attempt failed. It is neither sent nor stored.
+    package var cause: Cause?
 
     /// Creates an error with a code and a one-line description.
     public init(
@@ -165,7 +167,7 @@ extension JobboardError {
 }
 
 extension JobboardError: Equatable {
-    /// Compares everything but `underlying`, which is not comparable.
+    /// Compares all public properties but `underlying`, which is not comparable.
     public static func == (left: JobboardError, right: JobboardError) -> Bool {
         left.code == right.code && left.message == right.message && left.outcome == right.outcome && left.owner == right.owner
             && left.fence == right.fence && left.leaseUntil == right.leaseUntil && left.reason == right.reason

@@ -12,13 +12,21 @@ package enum JSONSyntax {
         }
     }
 
-    /// What is wrong with the text and at which byte; nil if it is valid. `deepest`: how deep it may nest.
-    package static func fault(in bytes: [UInt8], deepest: Int = maxDepth) -> String? {
+    /// What is wrong with a text, and at which byte.
+    package struct Fault: Error {
+        package let what: String
+        package let offset: Int
+
+        package init(_ what: String, at offset: Int) { (self.what, self.offset) = (what, offset) }
+    }
+
+    /// Nil if the text is valid. `deepest`: how deep it may nest.
+    package static func fault(in bytes: [UInt8], deepest: Int = maxDepth) -> Fault? {
         bytes.withUnsafeBytes { buffer in
             var scanner = JSONScanner(bytes: buffer, deepest: min(deepest, maxDepth))
             guard !scanner.document() else { return nil }
             let what = scanner.expected.map { "expected \($0)" } ?? "nested deeper than \(scanner.deepest)"
-            return "\(what) at byte \(scanner.slot)"
+            return Fault(what, at: scanner.slot)
         }
     }
 }

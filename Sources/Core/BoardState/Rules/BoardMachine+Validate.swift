@@ -39,7 +39,7 @@ extension BoardMachine {
             try check(who: want.who)
             try check(lease: want.leaseMilliseconds)
             guard want.count >= 1, want.count <= limits.claimCount else {
-                throw Self.outside("the number of jobs to claim", 1...limits.claimCount)
+                throw Self.outside("the number of jobs to claim", 1...limits.claimCount, unit: "")
             }
             if let name = want.name { try check(name, "a job's name") }
         case .extend(let credential, let lease, let progress):
@@ -234,8 +234,7 @@ extension BoardMachine {
         }
     }
 
-    private static func outside(_ what: String, _ range: ClosedRange<UInt32>) -> JobboardError {
-        let unit = what.hasPrefix("the number") ? "" : " ms"
-        return JobboardError(.invalidArgument, "\(what) must be \(range.lowerBound) to \(range.upperBound)\(unit)")
+    private static func outside(_ what: String, _ range: ClosedRange<UInt32>, unit: String = " ms") -> JobboardError {
+        JobboardError(.invalidArgument, "\(what) must be \(range.lowerBound) to \(range.upperBound)\(unit)")
     }
 }

@@ -1,19 +1,19 @@
+import BoardRules
+
 /// JSON that people write by hand.
 extension JSONReader {
     /// Like `read`, but an error names the line and column, and the usual mistake if it is one.
-    /// - Parameter origin: where the text starts in its file.
-    package static func readFile(_ text: [UInt8], origin: (line: Int, column: Int) = (1, 1)) throws(WireError) -> JSONValue {
+    /// - Parameter origin: where the text starts, if it is a part of a file. The caller names that line, so errors leave it out.
+    package static func readFile(_ text: [UInt8], origin: (line: Int, column: Int)? = nil) throws(WireError) -> JSONValue {
         do {
-            return try read(text)
+            return try parse(text)
         } catch {
-            guard let mark = error.message.firstRange(of: " at byte "), let offset = Int(error.message[mark.upperBound...]),
-                offset <= text.count
-            else { throw error }
+            let (offset, start) = (min(error.offset, text.count), origin ?? (line: 1, column: 1))
             let lines = text[..<offset].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
             // Continuation bytes of UTF-8 take no column.
-            let column = (lines.last?.count { $0 & 0xc0 != 0x80 } ?? 0) + (lines.count == 1 ? origin.column : 1)
-            let cause = cause(at: offset, of: text) ?? String(error.message[..<mark.lowerBound])
-            throw WireError("line \(origin.line + lines.count - 1), column \(column): \(cause)")
+            let column = (lines.last?.count { $0 & 0xc0 != 0x80 } ?? 0) + (lines.count == 1 ? start.column : 1)
+            let line = origin != nil && lines.count == 1 ? "" : "line \(start.line + lines.count - 1), "
+            throw WireError("\(line)column \(column): \(cause(at: offset, of: text) ?? error.what)")
         }
     }
 

@@ -31,16 +31,26 @@ package struct JSONReader {
     package static func read(
         _ text: [UInt8], deepest: Int = maximumDepth, most: Int = .max, opaque: Set<String> = []
     ) throws(WireError) -> JSONValue {
-        if let fault = JSONSyntax.fault(in: text, deepest: deepest) { throw WireError(fault) }
+        do {
+            return try parse(text, deepest: deepest, most: most, opaque: opaque)
+        } catch {
+            throw WireError("\(error.what) at byte \(error.offset)")
+        }
+    }
+
+    static func parse(
+        _ text: [UInt8], deepest: Int = maximumDepth, most: Int = .max, opaque: Set<String> = []
+    ) throws(JSONSyntax.Fault) -> JSONValue {
+        if let fault = JSONSyntax.fault(in: text, deepest: deepest) { throw fault }
         var reader = JSONReader(text, most: most, opaque: opaque)
         return try reader.value()
     }
 
-    private mutating func value() throws(WireError) -> JSONValue {
+    private mutating func value() throws(JSONSyntax.Fault) -> JSONValue {
         skipSeparators()
         let start = slot
         if isKept {
-            guard kept < most else { throw WireError("more than \(most) values at byte \(slot)") }
+            guard kept < most else { throw JSONSyntax.Fault("more than \(most) values", at: slot) }
             kept += 1
         }
         let content: JSONValue.Content
@@ -58,7 +68,7 @@ package struct JSONReader {
         return JSONValue(content: content, range: start..<slot)
     }
 
-    private mutating func members() throws(WireError) -> [JSONValue.Member] {
+    private mutating func members() throws(JSONSyntax.Fault) -> [JSONValue.Member] {
         var members: [JSONValue.Member] = []
         slot += 1
         while !takeClosingBracket() {
@@ -69,14 +79,14 @@ package struct JSONReader {
         return members
     }
 
-    private mutating func member(_ name: String) throws(WireError) -> JSONValue {
+    private mutating func member(_ name: String) throws(JSONSyntax.Fault) -> JSONValue {
         guard isKept, opaque.contains(name) else { return try value() }
         isKept = false
         defer { isKept = true }
         return try value()
     }
 
-    private mutating func items() throws(WireError) -> [JSONValue] {
+    private mutating func items() throws(JSONSyntax.Fault) -> [JSONValue] {
         var items: [JSONValue] = []
         slot += 1
         while !takeClosingBracket() {
@@ -86,7 +96,7 @@ package struct JSONReader {
         return items
     }
 
-    private mutating func string() throws(WireError) -> String {
+    private mutating func string() throws(JSONSyntax.Fault) -> String {
         slot += 1
         var text = ""
         while true {
@@ -100,7 +110,7 @@ package struct JSONReader {
     }
 
     /// Reads the part of an escape that follows the backslash.
-    private mutating func escape() throws(WireError) -> Unicode.Scalar {
+    private mutating func escape() throws(JSONSyntax.Fault) -> Unicode.Scalar {
         let letter = Unicode.Scalar(bytes[slot])
         slot += 1
         switch letter {
@@ -116,7 +126,7 @@ package struct JSONReader {
 
     /// Reads four hex digits, and the second escape of a surrogate pair if they are the first half of one. The grammar allows
     /// half a pair, but a string can't hold it.
-    private mutating func unicodeEscape() throws(WireError) -> Unicode.Scalar {
+    private mutating func unicodeEscape() throws(JSONSyntax.Fault) -> Unicode.Scalar {
         let start = slot
         var code = hexDigits()
         if code & 0xfc00 == 0xd800, bytes[slot...].starts(with: "\\u".utf8) {
@@ -124,7 +134,7 @@ package struct JSONReader {
             let second = hexDigits()
             if second & 0xfc00 == 0xdc00 { code = 0x10000 + (code & 0x3ff) << 10 + second & 0x3ff }
         }
-        guard let scalar = Unicode.Scalar(code) else { throw WireError("unpaired surrogate at byte \(start)") }
+        guard let scalar = Unicode.Scalar(code) else { throw JSONSyntax.Fault("unpaired surrogate", at: start) }
         return scalar
     }
 

@@ -21,7 +21,7 @@ final class AccessTable: Sendable {
     /// `now`: in milliseconds since 1970.
     func principal(of caller: Caller, now: Int64) throws(JobboardError) -> Principal {
         guard let token = caller.token else {
-            guard let anonymous else { throw JobboardError(.unauthorized, "this cluster requires a token") }
+            guard let anonymous else { throw JobboardError.tokenRequired }
             return anonymous
         }
         guard let (principal, expires) = byHash[AccessFile.hash(Array(token.secret.utf8))] else {

@@ -121,12 +121,17 @@ package struct ClusterOptions: ParsableArguments {
 
     /// A new cluster that waits for a node looks like any other without a leader; only its status tells.
     private func explained(_ error: any Error, _ client: JobboardClient) async -> any Error {
-        guard var failure = error as? JobboardError, failure.code == .unavailable, let all = try? addresses().addresses
+        guard var failure = error as? JobboardError, failure.code == .unavailable, let cause = failure.cause,
+            let all = try? addresses().addresses
         else { return error }
         // The error comes from the last attempt, which may have gone to the very node that is awaited.
-        let (message, isDown) = (failure.message, failure.message.contains("connection refused"))
-        guard isDown || message.contains("no known leader"), let node = all.first(where: { message.contains($0) != isDown }),
-            let wait = try? await client.status(of: node, timeout: .seconds(1)).repair.awaitedStart
+        let node: String? =
+            switch cause.kind {
+            case .connectionRefused: all.first { $0 != cause.node }
+            case .noLeader: all.first { $0 == cause.node }
+            default: nil
+            }
+        guard let node, let wait = try? await client.status(of: node, timeout: .seconds(1)).repair.awaitedStart
         else { return error }
         failure.message = wait
         return failure

@@ -22,13 +22,14 @@ struct CommandArguments {
 
     /// False if the parser's message is not about a value that can be rewritten.
     mutating func respell(after message: String) -> Bool {
-        guard let (value, name) = ValueForm.refusal(in: message) else { return false }
+        guard let refusal = ParserMessage.refusal(in: message) else { return false }
+        let (value, name) = (refusal.value, refusal.valueName)
         if name == "id", shortID == nil, let short = JobID.shortForm(value), let index = words.firstIndex(of: value) {
             (words[index], shortID) = (Self.placeholder, short)
             return true
         }
         guard ["number", "index", "bytes", "port"].contains(name), let number = Spelling.wholeNumber(value), "\(number)" != value,
-            let option = message.split(separator: "is invalid for '").last?.prefix(while: { $0 != " " })
+            let option = refusal.option
         else { return false }
         for index in words.indices {
             if words[index] == "\(option)=\(value)" {

@@ -82,7 +82,7 @@ package struct EnvironmentOptions {
     /// An error of the parser, with the variable that the option in question came from.
     package func explained(_ error: any Error) -> CommandFailure {
         var failure = CommandFailure(error)
-        for (option, variable) in added where failure.message.contains("--\(option)") {
+        for (option, variable) in added where ParserMessage.mentions(option, in: failure.message) {
             failure.message += "; --\(option) comes from \(variable)"
         }
         return failure

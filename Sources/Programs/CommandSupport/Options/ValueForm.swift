@@ -20,15 +20,10 @@ enum ValueForm {
         "when": "claimed, ended, a duration such as 1h, or a time such as \(time)",
     ]
 
-    /// The form of the value that a message is about, such as "The value '5x' is invalid for '--delay <duration>'".
-    static func hint(for message: String) -> String? {
-        guard let (value, name) = refusal(in: message) else { return nil }
-        if name == "time" || name == "when" && value.contains("-") { return RFC3339.requirement(for: value) }
+    /// The form that the refused value should have had.
+    static func hint(for refusal: ParserMessage.Refusal) -> String? {
+        let name = refusal.valueName
+        if name == "time" || name == "when" && refusal.value.contains("-") { return RFC3339.requirement(for: refusal.value) }
         return forms[name]
-    }
-
-    /// The value that the parser has refused, and the name that help gives to it.
-    static func refusal(in message: String) -> (value: String, name: String)? {
-        message.firstMatch(of: /(?s)The value '(.*)' is invalid for '(?:.* )?<(.+)>'$/).map { (String($0.1), String($0.2)) }
     }
 }

@@ -71,8 +71,8 @@ enum ClusterStatus {
             if let refusal = reports.compactMap(\.error).first(where: { ExitStatus($0) == .notAllowed }) {
                 return CommandFailure(refusal)
             }
-            let port = reports.compactMap(\.error?.message).first { $0.contains("http_port") || $0.contains("TLS") }
-            return CommandFailure(.unavailable, code: "unavailable", port ?? "no node answered")
+            let mistake = reports.compactMap(\.error).first { $0.cause?.kind == .httpPort || $0.cause?.kind == .tls }
+            return CommandFailure(.unavailable, code: "unavailable", mistake?.message ?? "no node answered")
         }
         if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
             return CommandFailure(.unavailable, code: "no_majority", wait)
@@ -195,7 +195,7 @@ enum ClusterStatus {
     }
 
     private static func security(_ report: Report) -> String? {
-        if let error = report.error, error.message.contains("TLS") || ExitStatus(error) == .notAllowed {
+        if let error = report.error, error.cause?.kind == .tls || ExitStatus(error) == .notAllowed {
             return "\(report.name): \(Console.printable(error.message))\n"
         }
         guard let status = report.status?.security else { return nil }

@@ -83,8 +83,14 @@ struct ListCommand: AsyncParsableCommand {
 
     /// Why nothing may have matched.
     private func hint(_ query: JobsQuery, _ client: JobboardClient) async -> String? {
-        if let listed = query.filter.description.firstMatch(of: /\b(name|tag|owner|key)=\S*,/) {
-            return "no job matches; the comma is part of the \(listed.1), since only state= and priority= take lists"
+        for term in query.filter.terms {
+            switch term {
+            case .name(let text), .tag(let text), .owner(let text), .key(let text):
+                guard text.prefix(while: { !$0.isWhitespace }).contains(",") else { continue }
+                let field = term.field.symbol.dropLast()
+                return "no job matches; the comma is part of the \(field), since only state= and priority= take lists"
+            default: continue
+            }
         }
         // Only on a terminal, since cron mails any output.
         guard Console.isErrorTerminal, !stale, let names = try? await client.boardNames() else { return nil }

@@ -134,11 +134,9 @@ struct JobFilePosting {
         } catch var error as JobboardError {
             guard refused != nil, Self.isRefusal(error) else {
                 var which = first.item.line == last.line ? "line \(last.line)" : "lines \(first.item.line) to \(last.line)"
-                if let named = error.message.prefixMatch(of: #/job (\d+) of \d+: /#), let number = Int(named.1),
-                    (1...jobs.count).contains(number)
-                {
+                if let (number, message) = error.refusedJob, (1...jobs.count).contains(number) {
                     which = "line \(jobs[jobs.startIndex + number - 1].item.line)"
-                    error.message.removeSubrange(named.range)
+                    error.message = message
                 }
                 error.message = "\(PostingTally.name(of: path)), \(which): \(error.message)"
                 posted.stop = (error, first.item)

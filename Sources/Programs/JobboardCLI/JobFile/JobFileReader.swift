@@ -98,8 +98,7 @@ struct JobFileReader: ~Copyable {
         do {
             value = try JSONReader.readFile(text, origin: (record.line, record.column))
         } catch {
-            // The caller names the line on which the job starts.
-            throw JobboardError(.invalidArgument, "invalid JSON: \(error.message.trimmingPrefix("line \(record.line), "))")
+            throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
         }
         return try FiledJob(value, of: text)
     }
