@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Real processes in a real network, which fail repeatedly.
-@Suite(.alone, .serialized) struct ChaosTests {
+@Suite(.long, .alone, .serialized) struct ChaosTests {
     /// CHAOS_SECONDS sets the duration, and CHAOS_SEED the seed.
     private static let environment = ProcessInfo.processInfo.environment
 

@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// `bench --failover`, which starts its own nodes.
-@Suite(.alone) struct FailoverTests {
+@Suite(.long, .alone) struct FailoverTests {
     @Test(.timeLimit(.minutes(3))) func `the leader is killed as often as wanted`() throws {
         let result = try TestCluster.run(["bench", "--local-nodes", "3", "--failover", "2", "--concurrency", "4", "--json"])
         #expect(result.status == 0, "\(result.errors)")

@@ -5,7 +5,7 @@ import Testing
 import WireFormat
 
 /// Real processes on disks that fill up and are emptied again.
-@Suite(.alone, .enabled(if: TestDisk.canMount, "a tmpfs can't be mounted")) struct FullDiskTests {
+@Suite(.long, .alone, .enabled(if: TestDisk.canMount, "a tmpfs can't be mounted")) struct FullDiskTests {
     /// Posts incompressible jobs until `isEnough` returns true, and throws if that takes too many. Returns the jobs that were
     /// acknowledged, and the error of the last post if it was refused.
     private func postLarge(

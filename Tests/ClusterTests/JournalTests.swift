@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Old events of real nodes, beyond those in memory.
-@Suite(.alone) struct JournalTests {
+@Suite(.long, .alone) struct JournalTests {
     /// More than a node keeps in memory.
     private static let posts = 30
     private static let jobsInPost = 4096

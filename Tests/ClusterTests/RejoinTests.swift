@@ -5,7 +5,7 @@ import Testing
 import WireFormat
 
 /// Nodes that have lost their data folder.
-@Suite(.alone) struct RejoinTests {
+@Suite(.long, .alone) struct RejoinTests {
     @Test(.timeLimit(.minutes(3))) func `a node that lost its folder comes back with everything`() async throws {
         let cluster = try await TestCluster(nodes: 3)
         let client = try JobboardClient(nodes: cluster.addresses)

@@ -2,7 +2,7 @@ import TestSupport
 import Testing
 
 /// The proofs at scale, with small numbers: that they work, and that the promises hold. Times depend on the machine.
-@Suite(.alone, .serialized, .timeLimit(.minutes(10))) struct ScaleTests {
+@Suite(.long, .alone, .serialized, .timeLimit(.minutes(10))) struct ScaleTests {
     private func run(_ arguments: [String]) throws -> String {
         let result = try TestCluster.run(lab: ["scale"] + arguments)
         #expect(result.status == 0, "\(result.output)\n\(result.errors)")

@@ -5,7 +5,7 @@ import Testing
 import WireFormat
 
 /// The same blocks are corrupt on every node, in different bytes.
-@Suite(.alone) struct SharedCorruptionTests {
+@Suite(.long, .alone) struct SharedCorruptionTests {
     private struct Dice: RandomNumberGenerator {
         var state: UInt64
 

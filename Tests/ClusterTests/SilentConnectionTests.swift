@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// More silent connections than a node has descriptors.
-@Suite(.alone) struct SilentConnectionTests {
+@Suite(.long, .alone) struct SilentConnectionTests {
     private static let descriptors = 1024
     private static let flood = 1100
 

@@ -4,7 +4,7 @@ import TestSupport
 import Testing
 
 /// Nodes whose standard error is not read.
-@Suite(.alone) struct StalledLogTests {
+@Suite(.long, .alone) struct StalledLogTests {
     /// Regression: log lines were written with blocking writes on the event loop. Such a node did not start, or hung at its next
     /// log line, and did not end when it was asked to.
     @Test(.timeLimit(.minutes(10))) func `a node whose log lines are not read serves its clients and ends when it is asked to`()

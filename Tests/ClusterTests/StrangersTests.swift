@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// Real processes under attack from unknown clients and peers, beside a well-behaved client.
-@Suite(.alone) struct StrangersTests {
+@Suite(.long, .alone) struct StrangersTests {
     /// STRANGERS_SECONDS sets the duration, and STRANGERS_SEED the seed.
     private static let environment = ProcessInfo.processInfo.environment
 

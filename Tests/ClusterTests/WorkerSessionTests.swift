@@ -5,7 +5,7 @@ import Testing
 import WireFormat
 
 /// Real workers whose sessions own their claims, on a real cluster.
-@Suite(.alone, .timeLimit(.minutes(5))) struct WorkerSessionTests {
+@Suite(.long, .alone, .timeLimit(.minutes(5))) struct WorkerSessionTests {
     private static let workers = 4
     private static let jobs = 20
 

@@ -5,7 +5,7 @@ import Testing
 import WireFormat
 
 /// A node that is started with the cluster file of other nodes does no harm.
-@Suite(.alone) struct WrongFilesTests {
+@Suite(.long, .alone) struct WrongFilesTests {
     /// The cluster file with only these of its nodes, and with additional ones.
     private static func file(_ cluster: TestCluster, ids: [Int], adding more: [Int] = []) throws -> String {
         let data = try Data(contentsOf: cluster.folder.appending(path: "cluster.json"))

@@ -1,11 +1,12 @@
 import Consensus
 import DiskSimulation
 import EventLog
+import TestSupport
 import Testing
 
 /// Checks every state that a power loss can leave at any disk call, within bounds, like ALICE (Pillai et al., "All File Systems
 /// Are Not Created Equal").
-@Suite struct CrashStateTests {
+@Suite(.long) struct CrashStateTests {
     /// After the start of a segment, two batches fit.
     private static let options = EventLogOptions(segmentBytes: 12 << 10, maxSpares: 1)
     private static let statesPerCall = 300
