@@ -21,10 +21,11 @@ let nio: [Target.Dependency] = [
     .product(name: "NIOPosix", package: "swift-nio"),
 ]
 let embedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
+let http1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
 let http: [Target.Dependency] = [
     .product(name: "HummingbirdCore", package: "hummingbird"),
     .product(name: "HTTPTypes", package: "swift-http-types"),
-    .product(name: "NIOHTTP1", package: "swift-nio"),
+    http1,
     .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
     .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
 ]
@@ -152,7 +153,7 @@ package.targets += layer(
     program(
         "JobboardLab",
         node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", "Transport", "TransportTLS"]
-            + [argumentParser, embedded, .product(name: "NIOHTTP1", package: "swift-nio")] + nio))
+            + [argumentParser, embedded, http1] + nio))
 
 // Deprecated forms that keep programs of earlier releases working.
 package.targets += layer(
@@ -192,7 +193,7 @@ package.targets += [
         "JobboardCLITests",
         node + ["CProcess", "CommandSupport", "DiskSimulation", "HTTPGateway", "Jobboard", "JobboardCLI", "NodeServer"]
             + [logging, argumentParser]),
-    tests("JobboardLabTests", ["BoardRules", "CommandSupport", "JobboardLab", "Simulation", argumentParser]),
+    tests("JobboardLabTests", ["BoardRules", "CommandSupport", "JobboardLab", "Simulation", argumentParser, http1] + nio),
     tests(
         "ClusterTests",
         ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
