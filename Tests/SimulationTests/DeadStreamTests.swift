@@ -1,7 +1,8 @@
 import Simulation
+import TestSupport
 import Testing
 
-@Suite struct DeadStreamTests {
+@Suite(.long) struct DeadStreamTests {
     @Test func `a stream that is open and delivers nothing is closed, and what it swallowed is sent again`() throws {
         var plan = FaultPlan()
         plan.deadStreamEvery = 500

@@ -1,8 +1,9 @@
 import EventLog
 import Simulation
+import TestSupport
 import Testing
 
-@Suite struct DiskFaultTests {
+@Suite(.long) struct DiskFaultTests {
     /// A plan with only the given faults.
     private static func plan(_ change: (inout FaultPlan) -> Void) -> FaultPlan {
         var plan = FaultPlan()

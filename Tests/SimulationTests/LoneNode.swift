@@ -16,7 +16,8 @@ struct LoneNode {
     var isSlow = false
 
     init() throws {
-        let settings = EngineSettings(cluster: "lone", clientAddresses: [NodeID(1): "one"])
+        var settings = EngineSettings(cluster: "lone", clientAddresses: [NodeID(1): "one"])
+        settings.newestFormat = .newest
         let tag = BlockCodec.clusterTag("lone")
         engine = try Engine.recover(
             id: NodeID(1), voters: [NodeID(1)], settings: settings,

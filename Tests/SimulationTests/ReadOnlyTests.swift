@@ -22,6 +22,7 @@ import WireFormat
         init(_ change: (inout EngineSettings) -> Void = { _ in }) throws {
             let id = NodeID(1)
             var settings = EngineSettings(cluster: "test", clientAddresses: [id: "h:1"])
+            settings.newestFormat = .newest
             change(&settings)
             let found = try NodeRecovery.open(
                 on: SimulatedDisk(), node: id, voters: [id],

@@ -1,11 +1,12 @@
 import Consensus
 import NodeEngine
+import TestSupport
 import Testing
 
 @testable import Simulation
 
 /// A leader whose streams are cut while its datagrams get through: all followers get heartbeats, none gets entries.
-@Suite struct StreamCutTests {
+@Suite(.long) struct StreamCutTests {
     private struct Run {
         var cluster: SimulatedCluster
         let leader: Int

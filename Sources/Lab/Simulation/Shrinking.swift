@@ -18,7 +18,7 @@ struct Shrinking {
         self.seed = seed
         self.nodes = nodes
         self.length = length
-        plan = SimulatedCluster(seed: seed, nodes: nodes).plan
+        plan = FaultPlan(seed: seed)
     }
 
     /// The smallest failing cluster found so far, not yet run.

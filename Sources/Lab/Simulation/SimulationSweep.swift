@@ -12,6 +12,7 @@ package struct SimulationSweep: Sendable {
     package private(set) var coverage = Coverage()
     /// The number of runs that met each point.
     package private(set) var runsWith = Coverage()
+    package private(set) var features = FeatureCoverage()
     /// A hash over the hashes of all runs, in order.
     package private(set) var hash: UInt64 = 0xcbf2_9ce4_8422_2325
     package private(set) var failures: [SimulationFailure] = []
@@ -42,6 +43,7 @@ package struct SimulationSweep: Sendable {
         slowestHealing = max(slowestHealing, report.healedAfter)
         coverage.add(report.coverage)
         for point in CoveragePoint.allCases where report.coverage[point] > 0 { runsWith.add(point) }
+        features.add(run: report.coverage)
         hash = (hash ^ report.hash) &* 0x0100_0000_01b3
     }
 

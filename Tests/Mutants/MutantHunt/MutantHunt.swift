@@ -22,7 +22,7 @@ import Simulation
             guard let nodes = Int(words[1]), (1...15).contains(nodes) else { usage() }
             sweep(words[2...]) { seed in
                 if words[0] == "members", !FaultPlan.changesMembers(seed: seed) { return }
-                if words[0] == "flow", !FaultPlan.hasFlow(seed: seed) { return }
+                if words[0] == "flow", !Workload.hasFlow(seed: seed) { return }
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
                 _ = try cluster.run(milliseconds: milliseconds)
             }

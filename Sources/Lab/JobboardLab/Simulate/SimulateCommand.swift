@@ -10,9 +10,9 @@ struct SimulateCommand: AsyncParsableCommand {
         commandName: "simulate",
         abstract: "Run whole clusters over a simulated disk, network and clock, with faults.",
         discussion: """
-            Each seed determines a different run: which faults occur and how often, what clients do, and what is lost, delayed \
-            or torn. Eventually all faults stop. The nodes must then agree, and no acknowledged write may be missing. Invariants \
-            are checked at every step, and the clients' history is checked for linearizability.
+            Each seed determines a different run: which features it uses, which faults occur and how often, what clients do, \
+            and what is lost, delayed or torn. Eventually all faults stop. The nodes must then agree, and no acknowledged write \
+            may be missing. Invariants are checked at every step, and the clients' history is checked for linearizability.
 
             The same seed gives the same run on every machine, as the hash in the report shows. A failing seed is rerun with the \
             fewest faults that still cause a failure, and its last events are printed.
@@ -40,13 +40,13 @@ struct SimulateCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Where to write the clients' history of the first seed that fails.", valueName: "file"))
     var history: String?
 
-    @Flag(help: "Of these seeds, run only those with changes of members: every twentieth.")
+    @Flag(help: "Of these seeds, run only those with changes of members.")
     var members = false
 
-    @Flag(help: "Of these seeds, run only those with groups, schedules and dependencies: every tenth.")
+    @Flag(help: "Of these seeds, run only those with groups, schedules and dependencies.")
     var flow = false
 
-    @Flag(help: "Fail if any kind of fault or state was never reached.")
+    @Flag(help: "Fail if any kind of fault, state or pair of features was never reached.")
     var requireAll = false
 
     @Flag(help: "Print the reports as JSON, one line per cluster size.")
@@ -82,7 +82,7 @@ struct SimulateCommand: AsyncParsableCommand {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
         for number in seed..<seed + seeds
-        where (!members || FaultPlan.changesMembers(seed: number)) && (!flow || FaultPlan.hasFlow(seed: number)) {
+        where (!members || FaultPlan.changesMembers(seed: number)) && (!flow || Workload.hasFlow(seed: number)) {
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }
             for line in SimulateReport.lines(failure) { Console.note(line) }
@@ -97,8 +97,8 @@ struct SimulateCommand: AsyncParsableCommand {
             let runs = sweeps.reduce(0) { $0 + $1.runs }
             throw CommandFailure(.failed, code: "violation", "\(broken) of \(runs) seeds violated an invariant")
         }
-        guard requireAll, sweeps.contains(where: { !$0.neverMet.isEmpty }) else { return }
-        throw CommandFailure(.failed, code: "never_met", "some kinds of faults or states were never reached")
+        guard requireAll, sweeps.contains(where: { !$0.neverMet.isEmpty || !$0.features.neverReached.isEmpty }) else { return }
+        throw CommandFailure(.failed, code: "never_met", "some kinds of faults, states or pairs of features were never reached")
     }
 
     private func write(_ operations: [Simulation.Operation], to path: String) throws {

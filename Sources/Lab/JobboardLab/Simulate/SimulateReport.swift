@@ -42,21 +42,36 @@ enum SimulateReport {
         figures.add(["hash", hash(sweep)])
         let injected = coverage(sweep, "INJECTED") { $0.isInjected }
         let seen = coverage(sweep, "SEEN") { !$0.isInjected }
-        return figures.text + "\n" + injected + "\n" + seen + neverMet(sweep)
+        return figures.text + "\n" + injected + "\n" + seen + "\n" + features(sweep.features) + neverMet(sweep)
     }
 
     private static func neverMet(_ sweep: SimulationSweep) -> String {
-        guard !sweep.neverMet.isEmpty else { return "" }
-        return "\nNEVER REACHED: " + sweep.neverMet.map(name).joined(separator: ", ") + "\n"
+        let names = (sweep.neverMet.map(\.rawValue) + sweep.features.neverReached.map(\.description)).map(words)
+        return names.isEmpty ? "" : "\nNEVER REACHED: " + names.joined(separator: ", ") + "\n"
     }
 
-    private static func name(_ point: CoveragePoint) -> String { point.rawValue.replacingOccurrences(of: "_", with: " ") }
+    private static func words(_ key: String) -> String { key.replacingOccurrences(of: "_", with: " ") }
+
+    /// A row for each feature: its own share, and its share together with each earlier feature, by that one's number.
+    private static func features(_ coverage: FeatureCoverage) -> String {
+        let all = Feature.allCases
+        let numbers = (1..<all.count).map { TextTable.Column("+\($0)", .right) }
+        var table = TextTable([.init("", .right), .init("FEATURE"), .init("% OF RUNS", .right)] + numbers)
+        for (row, feature) in all.enumerated() {
+            func percent(with other: Feature) -> String {
+                feature.canCombine(with: other) ? Figures.fixed(100 * coverage.share(feature, other), 1) : "-"
+            }
+            let pairs = all[..<row].map(percent) + Array(repeating: "", count: numbers.count - row)
+            table.add(["\(row + 1)", words(feature.rawValue), percent(with: feature)] + pairs)
+        }
+        return table.text
+    }
 
     private static func coverage(_ sweep: SimulationSweep, _ title: String, _ belongs: (CoveragePoint) -> Bool) -> String {
         var table = TextTable([.init(title), .init("TIMES", .right), .init("IN RUNS", .right)])
         for point in CoveragePoint.allCases where belongs(point) {
             guard point.canBeMet(nodes: sweep.nodes) || sweep.coverage[point] > 0 else { continue }
-            table.add([name(point), Figures.grouped(sweep.coverage[point]), Figures.grouped(sweep.runsWith[point])])
+            table.add([words(point.rawValue), Figures.grouped(sweep.coverage[point]), Figures.grouped(sweep.runsWith[point])])
         }
         return table.text
     }
@@ -81,6 +96,7 @@ enum SimulateReport {
             for point in CoveragePoint.allCases { writer.field(point.rawValue, counts[point]) }
             writer.endObject()
         }
+        write(sweep.features, &writer)
         writer.key("never_met")
         writer.beginArray()
         for point in sweep.neverMet { writer.string(point.rawValue) }
@@ -92,6 +108,20 @@ enum SimulateReport {
         writer.endObject()
         writer.endLine()
         return writer.text
+    }
+
+    private static func write(_ coverage: FeatureCoverage, _ writer: inout JSONWriter) {
+        let features = Feature.allCases.map { ($0.rawValue, coverage.share($0)) }
+        let pairs = FeatureCoverage.Pair.possible.map { ($0.description, coverage.share($0.first, $0.second)) }
+        for (key, shares) in [("feature_shares", features), ("pair_shares", pairs)] {
+            writer.key(key)
+            writer.beginObject()
+            for (name, share) in shares {
+                writer.key(name)
+                writer.raw(Array("\(share)".utf8))
+            }
+            writer.endObject()
+        }
     }
 
     private static func write(_ failure: SimulationFailure, _ writer: inout JSONWriter) {

@@ -124,6 +124,12 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case workDeferred = "work_deferred"
     case requestsShed = "requests_shed"
     case backupsTaken = "backups_taken"
+    /// Commands that had an effect: by format, and of some kinds.
+    case commandsInOlderFormats = "commands_in_older_formats"
+    case commandsInNewestFormat = "commands_in_newest_format"
+    case commandsWithKeys = "commands_with_keys"
+    case claimsByName = "claims_by_name"
+    case settingsChanged = "settings_changed"
     case downgrades
     case formatsRaised = "formats_raised"
     case learnersJoined = "learners_joined"

@@ -5,20 +5,24 @@ import NodeEngine
 /// How a simulated cluster is configured; fixed for a whole run.
 struct ClusterSetup {
     let voters: [NodeID]
+    let workload: Workload
     let settings: EngineSettings
     let segmentBytes: UInt64
     let sessionTTL: UInt32
 
-    init(nodes count: Int, seed: UInt64, smallBudgets: UInt64, _ random: inout SplitMix64) {
+    init(nodes count: Int, workload: Workload, smallBudgets: UInt64, _ random: inout SplitMix64) {
+        self.workload = workload
         voters = (1...UInt64(count)).map { NodeID($0) }
         var settings = EngineSettings(
             cluster: "simulated", clientAddresses: Dictionary(uniqueKeysWithValues: voters.map { ($0, "\($0)") }))
+        // For backups and restores. A node knows the formats of the version that is installed on it.
+        settings.newestFormat = .newest
         // Tiny limits, so that every run has full blocks, evicted cache entries and reads from disk.
         settings.batchCommands = 4
         settings.replica.cacheBytes = 4 << 10
         settings.replica.appendBytes = 2 << 10
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
-        if SimulatedJournal(seed: seed, node: 0).isKept { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
+        if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
         settings.limits.timersPerBlock = 4
         settings.limits.dependantsPerBlock = 2

@@ -67,8 +67,8 @@ extension SimulatedCluster {
         var check = BackupCheck(
             settings: setup.settings, committed: checker.committedEntries,
             lastPosition: checker.reference.state.machine.lastPosition,
-            random: SplitMix64(seed: ~report.seed))
-        let folder = nodes[Int(report.seed % UInt64(nodes.count))].disk.copy()
+            random: SplitMix64(seed: report.seed, for: "backup"))
+        let folder = nodes[Int(check.random.below(UInt64(nodes.count)))].disk.copy()
         folder.crash(using: &check.random)
         if try check.run(on: folder) { report.coverage.add(.backupsTaken) }
     }

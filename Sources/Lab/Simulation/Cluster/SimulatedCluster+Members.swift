@@ -31,7 +31,7 @@ extension SimulatedCluster {
     }
 
     mutating func changeMembers(_ node: Int) throws {
-        if nodes.allSatisfy({ $0.log?.format == .two }) { faults.mayChangeMembers = true }
+        if nodes.allSatisfy({ $0.isRunning && $0.format >= .two }) { faults.mayChangeMembers = true }
         guard faults.mayChangeMembers else { return }
         for other in inService where random.below(3) > 0 { try updateFile(of: other) }
         let leaders = nodes.indices.filter { nodes[$0].engine?.replica.isLeader == true }
@@ -79,9 +79,7 @@ extension SimulatedCluster {
     private mutating func addNode() {
         guard nodes.count < Self.mostNodes else { return }
         let (id, node) = (NodeID(UInt64(nodes.count + 1)), nodes.count)
-        nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, &random))
-        nodes[node].installed.newestFormat = .newest
-        if nodes[0].installed.memoryBytes > 0 { nodes[node].installed.memoryBytes = (9 + random.below(12)) << 10 }
+        nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, setup.workload, &random))
         trace.note(time, "node \(id) is installed")
         queue.plan(.start(node: node), at: time + 1)
         queue.plan(.tick(node: node), at: time + 1000)
@@ -114,7 +112,7 @@ extension SimulatedCluster {
         func cluster(_ node: Int) -> Membership? { nodes[node].log?.membership ?? nodes[node].repair?.origin.membership }
         guard cluster(first) == cluster(second) else {
             for (node, peer) in pairs {
-                guard nodes[peer].log?.format ?? nodes[peer].repair?.format == .two, let theirs = cluster(peer) else { continue }
+                guard nodes[peer].format >= .two, let theirs = cluster(peer) else { continue }
                 try advanceRepair(node) { repair, _ in try repair.heard(of: theirs) }
             }
             return false

@@ -5,12 +5,6 @@ import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {
-    /// In every third run each node has a small memory limit of its own.
-    mutating func drawMemoryLimits() {
-        guard random.below(3) == 0 else { return }
-        for node in nodes.indices { nodes[node].installed.memoryBytes = (9 + random.below(12)) << 10 }
-    }
-
     /// State that can grow beyond the limit, apart from sessions and idempotency keys: the owners of claimed jobs, and retained
     /// answers. In bytes.
     private static let unlimitedBytes = 8 << 10

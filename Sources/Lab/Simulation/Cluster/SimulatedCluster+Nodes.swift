@@ -126,7 +126,7 @@ extension SimulatedCluster {
         for effect in effects {
             guard case .persist(let write) = effect else { continue }
             try checker.ordered(write, by: nodes[node].id, &report.coverage)
-            if plan.upgradeEvery > 0 { try checkFormat(of: write, by: engine.replica, at: node) }
+            try checkFormat(of: write, by: engine.replica, at: node)
         }
         if engine.replica.term > before.term || engine.replica.isLeader != before.leads {
             trace.note(time, "node \(nodes[node].id) \(engine.replica.isLeader ? "leads" : "is in") term \(engine.replica.term)")

@@ -7,9 +7,8 @@ extension SimulatedCluster {
     /// Heartbeats come on connections of their own: the clients' numbers plus this offset.
     private static let heartbeatConnections: UInt64 = 250
 
-    /// In every third run clients have sessions that own claims.
+    /// Gives the clients sessions that own claims.
     mutating func drawSessions() {
-        guard random.below(3) == 0 else { return }
         let ttl = 1000 + UInt32(random.below(500))
         for client in clients.indices {
             clients[client].owning = SimulatedSession(random: SplitMix64(seed: random.next()), ttl: ttl)

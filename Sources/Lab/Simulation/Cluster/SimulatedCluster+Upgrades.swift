@@ -13,12 +13,14 @@ import WireFormat
 extension SimulatedCluster {
     /// Restarts the node with the new or the old version, or asks every node to raise the format.
     mutating func upgrade(_ node: Int) throws {
-        switch plan.needsFormatTwo ? 7 : random.below(8) {
+        switch plan.firstFormat == .newest ? 7 : random.below(8) {
         case 0:
             // Only a folder that is known to allow it: nothing else models the old version's refusal.
-            guard nodes[node].installed.newestFormat > .one, EventLog.format(on: nodes[node].disk.copy()) == .one else { return }
+            guard nodes[node].installed.newestFormat > plan.firstFormat, node < setup.voters.count,
+                let format = EventLog.format(on: nodes[node].disk.copy()), format <= plan.firstFormat
+            else { return }
             report.coverage.add(.downgrades)
-            try install(.one, at: node)
+            try install(plan.firstFormat, at: node)
         case 1...3: try install(.newest, at: node)
         default:
             let client = ClientReference(connection: Self.operatorConnection, request: 1)
@@ -37,12 +39,11 @@ extension SimulatedCluster {
     }
 
     func understands(_ node: Int, _ sender: Int) -> Bool {
-        nodes[node].installed.newestFormat >= nodes[sender].log?.format ?? nodes[sender].repair?.format ?? .one
+        nodes[node].installed.newestFormat >= nodes[sender].format
     }
 
     /// Two nodes have completed a handshake.
     mutating func exchangeFormats(_ node: Int, _ other: Int) throws {
-        guard plan.upgradeEvery > 0 else { return }
         for (own, peer) in [(node, other), (other, node)] {
             faults.offers[link(own, peer)] = nodes[peer].installed.newestFormat
             // A paused process reads the hello before any message that follows it.
@@ -54,14 +55,14 @@ extension SimulatedCluster {
 
     /// A leader may raise the format only if it and all its peers have offered the format.
     mutating func checkFormat(of write: LogWrite, by leader: Replica, at node: Int) throws {
-        guard leader.isLeader, leader.members.logged.committed.format == .one,
-            write.entries.contains(where: { $0.kind == .configuration && $0.term == leader.term })
+        guard leader.isLeader, let entry = write.entries.last(where: { $0.kind == .configuration && $0.term == leader.term }),
+            let format = entry.configuration?.format, format > leader.members.logged.committed.format
         else { return }
         report.coverage.add(.formatsRaised)
         // Machines that wait to be added are not asked.
         for peer in nodes.indices where leader.configuration.members.contains(nodes[peer].id) {
             let offer = peer == node ? nodes[node].installed.newestFormat : faults.offers[link(node, peer)]
-            guard offer != .newest else { continue }
+            guard offer ?? .one < format else { continue }
             throw Violation("node \(leader.id) raises the format, which node \(nodes[peer].id) has not offered")
         }
     }

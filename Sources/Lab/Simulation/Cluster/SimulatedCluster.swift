@@ -50,37 +50,30 @@ package struct SimulatedCluster {
     package init(seed: UInt64, nodes count: Int, plan given: FaultPlan? = nil) {
         precondition((1...15).contains(count), "a simulated cluster has 1 to 15 nodes, not \(count)")
         var random = SplitMix64(seed: seed)
-        var drawn = FaultPlan(drawnFrom: &random)
-        // By the seed itself, so that all other runs stay as they are.
-        if seed % 10 == 9 { drawn.upgradeEvery = 50 + seed / 10 % 8 * 50 }
-        if FaultPlan.changesMembers(seed: seed) { drawn.addMemberChanges(variant: seed / 20) }
-        if FaultPlan.hasFlow(seed: seed) { (drawn.hasFlow, drawn.upgradeEvery) = (true, 200) }
-        plan = given ?? drawn
-        setup = ClusterSetup(nodes: count, seed: seed, smallBudgets: plan.smallBudgets, &random)
+        plan = given ?? FaultPlan(seed: seed)
+        let workload = Workload(seed: seed, plan: plan)
+        setup = ClusterSetup(nodes: count, workload: workload, smallBudgets: plan.smallBudgets, &random)
         hostile = HostileClients(seed: plan.hostility ^ seed)
         nodes = []
+        // An upgrade may have begun already, but not on this node.
+        let last = setup.voters[Int(random.below(UInt64(count)))]
         for voter in setup.voters {
-            var node = Self.node(voter, file: setup.voters, seed: seed, plan, &random)
-            // Some of these clusters are new, and start at the newest format.
-            if plan.upgradeEvery > 0, random.below(4) > 0 || plan.needsFormatTwo { node.installed.newestFormat = .newest }
+            var node = Self.node(voter, file: setup.voters, seed: seed, plan, workload, &random)
+            if plan.upgradeEvery == 0 || voter == last || random.below(3) == 0 { node.installed.newestFormat = plan.firstFormat }
             nodes.append(node)
         }
         clients = (0..<4).map { SimulatedClient(number: $0, target: $0 % count) }
-        // Some runs have claims by name; pauses, settings, keys and follow-up jobs; bulk operations; or idempotency keys.
-        let (names, boards) = (random.below(3) == 0, random.below(3) == 0)
-        let (bulk, keys) = (random.below(3) == 0, random.below(2) == 0)
         for client in clients.indices {
-            if names { clients[client].choices.names = SplitMix64(seed: random.next()) }
-            if boards { clients[client].choices.board = SplitMix64(seed: random.next()) }
-            if bulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
-            if plan.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
-            if keys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
+            if workload.hasNames { clients[client].choices.names = SplitMix64(seed: random.next()) }
+            if workload.hasSettings { clients[client].choices.board = SplitMix64(seed: random.next()) }
+            if workload.hasBulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
+            if workload.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
+            if workload.hasIdempotencyKeys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
         }
         checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count, founders: setup.voters)
         report = SimulationReport(seed: seed)
         self.random = random
-        drawMemoryLimits()
-        drawSessions()
+        if workload.hasSessions { drawSessions() }
         for node in nodes {
             if node.clock.skew != Int64(plan.clocksAhead) { report.coverage.add(.skewedClocks) }
             if node.clock.rate != 1000 { report.coverage.add(.driftingClocks) }
@@ -91,8 +84,11 @@ package struct SimulatedCluster {
         if plan.syncTime > Self.slow { report.coverage.add(.slowDisks) }
     }
 
-    static func node(_ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ random: inout SplitMix64) -> SimulatedNode {
-        var node = SimulatedNode(id: id, seed: seed)
+    static func node(
+        _ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ workload: Workload, _ random: inout SplitMix64
+    ) -> SimulatedNode {
+        var node = SimulatedNode(id: id, journal: SimulatedJournal(isKept: workload.hasJournals, seed: seed, node: id))
+        if workload.hasMemoryLimits { node.installed.memoryBytes = (9 + random.below(12)) << 10 }
         let (skew, drift) = (plan.clockSkew, plan.clockDrift)
         if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
         if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }

@@ -11,16 +11,14 @@ struct SimulatedJournal {
     static let rememberedEvents = 300
 
     let disk = SimulatedDisk()
-    /// Half of all runs have journals.
     let isKept: Bool
     /// Nil while the node is down.
     private(set) var service: JournalService?
     var random: SplitMix64
 
-    init(seed: UInt64, node: UInt64) {
-        var choice = SplitMix64(seed: seed ^ 0x4b45_5054)
-        isKept = choice.below(2) == 0
-        random = SplitMix64(seed: seed ^ node ^ 0x4a4f_5552)
+    init(isKept: Bool, seed: UInt64, node: NodeID) {
+        self.isKept = isKept
+        random = SplitMix64(seed: seed, for: "journal \(node)")
     }
 
     /// The process starts.

@@ -12,7 +12,7 @@ struct SimulatedNode {
         /// The memory limit that the node reports, in bytes; 0 for none.
         var memoryBytes: UInt64 = 0
         /// The newest format of the program's version.
-        var newestFormat = DataFormat.one
+        var newestFormat = DataFormat.newest
         /// The nodes in its cluster file.
         var file: [NodeID] = []
         /// False while the machine is dead, and once the node has learned that it was removed.
@@ -48,14 +48,16 @@ struct SimulatedNode {
     var isRunning: Bool { log != nil }
     /// Whether the process runs, even if only for a repair.
     var isUp: Bool { isRunning || repair != nil }
+    /// The format of its folder; the first one while the node is down.
+    var format: DataFormat { log?.format ?? repair?.format ?? .one }
     /// Whether the node has lost data and has not recovered from that yet.
     var isDamaged: Bool { hasLost && !folder.isHealed }
     /// Whether the disk lacks data that it should hold.
     var hasLost: Bool { folder.hasLost(disk) }
 
-    init(id: NodeID, seed: UInt64) {
+    init(id: NodeID, journal: SimulatedJournal) {
         self.id = id
-        journal = SimulatedJournal(seed: seed, node: id.rawValue)
+        self.journal = journal
     }
 
     /// The client addresses in its cluster file.
@@ -78,10 +80,11 @@ struct SimulatedNode {
         settings.newestFormat = installed.newestFormat
         incarnation += 1
         defer { (folder.isBeginning, folder.lacking) = (false, nil) }
-        try expectRefusal(ofWrongFileFor: voters, settings, options, time, seed)
+        var random = SplitMix64(seed: seed, for: "operator")
+        if random.below(8) == 0 { try expectRefusal(ofWrongFileFor: voters, settings, options, time, seed) }
         try journal.open()
         // The operator may or may not say that the folder was emptied.
-        let isTold = seed % 2 == 0
+        let isTold = random.below(2) == 0
         let found = try NodeRecovery.open(
             on: disk, node: id, voters: voters, settings: settings, options: options, chunkBytes: Self.chunkBytes,
             emptyLog: folder.isBeginning ? .beginning : folder.isEmptied && isTold ? .lost : .unexplained,
@@ -108,11 +111,11 @@ struct SimulatedNode {
         return node.recovery.torn != nil
     }
 
-    /// Sometimes tries to start first with the cluster file of other nodes. The node must refuse that and change nothing.
+    /// Tries to start with the cluster file of other nodes. The node must refuse that and change nothing.
     private func expectRefusal(
         ofWrongFileFor voters: [NodeID], _ settings: EngineSettings, _ options: EventLogOptions, _ time: UInt64, _ seed: UInt64
     ) throws {
-        guard seed % 8 == 1, case let origin = EventLog.origin(on: disk), origin.format == .one,
+        guard case let origin = EventLog.origin(on: disk), origin.format == .one,
             Configuration.allows(voters: origin.membership?.ids.count ?? 0)
         else { return }
         let wrong = voters.count == 1 ? [id, NodeID(8), NodeID(9)] : [id]

@@ -63,11 +63,11 @@ package struct FaultPlan: Sendable, Equatable {
 
     /// An operator asks for a leadership transfer.
     package var transferEvery: UInt64 = 0
-    /// An operator upgrades a node, downgrades one, or finalizes the upgrade. Without this, all nodes know only format 1.
+    /// The newest format that the version of the founders knows. With upgrades, some of them start with the newest version.
+    package var firstFormat = DataFormat.newest
+    /// An operator upgrades a node, downgrades one, or finalizes the upgrade.
     package var upgradeEvery: UInt64 = 0
-    /// Clients also use groups, schedules and dependencies. Not a fault; needs `upgradeEvery`.
-    package var hasFlow = false
-    /// An operator takes a step towards other members. Needs `upgradeEvery`.
+    /// An operator takes a step towards other members, once the cluster has format 2.
     package var memberChangeEvery: UInt64 = 0
 
     /// The time between actions of hostile clients, which ask for much and read nothing, in milliseconds.
@@ -85,7 +85,8 @@ package struct FaultPlan: Sendable, Equatable {
     package init() {}
 
     /// Draws each kind of fault for every second to eighth run.
-    package init(drawnFrom random: inout SplitMix64) {
+    package init(seed: UInt64) {
+        var random = SplitMix64(seed: seed, for: "faults")
         func sometimes(_ value: UInt64, oneIn: UInt64 = 2) -> UInt64 { random.below(oneIn) == 0 ? 1 + random.below(value) : 0 }
         func every(_ value: UInt64, oneIn: UInt64 = 2) -> UInt64 {
             random.below(oneIn) == 0 ? 300 + random.below(value) : 0
@@ -126,29 +127,37 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(4) == 0 { sharedCorruptionEvery = 500 + random.below(4000) }
         if random.below(8) == 0 { unreadableSnapshots = 100 + random.below(800) }
         if random.below(8) == 0 { clocksAhead = 60_000 << random.below(8) }
-        // From a stream of its own, so that it does not change the runs without transfers.
-        var copy = random
-        var own = SplitMix64(seed: copy.next())
-        if own.below(5) == 0 { transferEvery = 100 + own.below(1500) }
+        if random.below(5) == 0 { transferEvery = 100 + random.below(1500) }
+        drawFormats(seed)
+        drawMemberChanges(seed)
     }
 
-    /// Whether the run of this seed has changes of members.
-    package static func changesMembers(seed: UInt64) -> Bool { seed % 20 == 19 }
+    private mutating func drawFormats(_ seed: UInt64) {
+        if var random = SplitMix64(seed: seed, for: "older version", percent: 30) {
+            firstFormat = DataFormat(rawValue: 1 + UInt16(random.below(UInt64(DataFormat.newest.rawValue) - 1)))!
+        }
+        if var random = SplitMix64(seed: seed, for: "upgrades", percent: 60) {
+            upgradeEvery = 20 + random.below(150)
+        } else if firstFormat == .newest {
+            // A new cluster has format 1 if it gets commands before all nodes have met. The operator then finalizes.
+            upgradeEvery = 200
+        }
+    }
 
-    /// Whether the run of this seed has groups, schedules and dependencies.
-    package static func hasFlow(seed: UInt64) -> Bool { seed % 10 == 0 }
-
-    /// Whether all nodes start with the newest version, and keep it.
-    var needsFormatTwo: Bool { hasFlow || memberChangeEvery > 0 }
-
-    /// Adds changes of members. `variant`: any number.
-    package mutating func addMemberChanges(variant: UInt64) {
-        (upgradeEvery, memberChangeEvery) = (200, 30 + variant % 5 * 30)
+    private mutating func drawMemberChanges(_ seed: UInt64) {
+        guard lastFormat >= .two, var random = SplitMix64(seed: seed, for: "members", percent: 20) else { return }
+        memberChangeEvery = 30 + random.below(120)
         // These need all nodes to exist from the start, and to stay.
         (sharedCorruptionEvery, clocksAhead) = (0, 0)
         // A learner whose clock is far off never becomes a voter.
-        if variant % 4 > 0 { clockSkew = min(clockSkew, 400) }
+        if random.below(4) > 0 { clockSkew = min(clockSkew, 400) }
     }
+
+    /// The newest format that the cluster can reach.
+    var lastFormat: DataFormat { upgradeEvery > 0 ? .newest : firstFormat }
+
+    /// Whether the run of this seed has changes of members.
+    package static func changesMembers(seed: UInt64) -> Bool { FaultPlan(seed: seed).memberChangeEvery > 0 }
 
     /// All faults with their names, so that `Shrinking` can leave out one after another.
     package static var faults: [(name: String, path: WritableKeyPath<FaultPlan, UInt64>)] {

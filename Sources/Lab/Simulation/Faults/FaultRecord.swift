@@ -10,9 +10,9 @@ struct FaultRecord {
     var sharedCorruption: [Digest: [UInt8]] = [:]
     /// The time at which all wall clocks, which were ahead, were corrected.
     var correctedAt: UInt64?
-    /// In runs with upgrades: the newest format that a node was offered by a peer in their last handshake, by link.
+    /// The newest format that a node was offered by a peer in their last handshake, by link.
     var offers: [Int: DataFormat] = [:]
-    /// The operator has seen that every founder's folder has format 2.
+    /// The operator has seen that every founder's folder has format 2 or a later one.
     var mayChangeMembers = false
     /// For each node in repair: the members when it began that have not yet told it where their logs end.
     var unheardMembers: [Int: [NodeID]] = [:]

@@ -48,6 +48,7 @@ struct ReferenceBoard {
             let before = state.machine.lastPosition
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
+            count(call, &coverage)
             flow.take(call.command, at: before + 1)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
             if case .extend(_, let lease?, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
@@ -64,6 +65,14 @@ struct ReferenceBoard {
         if entry.kind == .tick { coverage.add(.timeEntries) }
         for event in new { try take(event, &coverage) }
         events += new
+    }
+
+    private func count(_ call: SessionCommand, _ coverage: inout Coverage) {
+        coverage.add(state.machine.format == .newest ? .commandsInNewestFormat : .commandsInOlderFormats)
+        if call.key != nil { coverage.add(.commandsWithKeys) }
+        guard call.command.facts.board == SimulatedClient.board else { return }
+        if case .claimNext(let want) = call.command, want.name != nil { coverage.add(.claimsByName) }
+        if case .configure = call.command { coverage.add(.settingsChanged) }
     }
 
     /// While an idempotency key is surely kept, one request with it has an effect.

@@ -1,0 +1,56 @@
+import Consensus
+
+/// A part of the product that only some runs reach. It counts as reached by what happened, not by what was drawn.
+package enum Feature: String, Sendable, CaseIterable {
+    /// All commands were applied under an older format than the newest.
+    case olderFormat = "older_format"
+    /// Commands were applied under an older format, and then under the newest.
+    case upgrade
+    /// All commands were applied under the newest format.
+    case newestFormat = "newest_format"
+    case members, groups, schedules, dependencies
+    case claimsByName = "claims_by_name"
+    case settings, bulk
+    case idempotencyKeys = "idempotency_keys"
+    case sessions
+    case smallBudgets = "small_budgets"
+    case memoryLimits = "memory_limits"
+    case journals
+
+    func isReached(in run: Coverage) -> Bool {
+        func met(_ points: CoveragePoint...) -> Bool { points.contains { run[$0] > 0 } }
+        return switch self {
+        case .olderFormat: met(.commandsInOlderFormats) && !met(.commandsInNewestFormat)
+        case .upgrade: met(.commandsInOlderFormats) && met(.commandsInNewestFormat)
+        case .newestFormat: !met(.commandsInOlderFormats) && met(.commandsInNewestFormat)
+        case .members: met(.jointConfigurations)
+        case .groups: met(.groupsAtLimit)
+        case .schedules: met(.scheduledRuns)
+        case .dependencies: met(.dependantsClaimed, .dependantsTrashed)
+        case .claimsByName: met(.claimsByName)
+        case .settings: met(.settingsChanged)
+        case .bulk: met(.bulkChanges)
+        case .idempotencyKeys: met(.commandsWithKeys)
+        case .sessions: met(.heartbeats)
+        case .smallBudgets: met(.smallBudgets) && met(.requestsShed, .workDeferred)
+        case .memoryLimits: met(.memoryShort)
+        case .journals: met(.journalReads)
+        }
+    }
+
+    /// The format that introduced it.
+    private var format: DataFormat {
+        switch self {
+        case .upgrade, .newestFormat: .newest
+        case .members, .groups, .schedules, .dependencies: .two
+        default: .one
+        }
+    }
+
+    private func excludes(_ other: Feature) -> Bool {
+        self == .olderFormat && other.format == .newest || self == .upgrade && other == .newestFormat
+    }
+
+    /// Whether one run can reach both.
+    package func canCombine(with other: Feature) -> Bool { !excludes(other) && !other.excludes(self) }
+}

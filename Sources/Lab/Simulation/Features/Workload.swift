@@ -1,0 +1,33 @@
+import Consensus
+
+/// The features that the clients and nodes of a run use. Each is drawn from the seed independently.
+package struct Workload {
+    /// Groups, schedules and dependencies.
+    let hasFlow: Bool
+    /// Claims by name.
+    let hasNames: Bool
+    /// Pauses, settings of boards, keys of jobs and follow-up jobs.
+    let hasSettings: Bool
+    let hasBulk: Bool
+    let hasIdempotencyKeys: Bool
+    /// Sessions that own claims.
+    let hasSessions: Bool
+    /// Each node has a small memory limit of its own.
+    let hasMemoryLimits: Bool
+    let hasJournals: Bool
+
+    init(seed: UInt64, plan: FaultPlan) {
+        func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
+        hasFlow = has("flow", percent: 30) && plan.lastFormat >= .two
+        hasNames = has("names", percent: 33)
+        hasSettings = has("settings", percent: 33)
+        hasBulk = has("bulk", percent: 33)
+        hasIdempotencyKeys = has("idempotency keys", percent: 50)
+        hasSessions = has("sessions", percent: 33)
+        hasMemoryLimits = has("memory limits", percent: 33)
+        hasJournals = has("journals", percent: 50)
+    }
+
+    /// Whether the run of this seed has groups, schedules and dependencies.
+    package static func hasFlow(seed: UInt64) -> Bool { Workload(seed: seed, plan: FaultPlan(seed: seed)).hasFlow }
+}

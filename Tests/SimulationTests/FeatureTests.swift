@@ -1,0 +1,65 @@
+import Consensus
+import Testing
+
+@testable import Simulation
+
+@Suite struct FeatureTests {
+    private func run(meeting points: CoveragePoint...) -> Coverage {
+        var coverage = Coverage()
+        for point in points { coverage.add(point) }
+        return coverage
+    }
+
+    @Test func `features are drawn independently of each other`() {
+        // Among the runs that can reach format 2, since flow control and changes of members need it.
+        let draws: [[Bool]] = (1...4000 as ClosedRange<UInt64>).compactMap { seed in
+            let plan = FaultPlan(seed: seed)
+            let work = Workload(seed: seed, plan: plan)
+            guard plan.lastFormat >= .two else { return nil }
+            return [
+                plan.firstFormat < .newest, plan.memberChangeEvery > 0, plan.smallBudgets > 0, work.hasFlow, work.hasNames,
+                work.hasSettings, work.hasBulk, work.hasIdempotencyKeys, work.hasSessions, work.hasMemoryLimits, work.hasJournals,
+            ]
+        }
+        func share(_ first: Int, _ second: Int) -> Double {
+            Double(draws.count { $0[first] && $0[second] }) / Double(draws.count)
+        }
+        for first in draws[0].indices {
+            for second in 0..<first {
+                let ratio = share(first, second) / (share(first, first) * share(second, second))
+                #expect((0.75...1.25).contains(ratio), "features \(first) and \(second)")
+            }
+        }
+    }
+
+    @Test func `a pair counts only if one run reaches both`() {
+        var features = FeatureCoverage()
+        features.add(run: run(meeting: .jointConfigurations, .bulkChanges))
+        features.add(run: run(meeting: .scheduledRuns, .bulkChanges))
+        #expect(features.share(.bulk) == 1 && features.share(.members) == 0.5 && features.share(.members, .bulk) == 0.5)
+        #expect(features.neverReached.contains(FeatureCoverage.Pair(first: .members, second: .schedules)))
+        #expect(features.neverReached.count == FeatureCoverage.Pair.possible.count - 2)
+    }
+
+    @Test(arguments: [
+        (DataFormat.one, 0, Feature.olderFormat), (.one, 300, .upgrade), (.newest, 0, .newestFormat),
+    ])
+    func `a run has the formats of its plan`(first: DataFormat, upgradeEvery: Int, expected: Feature) throws {
+        var plan = FaultPlan()
+        (plan.firstFormat, plan.upgradeEvery) = (first, UInt64(upgradeEvery))
+        var features = FeatureCoverage()
+        for seed in 1...4 as ClosedRange<UInt64> {
+            var cluster = SimulatedCluster(seed: seed, nodes: 1, plan: plan)
+            features.add(run: try cluster.run(milliseconds: 4000).coverage)
+        }
+        // An upgrade may come before the first command, or too late.
+        #expect(expected == .upgrade ? features.share(expected) > 0 : features.share(expected) == 1)
+    }
+
+    @Test func `a feature that is drawn is not reached unless it is used`() {
+        let cluster = SimulatedCluster(seed: 1, nodes: 3)
+        #expect(!Feature.allCases.contains { $0.isReached(in: cluster.report.coverage) })
+        #expect(!Feature.smallBudgets.isReached(in: run(meeting: .smallBudgets)))
+        #expect(Feature.smallBudgets.isReached(in: run(meeting: .smallBudgets, .requestsShed)))
+    }
+}
