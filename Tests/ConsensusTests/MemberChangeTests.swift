@@ -13,10 +13,7 @@ struct MemberChangeTests {
         cluster.build(nodes, founders: founders)
         cluster.timeOut(NodeID(1))
         cluster.run()
-        var current = self[1].configuration
-        current.format = .two
-        let learners = wanted.filter { !current.isVoter($0) }.map { Configuration.Learner(id: $0, nonce: 7) }
-        cluster.step(NodeID(1), .reconfigure(current.changing(to: wanted, learners: learners)))
+        cluster.change(at: NodeID(1), to: wanted)
         cluster.run()
     }
 

@@ -73,7 +73,7 @@ struct ReplicaHarness {
     }
 
     private mutating func take(_ output: ReplicaOutput, from id: NodeID) {
-        transcript.note(output, by: id)
+        transcript.note(output, by: nodes[id]!)
         switch output {
         case .persist(let write): shelves[id]!.ordered.append(write)
         case .send(let to, let message): letters.append(Envelope(from: id, to: to, message: message))
@@ -92,6 +92,14 @@ struct ReplicaHarness {
             clocks[id]! += milliseconds
             step(id, .tick)
         }
+    }
+
+    /// Begins a change to these voters, of which the new ones become learners. The node must lead and have no change in progress.
+    mutating func change(at id: NodeID, to wanted: [NodeID]) {
+        var current = nodes[id]!.configuration
+        current.format = .newest
+        let learners = wanted.filter { !current.isVoter($0) }.map { Configuration.Learner(id: $0, nonce: 7) }
+        step(id, .reconfigure(current.changing(to: wanted, learners: learners)))
     }
 
     /// Takes a snapshot of everything applied, and compacts the log up to there.

@@ -39,7 +39,7 @@ import Testing
 /// Messages and writes wait until a command lets them through. Nodes are numbered from 1; a line that starts with `#` is a
 /// comment.
 ///
-///     cluster 3           Start nodes 1 to 3 with empty logs.
+///     cluster 3           Start nodes 1 to 3 with empty logs. `cluster 5 founders 3`: nodes 4 and 5 are no members yet.
 ///     times-out 1         Advance the clock of node 1 until its election timeout expires.
 ///     elapse 100          Advance all clocks by 100 ms. `elapse 100 2`: only the clock of node 2.
 ///     sync 1              Complete the pending writes of node 1.
@@ -59,6 +59,11 @@ import Testing
 ///     cut 3               Discard messages to and from node 3 when they are delivered.
 ///     heal 3              End that cut.
 ///     show                Print the role, term, commit index and log of each running node.
+///     change 1 to 1 2 4   Ask node 1 to make nodes 1, 2 and 4 the voters, if it may append a configuration.
+///     cancel 1            Ask node 1 to cancel a change whose learners are catching up, on the same condition.
+///     tick 1              Give node 1 a tick, on which a leader takes the next step of a change. No time passes.
+///     members             Print the configuration in force at each running node.
+///     quietly run         Do any command, and print nothing but halts. For steps that other scenarios show.
 enum ScenarioPlayer {
     struct UnknownCommand: Error, Equatable {
         let name: String
@@ -96,7 +101,7 @@ enum ScenarioPlayer {
             (words.count < 2 || words[1] == "*" || envelope.from == node(1)) && (words.count < 3 || envelope.to == node(2))
         }
         switch words[0] {
-        case "cluster": harness.build(Int(words[1])!)
+        case "cluster": harness.build(Int(words[1])!, founders: words.count > 3 ? Int(words[3])! : nil)
         case "times-out": harness.timeOut(node(1))
         case "elapse": harness.elapse(UInt64(words[1])!, only: words.count > 2 ? node(2) : nil)
         case "sync": harness.sync(node(1))
@@ -116,7 +121,24 @@ enum ScenarioPlayer {
         case "cut": harness.setCut(node(1), true)
         case "heal": harness.setCut(node(1), false)
         case "show": show(&harness)
+        case "change" where harness.nodes[node(1)]?.mayReconfigure != true,
+            "cancel" where harness.nodes[node(1)]?.mayReconfigure != true:
+            harness.transcript.add("\(words[1]) may not append a configuration")
+        case "change": harness.change(at: node(1), to: words.indices.dropFirst(3).map(node))
+        case "cancel": harness.step(node(1), .reconfigure(harness.nodes[node(1)]!.configuration.cancelled))
+        case "tick": harness.step(node(1), .tick)
+        case "members": showMembers(&harness)
+        case "quietly":
+            try perform(Array(words.dropFirst()), on: &harness)
+            for line in harness.transcript.take() where line.contains("HALTS") { harness.transcript.add(line) }
         default: throw UnknownCommand(name: words[0])
+        }
+    }
+
+    private static func showMembers(_ harness: inout ReplicaHarness) {
+        for id in harness.nodes.keys.sorted() {
+            let logged = harness.nodes[id]!.members.logged
+            harness.transcript.add("\(id) \(Transcript.text(logged.latest))\(logged.pending == nil ? "" : " (not committed)")")
         }
     }
 

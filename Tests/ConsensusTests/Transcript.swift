@@ -6,7 +6,8 @@ struct Transcript {
     /// Why each node was without a leader for the first time since the last `take`.
     private(set) var losses: [NodeID: LeaderChangeReason] = [:]
 
-    mutating func note(_ output: ReplicaOutput, by id: NodeID) {
+    mutating func note(_ output: ReplicaOutput, by replica: Replica) {
+        let id = replica.id
         switch output {
         case .persist(let write): lines.append("\(id) writes \(Self.text(write))")
         case .send(let to, let message): lines.append("\(id) -> \(to) \(Self.text(message))")
@@ -20,7 +21,7 @@ struct Transcript {
         case .fetchSnapshot(let snapshot, let peer):
             lines.append("\(id) fetches the snapshot at \(snapshot.index), first from \(peer)")
         case .install(let snapshot): lines.append("\(id) installs the snapshot at \(snapshot.index)")
-        case .reconfigured: lines.append("\(id) has another configuration")
+        case .reconfigured: lines.append("\(id) uses \(Self.text(replica.configuration))")
         case .halt(let reason): lines.append("\(id) HALTS: \(reason)")
         }
     }
@@ -32,6 +33,16 @@ struct Transcript {
     mutating func take() -> [String] {
         defer { (lines, losses) = ([], [:]) }
         return lines
+    }
+
+    static func text(_ configuration: Configuration) -> String {
+        let lists = [
+            ("voters", configuration.voters), ("old voters", configuration.oldVoters), ("wanted", configuration.wanted),
+            ("learners", configuration.learners.map(\.id)), ("leaving", configuration.leaving),
+            ("removed", configuration.removed),
+        ]
+        let parts = lists.filter { !$1.isEmpty }.map { name, nodes in ([name] + nodes.map { "\($0)" }).joined(separator: " ") }
+        return "configuration \(configuration.index): " + parts.joined(separator: ", ")
     }
 
     private static func text(_ write: LogWrite) -> String {
