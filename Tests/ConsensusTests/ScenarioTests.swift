@@ -62,7 +62,7 @@ import Testing
 ///     change 1 to 1 2 4   Ask node 1 to make nodes 1, 2 and 4 the voters, if it may append a configuration.
 ///     cancel 1            Ask node 1 to cancel a change whose learners are catching up, on the same condition.
 ///     tick 1              Give node 1 a tick, on which a leader takes the next step of a change. No time passes.
-///     members             Print the configuration in force at each running node.
+///     members             Print the configuration in force at each running node, and whether it knows it as committed.
 ///     quietly run         Do any command, and print nothing but halts. For steps that other scenarios show.
 enum ScenarioPlayer {
     struct UnknownCommand: Error, Equatable {
