@@ -42,18 +42,17 @@ import Testing
     }
 
     @Test(arguments: [
-        (DataFormat.one, 0, Feature.olderFormat), (.one, 300, .upgrade), (.newest, 0, .newestFormat),
+        (DataFormat.one, 0, Feature.olderFormat), (.one, 50, .upgrade), (.newest, 0, .newestFormat),
     ])
     func `a run has the formats of its plan`(first: DataFormat, upgradeEvery: Int, expected: Feature) throws {
         var plan = FaultPlan()
-        (plan.firstFormat, plan.upgradeEvery) = (first, UInt64(upgradeEvery))
+        (plan.firstFormat, plan.upgradeEvery, plan.calmEvents) = (first, UInt64(upgradeEvery), 5)
         var features = FeatureCoverage()
-        for seed in 1...4 as ClosedRange<UInt64> {
-            var cluster = SimulatedCluster(seed: seed, nodes: 1, plan: plan)
+        for seed in 1...2 as ClosedRange<UInt64> {
+            var cluster = SimulatedCluster(seed: seed, nodes: 3, plan: plan)
             features.add(run: try cluster.run(milliseconds: 4000).coverage)
         }
-        // An upgrade may come before the first command, or too late.
-        #expect(expected == .upgrade ? features.share(expected) > 0 : features.share(expected) == 1)
+        #expect(features.share(expected) == 1)
     }
 
     @Test func `a feature that is drawn is not reached unless it is used`() {

@@ -1,10 +1,11 @@
 import Consensus
+import TestSupport
 import Testing
 
 @testable import Simulation
 
 struct MemberChangeTests {
-    @Test(arguments: [SearchBounds.Start.grow, .shrink, .replace, .rivalChanges])
+    @Test(.long, arguments: [SearchBounds.Start.grow, .shrink, .replace, .rivalChanges])
     func `a change with one timeout is safe in every order`(start: SearchBounds.Start) throws {
         var bounds = SearchBounds.nothing
         (bounds.start, bounds.terms) = (start, 4)

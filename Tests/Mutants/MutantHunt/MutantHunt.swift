@@ -21,8 +21,8 @@ import Simulation
         case ("simulator", 3...4), ("members", 3...4), ("flow", 3...4):
             guard let nodes = Int(words[1]), (1...15).contains(nodes) else { usage() }
             sweep(words[2...]) { seed in
-                if words[0] == "members", !FaultPlan.changesMembers(seed: seed) { return }
-                if words[0] == "flow", !Workload.hasFlow(seed: seed) { return }
+                if words[0] == "members", !Feature.members.isDrawn(by: seed) { return }
+                if words[0] == "flow", !Feature.groups.isDrawn(by: seed) { return }
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
                 _ = try cluster.run(milliseconds: milliseconds)
             }

@@ -82,7 +82,7 @@ struct SimulateCommand: AsyncParsableCommand {
         let length: SimulatedCluster.Length = steps.map { .steps($0) } ?? .milliseconds(milliseconds ?? 15_000)
         var sweep = SimulationSweep(nodes: size, length: length)
         for number in seed..<seed + seeds
-        where (!members || FaultPlan.changesMembers(seed: number)) && (!flow || Workload.hasFlow(seed: number)) {
+        where (!members || Feature.members.isDrawn(by: number)) && (!flow || Feature.groups.isDrawn(by: number)) {
             CrashNote.set(seed: number, nodes: size)
             guard let failure = sweep.run(seed: number) else { continue }
             for line in SimulateReport.lines(failure) { Console.note(line) }

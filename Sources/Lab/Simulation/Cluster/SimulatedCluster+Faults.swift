@@ -1,4 +1,6 @@
+import BoardState
 import Consensus
+import NodeEngine
 
 /// One fault of a run.
 package struct ScheduledFault: Sendable, Equatable, CustomStringConvertible {
@@ -18,9 +20,20 @@ extension SimulatedCluster {
         queue.plan(.fault(fault), at: time + 1000 * (1 + random.below(2 * mean)))
     }
 
+    /// A calm start ends after this time at the latest, in microseconds.
+    private static let longestCalm: UInt64 = 3_000_000
+
+    private func isTooEarly(for fault: Fault) -> Bool {
+        guard time < Self.longestCalm else { return false }
+        let machine = checker.reference.state.machine
+        return machine.lastPosition < plan.calmEvents
+            || plan.hasCalmUpgrade && fault != .upgrade && machine.format < plan.lastFormat
+    }
+
     mutating func take(_ fault: Fault) throws {
         guard phase == .faulty else { return }
         planFault(fault)
+        guard !isTooEarly(for: fault) else { return }
         let node = inService[Int(random.below(UInt64(inService.count)))]
         guard faults.add(ScheduledFault(fault: fault, time: time, node: nodes[node].id)) else { return }
         switch fault {

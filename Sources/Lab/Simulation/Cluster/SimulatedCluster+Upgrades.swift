@@ -13,7 +13,7 @@ import WireFormat
 extension SimulatedCluster {
     /// Restarts the node with the new or the old version, or asks every node to raise the format.
     mutating func upgrade(_ node: Int) throws {
-        switch plan.firstFormat == .newest ? 7 : random.below(8) {
+        switch plan.firstFormat == .newest ? 15 : random.below(16) {
         case 0:
             // Only a folder that is known to allow it: nothing else models the old version's refusal.
             guard nodes[node].installed.newestFormat > plan.firstFormat, node < setup.voters.count,
@@ -21,7 +21,7 @@ extension SimulatedCluster {
             else { return }
             report.coverage.add(.downgrades)
             try install(plan.firstFormat, at: node)
-        case 1...3: try install(.newest, at: node)
+        case 1...8: try install(.newest, at: node)
         default:
             let client = ClientReference(connection: Self.operatorConnection, request: 1)
             let request = EngineInput.request(client, .raiseFormat(DataFormat.newest.rawValue))
@@ -36,6 +36,8 @@ extension SimulatedCluster {
         trace.note(time, "node \(nodes[node].id) gets the version with format \(format)")
         try loseProcess(node, withPower: false)
         nodes[node].installed.newestFormat = format
+        // Sooner than after a crash.
+        queue.plan(.start(node: node), at: time + 1000 * random.below(200))
     }
 
     func understands(_ node: Int, _ sender: Int) -> Bool {

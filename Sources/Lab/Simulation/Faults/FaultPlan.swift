@@ -75,6 +75,14 @@ package struct FaultPlan: Sendable, Equatable {
     /// Not 0: nodes have small budgets, drawn from this seed.
     package var smallBudgets: UInt64 = 0
 
+    // Not faults, but when they begin.
+
+    /// Faults that strike repeatedly wait until the boards have this many events. Otherwise they often keep a new cluster from
+    /// doing anything in a short run.
+    package var calmEvents: UInt64 = 0
+    /// They also wait for the end of the upgrade, so that time is left for what the new format adds.
+    package var hasCalmUpgrade = false
+
     // Not faults, but the speed of I/O.
 
     /// The usual delay of a message, in microseconds. Each delay is drawn from 0 to twice this value.
@@ -128,6 +136,7 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(8) == 0 { unreadableSnapshots = 100 + random.below(800) }
         if random.below(8) == 0 { clocksAhead = 60_000 << random.below(8) }
         if random.below(5) == 0 { transferEvery = 100 + random.below(1500) }
+        if random.below(5) < 3 { (calmEvents, hasCalmUpgrade) = (1 + random.below(40), random.below(2) == 0) }
         drawFormats(seed)
         drawMemberChanges(seed)
     }
@@ -137,7 +146,7 @@ package struct FaultPlan: Sendable, Equatable {
             firstFormat = DataFormat(rawValue: 1 + UInt16(random.below(UInt64(DataFormat.newest.rawValue) - 1)))!
         }
         if var random = SplitMix64(seed: seed, for: "upgrades", percent: 60) {
-            upgradeEvery = 20 + random.below(150)
+            upgradeEvery = 10 + random.below(90)
         } else if firstFormat == .newest {
             // A new cluster has format 1 if it gets commands before all nodes have met. The operator then finalizes.
             upgradeEvery = 200
@@ -155,9 +164,6 @@ package struct FaultPlan: Sendable, Equatable {
 
     /// The newest format that the cluster can reach.
     var lastFormat: DataFormat { upgradeEvery > 0 ? .newest : firstFormat }
-
-    /// Whether the run of this seed has changes of members.
-    package static func changesMembers(seed: UInt64) -> Bool { FaultPlan(seed: seed).memberChangeEvery > 0 }
 
     /// All faults with their names, so that `Shrinking` can leave out one after another.
     package static var faults: [(name: String, path: WritableKeyPath<FaultPlan, UInt64>)] {

@@ -17,6 +17,27 @@ package enum Feature: String, Sendable, CaseIterable {
     case memoryLimits = "memory_limits"
     case journals
 
+    /// Whether the run of this seed tries to reach it.
+    package func isDrawn(by seed: UInt64) -> Bool {
+        let plan = FaultPlan(seed: seed)
+        let workload = Workload(seed: seed, plan: plan)
+        return switch self {
+        case .olderFormat: plan.lastFormat < .newest
+        case .upgrade: plan.firstFormat < plan.lastFormat
+        case .newestFormat: plan.firstFormat == .newest
+        case .members: plan.memberChangeEvery > 0
+        case .groups, .schedules, .dependencies: workload.hasFlow
+        case .claimsByName: workload.hasNames
+        case .settings: workload.hasSettings
+        case .bulk: workload.hasBulk
+        case .idempotencyKeys: workload.hasIdempotencyKeys
+        case .sessions: workload.hasSessions
+        case .smallBudgets: plan.smallBudgets > 0
+        case .memoryLimits: workload.hasMemoryLimits
+        case .journals: workload.hasJournals
+        }
+    }
+
     func isReached(in run: Coverage) -> Bool {
         func met(_ points: CoveragePoint...) -> Bool { points.contains { run[$0] > 0 } }
         return switch self {

@@ -9,6 +9,8 @@ package struct FeatureCoverage: Sendable {
             Feature.allCases[(offset + 1)...].filter(first.canCombine).map { Pair(first: first, second: $0) }
         }
 
+        package func isDrawn(by seed: UInt64) -> Bool { first.isDrawn(by: seed) && second.isDrawn(by: seed) }
+
         package var description: String { "\(first.rawValue)+\(second.rawValue)" }
     }
 

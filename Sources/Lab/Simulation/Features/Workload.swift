@@ -1,7 +1,7 @@
 import Consensus
 
 /// The features that the clients and nodes of a run use. Each is drawn from the seed independently.
-package struct Workload {
+struct Workload {
     /// Groups, schedules and dependencies.
     let hasFlow: Bool
     /// Claims by name.
@@ -27,7 +27,4 @@ package struct Workload {
         hasMemoryLimits = has("memory limits", percent: 33)
         hasJournals = has("journals", percent: 50)
     }
-
-    /// Whether the run of this seed has groups, schedules and dependencies.
-    package static func hasFlow(seed: UInt64) -> Bool { Workload(seed: seed, plan: FaultPlan(seed: seed)).hasFlow }
 }
