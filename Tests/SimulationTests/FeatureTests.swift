@@ -18,7 +18,7 @@ import Testing
             guard plan.lastFormat >= .two else { return nil }
             return [
                 plan.firstFormat < .newest, plan.memberChangeEvery > 0, plan.smallBudgets > 0, work.hasFlow, work.hasNames,
-                work.hasSettings, work.hasBulk, work.hasIdempotencyKeys, work.hasSessions, work.hasMemoryLimits, work.hasJournals,
+                work.hasSettings, work.hasBulk, work.hasIdempotencyKeys, work.hasSessions, work.memoryScale > 0, work.hasJournals,
             ]
         }
         func share(_ first: Int, _ second: Int) -> Double {

@@ -130,6 +130,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case commandsWithKeys = "commands_with_keys"
     case claimsByName = "claims_by_name"
     case settingsChanged = "settings_changed"
+    case configurationsInNewestFormat = "configurations_in_newest_format"
     case downgrades
     case formatsRaised = "formats_raised"
     case learnersJoined = "learners_joined"

@@ -88,7 +88,7 @@ package struct SimulatedCluster {
         _ id: NodeID, file: [NodeID], seed: UInt64, _ plan: FaultPlan, _ workload: Workload, _ random: inout SplitMix64
     ) -> SimulatedNode {
         var node = SimulatedNode(id: id, journal: SimulatedJournal(isKept: workload.hasJournals, seed: seed, node: id))
-        if workload.hasMemoryLimits { node.installed.memoryBytes = (9 + random.below(12)) << 10 }
+        if workload.memoryScale > 0 { node.installed.memoryBytes = workload.memoryScale * ((9 + random.below(12)) << 10) }
         let (skew, drift) = (plan.clockSkew, plan.clockDrift)
         if skew > 0 { node.clock.skew = Int64(random.below(2 * skew)) - Int64(skew) }
         if drift > 0 { node.clock.rate = 1000 - drift + random.below(2 * drift) }

@@ -2,7 +2,7 @@ import Consensus
 
 /// A part of the product that only some runs reach. It counts as reached by what happened, not by what was drawn.
 package enum Feature: String, Sendable, CaseIterable {
-    /// All commands were applied under an older format than the newest.
+    /// Commands were applied, and the cluster never had the newest format.
     case olderFormat = "older_format"
     /// Commands were applied under an older format, and then under the newest.
     case upgrade
@@ -33,7 +33,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .idempotencyKeys: workload.hasIdempotencyKeys
         case .sessions: workload.hasSessions
         case .smallBudgets: plan.smallBudgets > 0
-        case .memoryLimits: workload.hasMemoryLimits
+        case .memoryLimits: workload.memoryScale > 0
         case .journals: workload.hasJournals
         }
     }
@@ -41,7 +41,7 @@ package enum Feature: String, Sendable, CaseIterable {
     func isReached(in run: Coverage) -> Bool {
         func met(_ points: CoveragePoint...) -> Bool { points.contains { run[$0] > 0 } }
         return switch self {
-        case .olderFormat: met(.commandsInOlderFormats) && !met(.commandsInNewestFormat)
+        case .olderFormat: met(.commandsInOlderFormats) && !met(.configurationsInNewestFormat)
         case .upgrade: met(.commandsInOlderFormats) && met(.commandsInNewestFormat)
         case .newestFormat: !met(.commandsInOlderFormats) && met(.commandsInNewestFormat)
         case .members: met(.jointConfigurations)

@@ -12,8 +12,8 @@ struct Workload {
     let hasIdempotencyKeys: Bool
     /// Sessions that own claims.
     let hasSessions: Bool
-    /// Each node has a small memory limit of its own.
-    let hasMemoryLimits: Bool
+    /// Not 0: each node has a memory limit of its own, this many times 9 to 20 KiB. Under the smallest, few jobs are posted.
+    let memoryScale: UInt64
     let hasJournals: Bool
 
     init(seed: UInt64, plan: FaultPlan) {
@@ -24,7 +24,8 @@ struct Workload {
         hasBulk = has("bulk", percent: 33)
         hasIdempotencyKeys = has("idempotency keys", percent: 50)
         hasSessions = has("sessions", percent: 33)
-        hasMemoryLimits = has("memory limits", percent: 33)
+        var memory = SplitMix64(seed: seed, for: "memory limits", percent: 33)
+        memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
         hasJournals = has("journals", percent: 50)
     }
 }

@@ -37,13 +37,17 @@ struct ReferenceBoard {
         }
         last.time = entry.time
         let calls: [SessionCommand]
+        let configuration: Configuration?
         do {
             calls = try AppliedState.commands(in: entry, blockDecoder: Self.blockDecoder)
-            if let configuration = try AppliedState.configuration(in: entry) { state.configure(configuration) }
+            configuration = try AppliedState.configuration(in: entry)
         } catch {
             throw Violation("committed entry \(entry.index) can't be applied: \(error)")
         }
+        // Timers that end with an entry which raises the format still follow the old rules.
         state.begin(entry)
+        if let configuration { state.configure(configuration) }
+        if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
         for call in calls {
             let before = state.machine.lastPosition
             let outcome = state.carryOut(call)
@@ -163,6 +167,7 @@ struct ReferenceBoard {
             guard live[job] == nil, !gone.contains(job), place == places[job] else {
                 throw Violation("job \(job) was replaced while it was claimed or gone, or lost its place")
             }
+            if state.machine.format >= .two { lost[job] = nil }
             coverage.add(.jobsReplaced)
         default: break
         }
