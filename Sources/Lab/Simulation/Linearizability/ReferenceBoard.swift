@@ -37,17 +37,22 @@ struct ReferenceBoard {
         }
         last.time = entry.time
         let calls: [SessionCommand]
+        let configuration: Configuration?
         do {
             calls = try AppliedState.commands(in: entry, blockDecoder: Self.blockDecoder)
-            if let configuration = try AppliedState.configuration(in: entry) { state.configure(configuration) }
+            configuration = try AppliedState.configuration(in: entry)
         } catch {
             throw Violation("committed entry \(entry.index) can't be applied: \(error)")
         }
+        // Timers that end with an entry which raises the format still follow the old rules.
         state.begin(entry)
+        if let configuration { state.configure(configuration) }
+        if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
         for call in calls {
             let before = state.machine.lastPosition
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
+            count(call, &coverage)
             flow.take(call.command, at: before + 1)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
             if case .extend(_, let lease?, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
@@ -64,6 +69,14 @@ struct ReferenceBoard {
         if entry.kind == .tick { coverage.add(.timeEntries) }
         for event in new { try take(event, &coverage) }
         events += new
+    }
+
+    private func count(_ call: SessionCommand, _ coverage: inout Coverage) {
+        coverage.add(state.machine.format == .newest ? .commandsInNewestFormat : .commandsInOlderFormats)
+        if call.key != nil { coverage.add(.commandsWithKeys) }
+        guard call.command.facts.board == SimulatedClient.board else { return }
+        if case .claimNext(let want) = call.command, want.name != nil { coverage.add(.claimsByName) }
+        if case .configure = call.command { coverage.add(.settingsChanged) }
     }
 
     /// While an idempotency key is surely kept, one request with it has an effect.
@@ -154,6 +167,7 @@ struct ReferenceBoard {
             guard live[job] == nil, !gone.contains(job), place == places[job] else {
                 throw Violation("job \(job) was replaced while it was claimed or gone, or lost its place")
             }
+            if state.machine.format >= .two { lost[job] = nil }
             coverage.add(.jobsReplaced)
         default: break
         }

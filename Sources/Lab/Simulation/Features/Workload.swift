@@ -1,0 +1,31 @@
+import Consensus
+
+/// The features that the clients and nodes of a run use. Each is drawn from the seed independently.
+struct Workload {
+    /// Groups, schedules and dependencies.
+    let hasFlow: Bool
+    /// Claims by name.
+    let hasNames: Bool
+    /// Pauses, settings of boards, keys of jobs and follow-up jobs.
+    let hasSettings: Bool
+    let hasBulk: Bool
+    let hasIdempotencyKeys: Bool
+    /// Sessions that own claims.
+    let hasSessions: Bool
+    /// Not 0: each node has a memory limit of its own, this many times 9 to 20 KiB. Under the smallest, few jobs are posted.
+    let memoryScale: UInt64
+    let hasJournals: Bool
+
+    init(seed: UInt64, plan: FaultPlan) {
+        func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
+        hasFlow = has("flow", percent: 30) && plan.lastFormat >= .two
+        hasNames = has("names", percent: 33)
+        hasSettings = has("settings", percent: 33)
+        hasBulk = has("bulk", percent: 33)
+        hasIdempotencyKeys = has("idempotency keys", percent: 50)
+        hasSessions = has("sessions", percent: 33)
+        var memory = SplitMix64(seed: seed, for: "memory limits", percent: 33)
+        memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
+        hasJournals = has("journals", percent: 50)
+    }
+}
