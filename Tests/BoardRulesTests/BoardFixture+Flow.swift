@@ -1,16 +1,9 @@
-import Primitives
 import Testing
 
 @testable import BoardRules
 @testable import BoardState
 
 extension BoardFixture {
-    static func formatTwo(limits: BoardLimits = BoardLimits()) -> BoardFixture {
-        var board = BoardFixture(limits: limits)
-        board.machine.raise(to: .two)
-        return board
-    }
-
     @discardableResult
     mutating func flow(_ command: FlowCommand) -> Outcome {
         defer { machine.checkInvariants() }

@@ -1,4 +1,5 @@
 import Consensus
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -15,8 +16,9 @@ struct BoardFixture {
 
     private var opened: UInt64 = 0
 
-    init(limits: BoardLimits = BoardLimits()) {
+    init(format: DataFormat = .newest, limits: BoardLimits = BoardLimits()) {
         machine = BoardMachine(limits: limits)
+        machine.raise(to: format)
         wait(0)
         session = openSession()
     }
@@ -91,6 +93,15 @@ struct BoardFixture {
     mutating func consume(_ job: JobID, result: String? = nil, followUps: [NewJob] = []) -> Outcome {
         let credential = ClaimCredential(board: board(of: job), job: job, who: "w1")
         return run(.consume(credential, result: result.map { Array($0.utf8) }, followUps: followUps))
+    }
+
+    /// Checks that a job has just begun this backoff, which is exact only in format 1. Returns its real length.
+    @discardableResult
+    func expectBackoff(of job: JobID, _ full: Int64, _ location: SourceLocation = #_sourceLocation) -> Int64 {
+        let length = (machine.job(job)?.notBefore?.milliseconds ?? time) - time
+        let least = machine.format == .one ? full : full - full / 4
+        #expect((least...full).contains(length), sourceLocation: location)
+        return length
     }
 
     private func board(of job: JobID) -> String { machine.job(job)?.board ?? "default" }

@@ -2,9 +2,6 @@
 @testable import BoardState
 
 extension CommandMaker {
-    /// Learns which bulk operations there are, so that commands can be about them.
-    mutating func look(at machine: BoardMachine) { operations = machine.bulkOperations.map(\.id) }
-
     /// Begins, continues or cancels a bulk operation.
     mutating func bulkCommand() -> Command {
         if let operation = operations.randomElement(using: &random), random.chance(75) {
@@ -16,6 +13,7 @@ extension CommandMaker {
         if random.chance(30) { changes.notBefore = JobTimestamp(milliseconds: Int64(random.below(2_000_000))) }
         var terms: [JobFilter.Term] = []
         if random.chance(40) { terms.append(.name(random.pick(["a", "b"]))) }
+        if usesFlow(30) { terms.append(.group(random.pick(Self.groups))) }
         if random.chance(10) { terms.append(.failures(atLeast: 1)) }
         if random.chance(10) { terms.append(.priority([random.pick(JobPriority.allCases), .normal])) }
         if random.chance(15) { terms.append(.state([random.pick([.trashed, .unclaimed, .claimed, .complete])])) }

@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 import Testing
 
 @Suite struct DeadlineTests {
@@ -22,16 +23,15 @@ import Testing
                 == .notOwner)
     }
 
-    @Test func `a lease that ends counts, and the pause after it doubles`() {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `a lease that ends counts, and the pause after it doubles`(format: DataFormat) {
+        var fixture = BoardFixture(format: format)
         fixture.post(newJob(1) { $0.maxLostClaims = 0 })
         for lost in 1...20 as ClosedRange<Int> {
             #expect(fixture.next().count == 1)
             fixture.wait(30_000)
             let job = fixture.machine.job(jobID(1))
             #expect(job?.lostClaims == lost && job?.failures == 0 && job?.state == .unclaimed, "0 is for never")
-            let pause: Int64 = min(300_000, 1000 << Int64(lost - 1))
-            #expect(job?.notBefore?.milliseconds == fixture.time + pause)
+            let pause = fixture.expectBackoff(of: jobID(1), min(300_000, 1000 << Int64(lost - 1)))
             fixture.wait(pause - 1)
             #expect(fixture.next().isEmpty)
             fixture.wait(1)

@@ -9,7 +9,7 @@ import Testing
     }
 
     @Test func `a job is ready in the entry that consumes its last dependency`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.post(newJob(1), newJob(2), after(3, 1, 2, 1))
         #expect(board.take() == [1, 2] && board.claim(jobID(3)).error?.reason == .after)
         board.finish(1)
@@ -25,7 +25,7 @@ import Testing
     @Test func `many dependants become ready over several blocks, even if the dependency is forgotten`() {
         var limits = BoardLimits()
         (limits.dependantsPerBlock, limits.completedJobs) = (4, 0)
-        var board = BoardFixture.formatTwo(limits: limits)
+        var board = BoardFixture(limits: limits)
         board.post(newJob(1))
         for number in 2...11 as ClosedRange<UInt64> { board.post(after(number, 1)) }
         board.finish(1)
@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `each rule for a failed dependency, also for later posts and after a purge`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.post(newJob(1), after(2, 1), after(3, 2), after(4, 1, rule: .run), after(5, 1, rule: .wait))
         board.trash(1)
         board.post(after(6, 1), after(7, 1, rule: .run))
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test func `a restore revives dependants only on request, and they wait again`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.post(newJob(1), after(2, 1), after(3, 2), after(4, 1))
         board.trash(4)
         board.trash(1)
@@ -61,7 +61,7 @@ import Testing
     }
 
     @Test func `a job waits for a group and its follow-ups`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.post(1...1, group: "a")
         board.post(newJob(2) { $0.afterGroup = "a" }, newJob(3) { ($0.afterGroup, $0.afterFailed) = ("a", .run) })
         #expect(board.take() == [1] && board.consume(jobID(1), followUps: [newJob(4) { $0.group = "a" }]).error == nil)

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import BoardRules
@@ -16,19 +17,23 @@ import Testing
     }
 
     /// Also over claims that expire, jobs that are trashed by a timer, and jobs that are posted again once they are forgotten.
-    @Test(arguments: [21, 22, 23] as [UInt64])
-    func `each event names the one before it of its job, and the board knows the last one`(seed: UInt64) throws {
+    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22, 23] : [21] as [UInt64])
+    func `each event names the one before it of its job, and the board knows the last one`(history: FormatHistory, seed: UInt64)
+        throws
+    {
+        let steps = runsAllTests ? 3000 : 800
         var maker = CommandMaker(seed: seed)
-        var fixture = BoardFixture(limits: RandomCommandTests.limits)
+        var fixture = BoardFixture(format: history.first, limits: RandomCommandTests.limits)
         var last: [Key: UInt64] = [:]
-        for _ in 0..<3000 {
+        for step in 0..<steps {
+            fixture.machine.raise(to: history.format(at: step, of: steps))
             var events: [JobEvent] = []
             if maker.random.chance(40) {
                 fixture.wait(Int64(maker.random.below(400)))
                 events += fixture.events
             }
-            let live = try ["x", "y"].flatMap { try fixture.machine.jobs(JobsQuery(board: $0)).jobs }
-            _ = fixture.run(maker.command(live: live))
+            try maker.look(at: fixture.machine)
+            _ = fixture.run(maker.command())
             events += fixture.events
             for event in events {
                 guard let job = event.job else { continue }

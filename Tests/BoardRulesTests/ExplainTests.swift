@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -8,8 +9,8 @@ import Testing
         try #require(fixture.machine.explain(jobID(id), on: "default"))
     }
 
-    @Test func `a delay and the pause after a failure are told apart`() throws {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `a delay and the pause after a failure are told apart`(format: DataFormat) throws {
+        var fixture = BoardFixture(format: format)
         fixture.post(newJob(1) { $0.delayMilliseconds = 500 }, newJob(2), newJob(3), newJob(4) { $0.leaseMilliseconds = 100 })
         let start = fixture.time
         _ = fixture.claim(jobID(2))
@@ -20,11 +21,11 @@ import Testing
         func reasons(_ id: UInt64) throws -> [WaitReason] { try explain(fixture, id).reasons }
         func at(_ milliseconds: Int64) -> JobTimestamp { JobTimestamp(milliseconds: start + milliseconds) }
         #expect(try reasons(1) == [WaitReason(.delayed, until: at(500))])
-        #expect(try reasons(2) == [WaitReason(.backoff, until: at(1000), failures: 1)])
+        #expect(try reasons(2) == [WaitReason(.backoff, until: at(fixture.expectBackoff(of: jobID(2), 1000)), failures: 1)])
         #expect(try reasons(3) == [WaitReason(.delayed, until: at(700))])
         #expect(try explain(fixture, 1).verdict == .waiting)
         fixture.wait(100)
-        #expect(try reasons(4) == [WaitReason(.backoff, until: at(1100), failures: 1)])
+        #expect(try reasons(4) == [WaitReason(.backoff, until: at(100 + fixture.expectBackoff(of: jobID(4), 1000)), failures: 1)])
         fixture.wait(1000)
         for id in 1...4 as ClosedRange<UInt64> {
             let explanation = try explain(fixture, id)

@@ -1,6 +1,5 @@
-import Consensus
 import NodeEngine
-import Primitives
+import TestSupport
 import Testing
 
 @testable import BoardRules
@@ -79,9 +78,6 @@ import Testing
     private func run(seed: UInt64, steps: UInt64, _ body: ([UInt8]) throws -> Void) throws {
         var maker = Maker(random: SeededRandom(seed: seed))
         var fed = SnapshotService(limits: Self.limits, rememberedEvents: 1)
-        var configuration = Configuration(voters: [NodeID(1)])
-        configuration.format = .two
-        fed.state.configure(configuration)
         let open = Command.openSession(sessionKey(1), ttlMilliseconds: 3_600_000)
         _ = fed.apply([SessionCommand(session: 0, sequence: 1, acknowledgedBelow: 0, command: open)], at: 1000)
         var saved = fed
@@ -105,9 +101,8 @@ import Testing
         _ = try decoder.finishCheck()
     }
 
-    @Test(arguments: 1...6 as ClosedRange<UInt64>) func `a restored state goes on like the one that was saved`(seed: UInt64)
-        throws
-    {
+    @Test(arguments: 1...(runsAllTests ? 6 : 1) as ClosedRange<UInt64>)
+    func `a restored state goes on like the one that was saved`(seed: UInt64) throws {
         try run(seed: seed, steps: 1200, check)
     }
 

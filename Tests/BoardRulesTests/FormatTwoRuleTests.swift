@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -12,7 +13,7 @@ import Testing
         }
     }
 
-    private func fixture(_ isTwo: Bool) -> BoardFixture { isTwo ? .formatTwo() : BoardFixture() }
+    private func fixture(_ isTwo: Bool) -> BoardFixture { BoardFixture(format: isTwo ? .two : .one) }
 
     @Test(arguments: [false, true], [KeyConflict.replace, .extendDelay])
     func `a job that is put off takes the new expiry`(isTwo: Bool, conflict: KeyConflict) {
@@ -42,7 +43,7 @@ import Testing
     @Test(arguments: [KeyConflict.replace, .extendDelay]) func `steady posts put a job off only to its max delay`(
         conflict: KeyConflict
     ) {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         for number in 1...5 as ClosedRange<UInt64> {
             board.post(keyed(number, conflict) { ($0.delay, $0.maxDelay) = (.seconds(2), .seconds(5)) })
             #expect(board.take().isEmpty)
@@ -72,7 +73,7 @@ import Testing
     }
 
     @Test func `a timed pause of posts does not become endless beside a pause of claims`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         #expect(board.run(.pause(PauseRequest(board: "default", flow: .claims))) == .done)
         #expect(board.run(.pause(PauseRequest(board: "default", flow: .all, milliseconds: 1000))).code == .invalidArgument)
     }
@@ -89,7 +90,7 @@ import Testing
 
     @Test(arguments: BoardSettings.RetryOrder.allCases, [nil, "a"])
     func `after its backoff a job lines up as the board says`(order: BoardSettings.RetryOrder, group: String?) {
-        var (board, settings) = (BoardFixture.formatTwo(), BoardSettings())
+        var (board, settings) = (BoardFixture(), BoardSettings())
         settings.retryOrder = order
         _ = board.run(.configure(board: "default", settings, resets: false))
         board.post(1...2, group: group)

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -5,7 +6,7 @@ import Testing
 
 @Suite struct GroupTests {
     @Test func `a group at its limit holds up no other, and the end of a claim frees its slot`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("c:*", GroupPolicy(running: 2))
         board.post(1...5, group: "c:1")
         board.post(6...6, group: "c:2")
@@ -26,7 +27,7 @@ import Testing
     }
 
     @Test func `an exact name wins over prefixes, and omitted limits stay`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         for (pattern, running) in [("*", 1), ("ab*", 2), ("a*", 3), ("ab", 4)] {
             board.setPolicy(pattern, GroupPolicy(running: running))
         }
@@ -40,7 +41,7 @@ import Testing
     }
 
     @Test func `two spellings of a name are two groups, and two patterns`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("\u{e9}*", GroupPolicy(running: 1))
         board.post(1...2, group: "e\u{301}1")
         board.post(3...4, group: "\u{e9}1")
@@ -51,7 +52,7 @@ import Testing
 
     @Test(arguments: [nil, "n"])
     func `busy groups get their share within one job, and a new one is served at once`(name: String?) {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("heavy", GroupPolicy(weight: 3))
         board.post(1...200, group: "light")
         board.post(201...400, group: "heavy")
@@ -65,8 +66,19 @@ import Testing
         #expect(board.take(6, name: name).contains(601))
     }
 
+    @Test(arguments: [nil, "n"]) func `the explanation of a claim names the job whose turn it is`(name: String?) {
+        var board = BoardFixture()
+        board.post(1...3, group: "a")
+        board.post(4...6, group: "b")
+        board.post(7...9, group: nil)
+        for _ in 1...9 {
+            let explained = board.machine.explain(ClaimNext(board: "default", who: "w1", name: name)).job
+            #expect(board.take(1, name: name) == [explained?.id.low])
+        }
+    }
+
     @Test func `a series of new groups does not starve a busy one`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.post(1...50, group: "busy")
         var served = 0
         for number in 100...139 as ClosedRange<UInt64> {
@@ -77,7 +89,7 @@ import Testing
     }
 
     @Test func `rates hold after a burst, and for a group that was empty in between`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("*", GroupPolicy(rates: [.init(10, per: .seconds(1), burst: 2), .init(3, per: .seconds(3), burst: 3)]))
         board.post(1...3, group: "a")
         #expect(board.take() == [1, 2] && board.reasons(3).map(\.kind) == [.groupRate])
@@ -96,7 +108,7 @@ import Testing
     }
 
     @Test func `a failed head blocks a fifo group until it is trashed`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("a", GroupPolicy(running: 1, order: .fifo))
         board.post(1...2, group: "a")
         board.post(newJob(3) { ($0.group, $0.priority) = ("a", .high) })
@@ -108,7 +120,7 @@ import Testing
     }
 
     @Test func `claims by name and paused names work in a closed group with many names`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("a", GroupPolicy(running: 1))
         for number in 1...40 as ClosedRange<UInt64> { board.post(number...number, group: "a", name: "n\(number)") }
         board.post(41...41, group: "b", name: "n30")
@@ -119,7 +131,7 @@ import Testing
     }
 
     @Test func `a quota refuses a whole post or consume, and names itself`() {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         board.setPolicy("a", GroupPolicy(maxJobs: 2))
         func jobs(_ numbers: UInt64...) -> [NewJob] { numbers.map { newJob($0) { $0.group = "a" } } }
         let refusal = board.run(.post(board: "default", jobs: jobs(1, 2, 3))).error
@@ -137,7 +149,7 @@ import Testing
     @Test func `bad policies and groups change nothing, and format 1 logs none of it`() {
         var limits = BoardLimits()
         limits.groups = 1
-        var board = BoardFixture.formatTwo(limits: limits)
+        var board = BoardFixture(limits: limits)
         let policies = [
             GroupPolicy(running: -1), GroupPolicy(weight: 0), GroupPolicy(rates: [.init(0, per: .seconds(1))]),
             GroupPolicy(rates: [.init(1, per: .zero)]), GroupPolicy(rates: [.init(1, per: .seconds(86_400), burst: 1_000_000)]),
@@ -146,7 +158,7 @@ import Testing
         #expect(board.flow(.deleteGroup(pattern: "ab*c*")).error?.message.hasPrefix("pattern, column 3") == true)
         board.post(1...1, group: "a")
         #expect(board.run(.post(board: "default", jobs: [newJob(2) { $0.group = "b" }])).code == .overloaded)
-        var old = BoardFixture()
+        var old = BoardFixture(format: .one)
         let call = SessionCommand(
             session: old.session, sequence: 1, acknowledgedBelow: 1,
             command: .post(board: "b", jobs: [newJob(1) { $0.group = "a" }]))

@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 import Testing
 
 @Suite struct HeldTests {
@@ -86,16 +87,17 @@ import Testing
         #expect(fixture.claim(jobID(1)).job?.failures == 0)
     }
 
-    @Test func `failures back off twice as long each time, up to five minutes`() {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `failures back off twice as long each time, up to five minutes`(format: DataFormat) {
+        var fixture = BoardFixture(format: format)
         fixture.post(newJob(1))
         for expected in [1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300] as [Int64] {
             #expect(fixture.next().count == 1)
             let job = fixture.abandon(jobID(1), failure: "f\(expected)").job
             #expect(job?.lastFailure == "f\(expected)" && job?.state == .unclaimed && fixture.kinds == [.failed])
             #expect(fixture.events[0].failure == "f\(expected)" && fixture.events[0].owner == "w1")
-            #expect(job?.notBefore?.milliseconds == fixture.time + expected * 1000)
-            fixture.wait(expected * 1000)
+            let pause = fixture.expectBackoff(of: jobID(1), expected * 1000)
+            #expect(job?.notBefore?.milliseconds == fixture.time + pause)
+            fixture.wait(pause)
         }
         _ = fixture.next()
         #expect(fixture.abandon(jobID(1), delay: 0, failure: "").job?.failures == 12)

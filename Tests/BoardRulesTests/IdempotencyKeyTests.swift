@@ -193,7 +193,7 @@ import Testing
         }
         func rebuild(_ change: (inout [SavedKey]) -> Void) throws -> UInt64 {
             var saver = BoardSaver(fixture.machine)
-            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters)
+            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters, format: fixture.machine.format)
             while let board = saver.nextBoard() { try restorer.add(board) }
             while let job = saver.nextJob() { try restorer.add(job) }
             while let (session, outcomes) = saver.nextSession() {

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -46,13 +47,14 @@ import Testing
         fixture.machine.checkInvariants()
     }
 
-    @Test func `a post can be refused if its key is not free`() {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `a post can be refused if its key is not free`(format: DataFormat) {
+        var fixture = BoardFixture(format: format)
         fixture.post(job(1, .refuse))
         let refused = fixture.run(.post(board: "default", jobs: [newJob(9), job(2, .refuse)])).error
         #expect(refused?.code == .duplicate && refused?.message == "job 2 of 2: the key is that of job \(jobID(1))")
         #expect(fixture.run(.post(board: "default", jobs: [job(1, .refuse)])).duplicates == [true], "it is the same job")
-        let twice = [newJob(3) { $0.key = "new" }, newJob(4) { ($0.key, $0.onConflict) = ("new", .replace) }]
+        let conflict: KeyConflict = format == .one ? .replace : .refuse
+        let twice = [newJob(3) { $0.key = "new" }, newJob(4) { ($0.key, $0.onConflict) = ("new", conflict) }]
         #expect(fixture.run(.post(board: "default", jobs: twice)).code == .duplicate)
     }
 
@@ -106,7 +108,7 @@ import Testing
     }
 
     @Test func `what goes with a key needs one`() {
-        let machine = BoardMachine()
+        let machine = BoardFixture().machine
         let changes: [(inout NewJob) -> Void] = [
             { $0.keyUntil = .claimed }, { $0.keyMilliseconds = 1 }, { $0.onConflict = .refuse },
         ]

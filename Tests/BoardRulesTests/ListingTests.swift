@@ -87,7 +87,7 @@ import Testing
     }
 
     @Test func `bad limits are refused, and an unknown board is empty`() throws {
-        let machine = BoardMachine()
+        let machine = BoardFixture().machine
         for limit in [0, 10_001] as [Int] {
             #expect(throws: JobboardError.self) { try machine.jobs(JobsQuery(board: "b", limit: limit)) }
         }

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -14,17 +15,17 @@ import Testing
         .resume(board: "default", name: name, flow)
     }
 
-    @Test func `a short pause of posts does not end a longer one of claims`() {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `a short pause of posts does not end a longer one of claims`(format: DataFormat) {
+        var fixture = BoardFixture(format: format)
         fixture.post(newJob(1))
         #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .claims))) == .done)
         #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .posts, milliseconds: 1000))).code == .invalidArgument)
-        #expect(fixture.run(.pause(PauseRequest(board: "default", flow: .all, milliseconds: 1000))) == .done)
+        // Only format 1 lets a pause of both shorten it.
+        if format == .one { #expect(fixture.run(Self.pause(.all, for: 1000)) == .done) }
     }
 
     @Test func `a paused board gives out no job, and what is claimed goes on`() {
         var fixture = BoardFixture()
-        #expect(fixture.run(Self.pause(.claims)).code == .notFound)
         fixture.post(newJob(1), newJob(2))
         _ = fixture.claim(jobID(1))
         #expect(fixture.run(Self.pause(.claims, reason: "down")) == .done)

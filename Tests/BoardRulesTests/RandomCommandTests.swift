@@ -1,3 +1,5 @@
+import Primitives
+import TestSupport
 import Testing
 
 @testable import BoardRules
@@ -11,6 +13,7 @@ import Testing
         (limits.idempotencyKeys, limits.idempotencyMilliseconds) = (30, 2000...20_000)
         // Steps of bulk operations end early, too.
         (limits.bulkOperations, limits.endedBulkOperations, limits.bulkChanges) = (3, 2, 2)
+        limits.dependantsPerBlock = 2
         return limits
     }
 
@@ -19,8 +22,10 @@ import Testing
     }
 
     /// Commands in several sessions, with retries, late acknowledgements and sessions that expire.
-    @Test(arguments: [1, 2, 3] as [UInt64])
-    func `two machines agree after any commands, and precheck tells what apply does`(seed: UInt64) throws {
+    @Test(arguments: FormatHistory.all, runsAllTests ? [1, 2, 3] : [1] as [UInt64])
+    func `two machines agree after any commands, and precheck tells what apply does`(history: FormatHistory, seed: UInt64) throws
+    {
+        let steps = runsAllTests ? 7000 : 2000
         var maker = CommandMaker(seed: seed)
         var machines = [BoardMachine(limits: Self.limits), BoardMachine(limits: Self.limits)]
         var time: Int64 = 0
@@ -29,16 +34,15 @@ import Testing
         var kinds: Set<JobEvent.Kind> = []
         var lastPosition: UInt64 = 0
         var prechecked = 0
-        var live: [Job] = []
-        for step in 0..<7000 {
+        for step in 0..<steps {
+            for index in 0..<2 { machines[index].raise(to: history.format(at: step, of: steps)) }
             var events: [[JobEvent]] = [[], []]
             if maker.random.chance(30) {
                 time += Int64(maker.random.below(600)) - 50
                 for index in 0..<2 { machines[index].beginBlock(at: JobTimestamp(milliseconds: time), events: &events[index]) }
             }
-            if step % 4 == 0 { live = try ["x", "y"].flatMap { try machines[0].jobs(JobsQuery(board: $0)).jobs } }
-            maker.look(at: machines[0])
-            let call = Self.call(&maker, live, sent, &sequences)
+            if step % 4 == 0 { try maker.look(at: machines[0]) }
+            let call = Self.call(&maker, sent, &sequences)
             sent.append(call)
             let expected = machines[0].foreseen(call)
             let mayFindNothing = Self.mayFindNothing(call, machines[0])
@@ -71,7 +75,7 @@ import Testing
             _ = machines[0].buildNameIndexes(records: maker.random.below(3))
             if step % 50 == 0 { _ = machines[1].buildNameIndexes(records: 1) }
         }
-        #expect(prechecked > 1000)
+        #expect(prechecked > steps / 7)
         let expected: Set<JobEvent.Kind> = [
             .posted, .claimed, .extended, .abandoned, .failed, .leaseExpired, .consumed, .trashed, .restored, .purged, .changed,
             .paused, .resumed, .replaced, .bulkStarted, .bulkDone,
@@ -86,7 +90,7 @@ import Testing
 
     /// A new command in a random session, a retry of an old one, or a command that opens or closes a session.
     static func call(
-        _ maker: inout CommandMaker, _ live: [Job], _ sent: [SessionCommand], _ sequences: inout [UInt64: UInt64]
+        _ maker: inout CommandMaker, _ sent: [SessionCommand], _ sequences: inout [UInt64: UInt64]
     ) -> SessionCommand {
         if sequences.isEmpty || maker.random.chance(1) {
             let ttl = maker.random.chance(90) ? UInt32(maker.random.below(60_000) + 1000) : 10
@@ -105,7 +109,7 @@ import Testing
         var call = SessionCommand(
             session: session, sequence: sequence,
             acknowledgedBelow: maker.random.chance(1) ? sequence + 1 : sequence - min(sequence, behind),
-            command: closes ? .closeSession : maker.command(live: live))
+            command: closes ? .closeSession : maker.command())
         guard !closes, sequence % 4 == 0 else { return call }
         if sequence % 8 == 0, let other = sent.last(where: { $0.key != nil }) {
             // The same request as in another session.
@@ -145,188 +149,9 @@ import Testing
     }
 
     @Test func `a fingerprint is the same in every process`() {
-        var fixture = BoardFixture()
+        var fixture = BoardFixture(format: .one)
         fixture.post(newJob(1, "n") { ($0.details, $0.key) = (Array("[true]".utf8), "k") })
         #expect(fixture.machine.fingerprint() == 18_059_284_643_049_508_543)
-    }
-}
-
-/// Makes random commands of all kinds, most of them valid. There are only a few jobs, boards and workers, so that commands affect
-/// each other.
-struct CommandMaker {
-    var random: SeededRandom
-    var nextID: UInt64 = 1
-    /// The job that was asked to be trashed last.
-    private var trashed: ClaimCredential?
-    private var consume: Command?
-    /// The bulk operations that the machine knows.
-    var operations: [UInt64] = []
-
-    init(seed: UInt64) {
-        random = SeededRandom(seed: seed)
-    }
-
-    mutating func command(live: [Job]) -> Command {
-        if random.chance(6) { return sessionCommand(live) }
-        if random.chance(5) { return bulkCommand() }
-        return switch random.below(100) {
-        case 0..<22: .post(board: board(), jobs: (0..<(random.chance(80) ? 1 : random.below(4) + 1)).map { _ in job() })
-        case 22..<45: .claimNext(want())
-        case 45..<55: claim(live)
-        case 55..<62:
-            .extend(credential(live), leaseMilliseconds: lease(), progress: random.chance(20) ? Array("[\(nextID)]".utf8) : nil)
-        case 86..<89: trash(live)
-        case 89..<92: restore()
-        case 92..<94: purge()
-        case 94..<97: set(live)
-        case 97..<98:
-            .release(
-                board: board(), job: known(live).1, reason: random.chance(90) ? "taken away" : "", toTrash: random.chance(30))
-        case 98..<100: boardCommand()
-        case 62..<74:
-            .abandon(
-                credential(live), delayMilliseconds: random.chance(50) ? UInt64(random.below(3000)) : nil,
-                failure: random.chance(50) ? "failed" : nil)
-        default: consume(live)
-        }
-    }
-
-    /// Sometimes the last one again, which succeeds if it had a fence.
-    private mutating func consume(_ live: [Job]) -> Command {
-        if let consume, random.chance(15) { return consume }
-        let command = Command.consume(
-            credential(live), result: random.chance(20) ? Array(random.chance(90) ? "1".utf8 : "{".utf8) : nil,
-            followUps: random.chance(30) ? (0...random.below(2)).map { _ in job() } : [])
-        consume = command
-        return command
-    }
-
-    mutating func want() -> ClaimNext {
-        ClaimNext(
-            board: board(), who: who(), count: UInt32(random.below(4)), leaseMilliseconds: lease(),
-            priorities: random.chance(30) ? [random.pick(JobPriority.allCases), random.pick(JobPriority.allCases)] : [],
-            name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
-    }
-
-    /// Opens, uses or ends one of a few sessions that own claims.
-    private mutating func sessionCommand(_ live: [Job]) -> Command {
-        let key = sessionKey(UInt64(101 + random.below(3)))
-        switch random.below(10) {
-        case 0..<5: return .openOwningSession(key, who: who(), ttlMilliseconds: random.chance(95) ? 5000 : 10)
-        case 5: return .closeOwningSession(key)
-        case 6, 7:
-            let entity = NewEntity(kind: "worker", name: random.pick(["a", "b"]), board: random.chance(50) ? board() : nil)
-            return .register(entity, key)
-        default: return .expireSession(live.compactMap(\.session).randomElement(using: &random) ?? UInt64(random.below(9)))
-        }
-    }
-
-    private mutating func owningSession() -> SessionKey? {
-        random.chance(25) ? sessionKey(UInt64(101 + random.below(3))) : nil
-    }
-
-    private mutating func board() -> String { random.pick(["x", "x", "y"]) }
-    private mutating func who() -> String { random.chance(98) ? random.pick(["w1", "w2"]) : "" }
-    private mutating func lease() -> UInt32? { random.chance(60) ? UInt32(random.below(4000) + 90) : nil }
-
-    private mutating func claim(_ live: [Job]) -> Command {
-        let (board, job) = known(live)
-        return .claim(board: board, job: job, who: who(), leaseMilliseconds: lease(), session: owningSession())
-    }
-
-    private mutating func boardCommand() -> Command {
-        let name = random.chance(50) ? random.pick(["a", "b"]) : nil
-        switch random.below(10) {
-        case 0..<4:
-            return .pause(
-                PauseRequest(
-                    board: board(), flow: random.pick([.claims, .claims, .posts, .all, []]), name: name,
-                    milliseconds: random.chance(85) ? UInt64(random.below(1500)) : nil))
-        case 4..<8: return .resume(board: board(), name: name, random.pick([.all, .all, .posts, .claims]))
-        default:
-            var settings = BoardSettings()
-            if random.chance(30) { settings.completeJobs = UInt32(random.below(12)) }
-            if random.chance(30) { settings.completeMilliseconds = UInt64(random.below(20_000)) }
-            if random.chance(30) { settings.trashedMilliseconds = UInt64(random.below(20_000)) }
-            if random.chance(30) { settings.firstBackoffMilliseconds = UInt64(random.below(3000)) }
-            if random.chance(30) { settings.longestBackoffMilliseconds = UInt64(random.below(3000)) }
-            return .configure(board: board(), settings, resets: random.chance(40))
-        }
-    }
-
-    /// A job that was posted lately, whatever has become of it.
-    private mutating func any() -> JobID { jobID(nextID - UInt64(random.below(min(Int(nextID), 40)))) }
-
-    private mutating func trash(_ live: [Job]) -> Command {
-        let credential = credential(live)
-        trashed = credential
-        return .trash(credential, reason: random.chance(50) ? "no use" : nil)
-    }
-
-    private mutating func purge() -> Command {
-        guard let trashed, random.chance(50) else { return .purge(board: board(), job: any()) }
-        return .purge(board: trashed.board, job: trashed.job)
-    }
-
-    private mutating func restore() -> Command {
-        guard let trashed, random.chance(80) else { return .restore(board: board(), job: any()) }
-        return .restore(board: trashed.board, job: trashed.job)
-    }
-
-    private mutating func set(_ live: [Job]) -> Command {
-        let (board, job) = known(live)
-        var changes = JobChanges()
-        if random.chance(50) { changes.priority = random.pick(JobPriority.allCases) }
-        if random.chance(30) { changes.notBefore = JobTimestamp(milliseconds: Int64(random.below(2_000_000))) }
-        if random.chance(30) { changes.tags = random.pick([[], ["a"], ["a", "b=1"], ["a", "a"]]) }
-        if random.chance(20) { changes.maxFailures = random.below(3) }
-        return .set(board: board, job: job, changes)
-    }
-
-    private mutating func known(_ live: [Job]) -> (board: String, JobID) {
-        if live.isEmpty || random.chance(15) { return (board(), jobID(UInt64(random.below(Int(nextID)) + 1))) }
-        let job = random.pick(live)
-        return (job.board, job.id)
-    }
-
-    /// Usually the current owner of a claimed job, so that most commands succeed.
-    private mutating func credential(_ live: [Job]) -> ClaimCredential {
-        let claimed = live.filter { $0.state == .claimed }
-        guard !claimed.isEmpty, random.chance(85) else {
-            let (board, job) = known(live)
-            return ClaimCredential(board: board, job: job, who: who(), fence: nil)
-        }
-        let job = random.pick(claimed)
-        return ClaimCredential(
-            board: random.chance(98) ? job.board : board(), job: job.id, who: random.chance(95) ? job.owner ?? "" : who(),
-            fence: random.chance(50) ? nil : random.chance(90) ? job.fence : 1)
-    }
-
-    private mutating func job() -> NewJob {
-        if random.chance(90) { nextID += 1 }
-        var job = NewJob(
-            id: jobID(random.chance(90) ? nextID : UInt64(random.below(Int(nextID)) + 1)), name: random.pick(["a", "b"]),
-            priority: random.pick(JobPriority.allCases))
-        if random.chance(20) {
-            job.key = random.pick(["k1", "k2"])
-            if random.chance(20) { job.keyUntil = .claimed }
-            if random.chance(20) { job.keyMilliseconds = UInt64(random.below(3000)) }
-            if random.chance(60) { job.onConflict = random.pick(KeyConflict.allCases) }
-        }
-        if random.chance(3) {
-            // Not the other keys, since most of these times are far away or have passed.
-            (job.key, job.keyMilliseconds) = ("k3", nil)
-            job.keyUntil = .time(JobTimestamp(milliseconds: Int64(random.below(2_000_000))))
-        }
-        if random.chance(10) { job.delayMilliseconds = UInt64(random.below(3000)) }
-        if random.chance(10) { job.expiresAfterMilliseconds = UInt64(random.below(5000)) }
-        if random.chance(10) { job.leaseMilliseconds = UInt32(random.below(3000) + 100) }
-        if random.chance(20) { job.maxFailures = Int(random.below(3) + 1) }
-        if random.chance(20) { job.maxLostClaims = Int(random.below(3)) }
-        if random.chance(10) { job.tags = ["t\(random.below(3))"] }
-        if job.id.low % 9 == 0 { job.traceparent = "trace-\(job.id.low)" }
-        if random.chance(1) { job.name = "" }
-        return job
     }
 }
 

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -5,6 +6,8 @@ import Testing
 
 /// Refusals that several operations share, and those at the limits of a cluster.
 @Suite struct RefusedWriteTests {
+    private static let badNames: [(DataFormat, String)] = [(.one, "_b"), (.newest, "a b")]
+
     private static func commands(aboutJobOn board: String) -> [Command] {
         var changes = JobChanges()
         changes.priority = .high
@@ -23,15 +26,15 @@ import Testing
         return .configure(board: board, settings, resets: false)
     }
 
-    @Test func `no operation takes a name that a board can't have`() {
-        var fixture = BoardFixture()
+    @Test(arguments: badNames) func `no operation takes a name that a board can't have`(format: DataFormat, name: String) {
+        var fixture = BoardFixture(format: format)
         let others: [Command] = [
-            .pause(PauseRequest(board: "_b", flow: .claims)),
-            .resume(board: "_b", name: nil, .claims),
-            Self.configure("_b"),
-            .startBulk(BulkRequest(board: "_b", filter: JobFilter(), action: .restore)),
+            .pause(PauseRequest(board: name, flow: .claims)),
+            .resume(board: name, name: nil, .claims),
+            Self.configure(name),
+            .startBulk(BulkRequest(board: name, filter: JobFilter(), action: .restore)),
         ]
-        for command in Self.commands(aboutJobOn: "_b") + others { #expect(fixture.run(command).code == .invalidArgument) }
+        for command in Self.commands(aboutJobOn: name) + others { #expect(fixture.run(command).code == .invalidArgument) }
     }
 
     @Test func `no operation finds a job on another board`() {
@@ -87,9 +90,9 @@ import Testing
         #expect(fixture.run(.post(board: "default", jobs: [other])).job?.id == jobID(2))
     }
 
-    @Test func `a dry run is refused like its operation`() {
-        let machine = BoardMachine()
-        let cases: [(String, JobboardError.Code)] = [("none", .notFound), ("_b", .invalidArgument)]
+    @Test(arguments: badNames) func `a dry run is refused like its operation`(format: DataFormat, name: String) {
+        let machine = BoardFixture(format: format).machine
+        let cases: [(String, JobboardError.Code)] = [("none", .notFound), (name, .invalidArgument)]
         for (board, code) in cases {
             let want = BulkRequest(board: board, filter: JobFilter(), action: .restore)
             let error = #expect(throws: JobboardError.self) { try machine.preview(want, from: nil, at: machine.now) }

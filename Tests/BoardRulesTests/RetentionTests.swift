@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -97,15 +98,14 @@ import Testing
         fixture.machine.checkInvariants()
     }
 
-    @Test func `a board has its own bounds for the pause after a failure`() {
-        var fixture = BoardFixture()
+    @Test(arguments: DataFormat.all) func `a board has its own bounds for the pause after a failure`(format: DataFormat) {
+        var fixture = BoardFixture(format: format)
         fixture.post(newJob(1))
         _ = fixture.run(Self.set { ($0.firstBackoff, $0.longestBackoff) = (.milliseconds(10), .milliseconds(25)) })
         for pause in [10, 20, 25, 25] as [Int64] {
             _ = fixture.claim(jobID(1))
-            let job = fixture.abandon(jobID(1), failure: "x").job
-            #expect(job?.notBefore?.milliseconds == fixture.time + pause)
-            fixture.wait(pause)
+            #expect(fixture.abandon(jobID(1), failure: "x").error == nil)
+            fixture.wait(fixture.expectBackoff(of: jobID(1), pause))
         }
     }
 

@@ -87,7 +87,7 @@ import WireFormat
 
     private func fixture(every: Int = 100, overlap: Schedule.Overlap = .allow, catchUp: Schedule.CatchUp = .once) -> BoardFixture
     {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         #expect(
             board.flow(.setSchedule(Schedule("s", .every(.seconds(every)), job: newJob(1), overlap: overlap, catchUp: catchUp)))
                 == .done)
@@ -109,7 +109,7 @@ import WireFormat
     }
 
     @Test func `jitter does not use up a job's time to expire`() throws {
-        var board = BoardFixture.formatTwo()
+        var board = BoardFixture()
         let job = newJob(1) { $0.expiresAfter = .seconds(1) }
         board.flow(.setSchedule(Schedule("s", .every(.seconds(1)), job: job, jitter: .seconds(3600))))
         board.wait(1000)

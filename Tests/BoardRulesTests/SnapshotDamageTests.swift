@@ -1,4 +1,6 @@
 import NodeEngine
+import Primitives
+import TestSupport
 import Testing
 
 @testable import BoardRules
@@ -6,15 +8,15 @@ import Testing
 
 /// Snapshots come from disks and peers. Any bytes must lead to a valid state or to an error.
 @Suite struct SnapshotDamageTests {
-    private static func sample(_ seed: UInt64, blocks: Int) throws -> [UInt8] {
+    private static func sample(_ seed: UInt64, blocks: Int, format: DataFormat = .newest) throws -> [UInt8] {
         var maker = BlockMaker(seed: seed)
-        var fixture = SnapshotService(rememberedEvents: 10)
+        var fixture = SnapshotService(format: format, rememberedEvents: 10)
         for _ in 0..<blocks { maker.took(fixture.apply(try maker.block(for: fixture.state.machine), at: maker.time).outcomes) }
         return fixture.bytes
     }
 
-    @Test func `every truncation is refused, and every byte too many`() throws {
-        let bytes = try Self.sample(51, blocks: 20)
+    @Test(arguments: DataFormat.all) func `every truncation is refused, and every byte too many`(format: DataFormat) throws {
+        let bytes = try Self.sample(51, blocks: 20, format: format)
         for length in 0..<bytes.count {
             #expect(throws: SnapshotError.self) { try SnapshotService.read(Array(bytes.prefix(length))) }
         }
@@ -26,8 +28,8 @@ import Testing
 
     /// The hash at the end covers everything except the events. So a damaged snapshot that is accepted has at most a different
     /// event.
-    @Test func `every changed byte is refused, or leaves a state in order`() throws {
-        let bytes = try Self.sample(52, blocks: 20)
+    @Test(arguments: DataFormat.all) func `every changed byte is refused, or leaves a state in order`(format: DataFormat) throws {
+        let bytes = try Self.sample(52, blocks: 20, format: format)
         let fingerprint = try SnapshotService.read(bytes).machine.fingerprint()
         var refused = 0
         for offset in bytes.indices {
@@ -46,11 +48,11 @@ import Testing
         #expect(refused > 2 * bytes.count)
     }
 
-    @Test(arguments: [53, 54] as [UInt64])
-    func `many changed bytes never stop the program`(seed: UInt64) throws {
-        let bytes = try Self.sample(seed, blocks: 60)
+    @Test(arguments: DataFormat.all, [53, 54] as [UInt64])
+    func `many changed bytes never stop the program`(format: DataFormat, seed: UInt64) throws {
+        let bytes = try Self.sample(seed, blocks: 60, format: format)
         var dice = SeededRandom(seed: seed)
-        for _ in 0..<1500 {
+        for _ in 0..<(runsAllTests ? 1500 : 150) {
             var broken = bytes
             // Change only a few bytes, so that some changes are found late. Small numbers are likely to be valid tags, flags and
             // lengths.
@@ -85,7 +87,7 @@ import Testing
         _ = fixture.next(2)
         func rebuild(_ change: (inout [SavedJob]) -> Void) throws -> UInt64 {
             var saver = BoardSaver(fixture.machine)
-            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters)
+            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters, format: fixture.machine.format)
             while let board = saver.nextBoard() { try restorer.add(board) }
             var jobs: [SavedJob] = []
             while let job = saver.nextJob() { jobs.append(job) }

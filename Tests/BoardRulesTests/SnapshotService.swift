@@ -1,14 +1,23 @@
 import Consensus
 import BoardState
 import NodeEngine
+import Primitives
 import Testing
 
 /// The applied state of a node, to which tests apply blocks of random commands.
 struct SnapshotService {
     var state: AppliedState
 
-    init(limits: BoardLimits = RandomCommandTests.limits, rememberedEvents: Int = 300) {
+    init(format: DataFormat = .newest, limits: BoardLimits = RandomCommandTests.limits, rememberedEvents: Int = 300) {
         state = AppliedState(limits: limits, rememberedEvents: rememberedEvents)
+        raise(to: format)
+    }
+
+    mutating func raise(to format: DataFormat) {
+        guard format > state.machine.format else { return }
+        var configuration = Configuration(voters: [NodeID(1)])
+        configuration.format = format
+        state.configure(configuration)
     }
 
     /// Applies a block and returns its outcomes and events.
@@ -67,10 +76,9 @@ struct BlockMaker {
     mutating func block(for machine: BoardMachine) throws -> [SessionCommand] {
         if maker.random.chance(60) { time += Int64(maker.random.below(900)) }
         var calls: [SessionCommand] = []
+        try maker.look(at: machine)
         for _ in 0...maker.random.below(5) {
-            let live = try ["x", "y"].flatMap { try machine.jobs(JobsQuery(board: $0)).jobs }
-            maker.look(at: machine)
-            let call = Self.withDetails(RandomCommandTests.call(&maker, live, sent, &sequences))
+            let call = Self.withDetails(RandomCommandTests.call(&maker, sent, &sequences))
             sent.append(call)
             calls.append(call)
         }

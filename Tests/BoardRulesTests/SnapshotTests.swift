@@ -1,4 +1,6 @@
 import NodeEngine
+import Primitives
+import TestSupport
 import Testing
 
 @testable import BoardRules
@@ -6,14 +8,17 @@ import Testing
 
 @Suite struct SnapshotTests {
     /// One state only applies blocks; the other one is also saved and restored repeatedly. Both must stay equal.
-    @Test(arguments: [21, 22, 23] as [UInt64])
-    func `a state goes on from its bytes as if nothing had happened`(seed: UInt64) throws {
+    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22, 23] : [21] as [UInt64])
+    func `a state goes on from its bytes as if nothing had happened`(history: FormatHistory, seed: UInt64) throws {
+        let steps = runsAllTests ? 1500 : 400
         var maker = BlockMaker(seed: seed)
         var cuts = SeededRandom(seed: seed)
-        var fed = SnapshotService()
-        var saved = SnapshotService()
+        var fed = SnapshotService(format: history.first)
+        var saved = fed
         var kinds: Set<JobEvent.Kind> = []
-        for step in 0..<1500 {
+        for step in 0..<steps {
+            fed.raise(to: history.format(at: step, of: steps))
+            saved.raise(to: history.format(at: step, of: steps))
             let calls = try maker.block(for: fed.state.machine)
             let (outcomes, events) = fed.apply(calls, at: maker.time)
             let others = saved.apply(calls, at: maker.time)
@@ -47,11 +52,11 @@ import Testing
         return try decoder.finishCheck()
     }
 
-    @Test(arguments: [24, 25] as [UInt64])
-    func `a page at a time, a state is found to be readable`(seed: UInt64) throws {
+    @Test(arguments: DataFormat.all, runsAllTests ? [24, 25] : [24] as [UInt64])
+    func `a page at a time, a state is found to be readable`(format: DataFormat, seed: UInt64) throws {
         var maker = BlockMaker(seed: seed)
-        var fixture = SnapshotService()
-        for step in 0..<1000 {
+        var fixture = SnapshotService(format: format)
+        for step in 0..<(runsAllTests ? 1000 : 250) {
             maker.took(fixture.apply(try maker.block(for: fixture.state.machine), at: maker.time).outcomes)
             guard step % 41 == 0 else { continue }
             let index = try Self.check(fixture.bytes, limits: RandomCommandTests.limits, pageBytes: 1)
@@ -139,10 +144,10 @@ import Testing
         }
     }
 
-    /// The exact bytes of the format. If this test fails, snapshots of earlier versions can't be read any more: use a new format
+    /// The exact bytes of format 1. If this test fails, snapshots of earlier versions can't be read any more: use a new format
     /// version.
     @Test func `the bytes are the ones written down`() throws {
-        var fixture = SnapshotService(limits: BoardLimits())
+        var fixture = SnapshotService(format: .one, limits: BoardLimits())
         func call(_ sequence: UInt64, _ command: Command) -> SessionCommand {
             SessionCommand(
                 session: sequence == 0 ? 0 : 1, sequence: sequence, acknowledgedBelow: min(sequence, 2), command: command)

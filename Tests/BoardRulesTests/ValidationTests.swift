@@ -1,8 +1,9 @@
 import BoardState
+import Primitives
 import Testing
 
 @Suite struct ValidationTests {
-    static let machine = BoardMachine()
+    static let machine = BoardFixture().machine
 
     static func code(_ command: Command) -> JobboardError.Code? { machine.validate(command)?.code }
     static func post(_ change: (inout NewJob) -> Void) -> JobboardError.Code? {
@@ -52,10 +53,19 @@ import Testing
         #expect(Self.post { $0.name = text } == nil)
     }
 
-    @Test(arguments: ["", "a b", "ä", "a/b", "\u{0}", String(repeating: "x", count: 129), ".a", "..", "_a", "-a", "#1"])
-    func `a board's name is plain and begins with a letter or digit`(name: String) {
-        #expect(Self.code(.post(board: name, jobs: [newJob(1)])) == .invalidArgument)
-        #expect(Self.code(.claimNext(ClaimNext(board: name, who: "w"))) == .invalidArgument)
+    @Test(arguments: ["", "a b", "ä", "a/b", "\u{0}", String(repeating: "x", count: 129), "#1"], DataFormat.all)
+    func `a board's name is plain`(name: String, format: DataFormat) {
+        #expect(Self.codes(ofBoard: name, in: format) == [.invalidArgument, .invalidArgument])
+    }
+
+    @Test(arguments: [".a", "..", "_a", "-a"]) func `only in format 1 it must begin with a letter or digit`(name: String) {
+        #expect(Self.codes(ofBoard: name, in: .one) == [.invalidArgument, .invalidArgument])
+        #expect(Self.codes(ofBoard: name, in: .newest) == [nil, nil])
+    }
+
+    private static func codes(ofBoard name: String, in format: DataFormat) -> [JobboardError.Code?] {
+        let commands: [Command] = [.post(board: name, jobs: [newJob(1)]), .claimNext(ClaimNext(board: name, who: "w"))]
+        return commands.map { BoardFixture(format: format).machine.validate($0)?.code }
     }
 
     @Test func `a board's name may have letters, digits, dots, dashes and underscores`() {

@@ -23,7 +23,7 @@ struct FormatGateTests {
 
     @Test func `a cluster with a history keeps its format until it is asked to raise it`() throws {
         let disk = SimulatedDisk()
-        var old = try LoneEngine(on: disk)
+        var old = try LoneEngine(on: disk, { $0.newestFormat = .one })
         #expect(try code(answer(to: { $0.post(board: "_private") }, &old)) == .invalidArgument)
         #expect(try code(answer(to: { $0.request(1, .raiseFormat(2)) }, &old)) == .unsupported)
 
@@ -42,12 +42,12 @@ struct FormatGateTests {
     }
 
     @Test func `a new cluster starts at the newest format, which its snapshots keep`() throws {
-        var node = try LoneEngine { $0.newestFormat = .two }
+        var node = try LoneEngine()
         #expect(try code(answer(to: { $0.post(board: ".hidden") }, &node)) == nil)
         var encoder = SnapshotEncoder(node.engine.state)
         var decoder = SnapshotDecoder(limits: node.engine.state.machine.limits, rememberedEvents: 100)
         while let piece = encoder.next() { try decoder.take(piece) }
         let machine = try decoder.finish().machine
-        #expect(machine.format == .two && machine.fingerprint() == node.engine.state.machine.fingerprint())
+        #expect(machine.format == .newest && machine.fingerprint() == node.engine.state.machine.fingerprint())
     }
 }

@@ -60,7 +60,7 @@ package struct BoardMachine: Sendable {
 
     package var limits: BoardLimits { sharedLimits.values }
 
-    /// The format whose rules apply.
+    /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
     package var format: DataFormat { rare[0].format }
 
     /// A format never falls.

@@ -64,7 +64,7 @@ package struct EngineSettings: Sendable {
     /// Returns the TZif file of a time zone, such as `Europe/Berlin`; nil if there is none.
     package var timeZoneFile: @Sendable (String) -> [UInt8]? = { _ in nil }
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
-    package var newestFormat = DataFormat.one
+    package var newestFormat = DataFormat.newest
     package var cluster: String
     /// "host:port" for clients, by node, when the node starts.
     package var clientAddresses: [NodeID: String]

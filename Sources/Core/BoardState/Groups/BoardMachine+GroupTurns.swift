@@ -123,6 +123,22 @@ extension BoardMachine {
         }
     }
 
+    /// The group whose turn it is, for a read: it can't correct the old passes in `byName`, so it looks past them. Examines
+    /// at most `pageScan` open groups.
+    func groupInTurn(on board: Int32, _ priority: JobPriority, named name: String?) -> GroupTurn? {
+        guard let name else { return openGroup(on: board, priority, named: nil) }
+        var (best, left) = (nil as GroupTurn?, limits.pageScan)
+        _ = groups.byName[BoardKey(board: board, key: name)]?.first(board, priority) { listed in
+            // Passes only rise, so no later entry can be better.
+            if let best, best < listed { return true }
+            guard next(in: listed.group, priority, named: name) != nil else { return false }
+            let current = groups[listed.group].turn(priority, index: listed.group)
+            (best, left) = (min(best ?? current, current), left - 1)
+            return left <= 0
+        }
+        return best
+    }
+
     /// The job for a claim on a board with groups. `ungrouped`: the first fitting job without a group.
     mutating func nextInTurn(on board: Int32, _ priority: JobPriority, named name: String?, ungrouped: Int32?) -> Int32? {
         while let turn = openGroup(on: board, priority, named: name) {

@@ -21,7 +21,9 @@ struct ModelKeys {
     /// Gives some commands a key out of a few, and replaces some by an earlier request.
     func choose(for command: Command, step: Int) -> (Command, IdempotencyKey?) {
         if step % 23 == 0, !uses.isEmpty { return (uses[step % uses.count].command, uses[step % uses.count].key) }
-        guard step % 7 == 0, command.facts.board != nil, command.facts.answer != .session else { return (command, nil) }
+        guard step % 7 == 0, command.facts.board != nil, command.facts.answer != .session, !command.isInternal else {
+            return (command, nil)
+        }
         let name = IdempotencyKey.Name(text: ContentDigest(high: 0, low: UInt64(step * step % 31)))
         return (command, IdempotencyKey(name: name, content: ContentDigest(high: 0, low: UInt64(step))))
     }

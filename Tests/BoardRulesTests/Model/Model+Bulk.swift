@@ -1,7 +1,6 @@
-@testable import BoardRules
-@testable import BoardState
+import BoardRules
 
-/// What the plain model does for bulk operations: it looks at all jobs again in each step.
+/// Bulk operations: the model looks at all jobs again in each step.
 extension Model {
     struct Bulk {
         var id: UInt64
@@ -13,43 +12,41 @@ extension Model {
         var runs = true
     }
 
-    mutating func startBulk(_ want: BulkRequest) -> Bool {
-        guard exists(want.board), bulk.count(where: \.runs) < limits.bulkOperations else { return false }
-        position += 1
+    func startBulk(_ want: BulkRequest) throws {
+        try require(board(want.board).exists, else: .notFound)
+        try require(bulk.count(where: \.runs) < limits.bulkOperations, else: .overloaded)
+        emit(.bulkStarted, on: board(want.board))
         bulk.append(Bulk(id: position, want: want, resumesAt: now))
         forgetOldBulk()
-        return true
     }
 
-    mutating func cancelBulk(_ id: UInt64) -> Bool {
-        guard let index = bulk.firstIndex(where: { $0.id == id }) else { return false }
+    func cancelBulk(_ id: UInt64) throws {
+        let index = try unwrap(bulk.firstIndex { $0.id == id }, else: .notFound)
         if bulk[index].runs { endBulk(index) }
-        return true
     }
 
-    private mutating func endBulk(_ index: Int) {
-        position += 1
+    private func endBulk(_ index: Int) {
+        emit(.bulkDone, on: board(bulk[index].want.board))
         bulk[index].runs = false
         forgetOldBulk()
     }
 
-    private mutating func forgetOldBulk() {
+    private func forgetOldBulk() {
         while bulk.count(where: { !$0.runs }) > limits.endedBulkOperations, let oldest = bulk.firstIndex(where: { !$0.runs }) {
             bulk.remove(at: oldest)
         }
     }
 
-    mutating func stepBulk(_ id: UInt64, changes: UInt32) {
+    func stepBulk(_ id: UInt64, changes: UInt32) {
         guard let index = bulk.firstIndex(where: { $0.id == id && $0.runs && $0.resumesAt <= now }) else { return }
         var operation = bulk[index]
         var most = min(max(1, Int(changes)), limits.bulkChanges)
         if let rate = operation.want.rate { most = min(most, max(1, rate / 10)) }
         if let limit = operation.want.limit { most = min(most, limit - operation.changed) }
-        var chosen: [UInt64] = []
-        for item in items.filter({ isLookedAt($0, operation) }).sorted(by: { $0.position < $1.position })
-        where chosen.count < most {
+        var chosen: [Item] = []
+        for item in remaining(of: operation) where chosen.count < most {
             operation.seen = item.position
-            if matches(item, operation.want), mayChange(item, operation.want.action) { chosen.append(item.position) }
+            if matches(item, operation.want), mayChange(item, operation.want.action) { chosen.append(item) }
         }
         let changed = chosen.count { change($0, operation.want.action) }
         operation.changed += changed
@@ -57,12 +54,18 @@ extension Model {
         bulk[index] = operation
         let isOver = operation.want.limit.map { operation.changed >= $0 } ?? false
         // Jobs that the step has moved lie behind it.
-        if isOver || !items.contains(where: { isLookedAt($0, operation) }) { endBulk(index) }
+        if isOver || remaining(of: operation).isEmpty { endBulk(index) }
+    }
+
+    /// The jobs that an operation has yet to look at, in posting order.
+    private func remaining(of operation: Bulk) -> [Item] {
+        let board = board(operation.want.board)
+        return (board.items + board.complete).filter { isLookedAt($0, operation) }.sorted { $0.position < $1.position }
     }
 
     private func isLookedAt(_ item: Item, _ operation: Bulk) -> Bool {
         let (want, wanted) = (operation.want, operation.want.filter.states)
-        guard item.board == want.board, item.position > operation.seen, item.position < operation.id,
+        guard item.position > operation.seen, item.position < operation.id,
             want.filter.priorities.isEmpty || want.filter.priorities.contains(item.priority)
         else { return false }
         switch (item.state, want.action) {
@@ -78,7 +81,8 @@ extension Model {
     private func matches(_ item: Item, _ want: BulkRequest) -> Bool {
         want.filter.terms.allSatisfy { term in
             switch term {
-            case .name(let name): item.new.name == name
+            case .name(let name): item.name == name
+            case .group(let group): item.group == group
             case .failures(let least): item.failures >= least
             default: true
             }
@@ -88,30 +92,24 @@ extension Model {
     private func mayChange(_ item: Item, _ action: BulkAction) -> Bool {
         switch (item.state, action) {
         case (.claimed, _): false
-        case (.unclaimed, .retry): !item.ready && (item.failures > 0 || item.lost > 0)
+        case (.unclaimed, .retry): item.delayedUntil != nil && (item.failures > 0 || item.lostClaims > 0)
         case (.trashed, .restore), (.trashed, .retry): canRestore(item)
         default: true
         }
     }
 
-    func canRestore(_ item: Item) -> Bool {
-        guard let key = item.new.key, !item.new.hasTimedKey else { return true }
-        return holder(of: key, item.board) == nil
-    }
-
     /// False if the job must stay as it is.
-    private mutating func change(_ place: UInt64, _ action: BulkAction) -> Bool {
-        guard let index = items.firstIndex(where: { $0.position == place }) else { return false }
-        switch (items[index].state, action) {
+    private func change(_ item: Item, _ action: BulkAction) -> Bool {
+        switch (item.state, action) {
         case (.trashed, .restore), (.trashed, .retry):
-            guard canRestore(items[index]) else { return false }
-            restore(index)
-        case (_, .trash): move(index, to: .trashed)
-        case (_, .purge): purge(index)
-        case (_, .set(let changes)): set(index, changes)
+            guard canRestore(item) else { return false }
+            restore(item)
+        case (_, .trash): trash(item, because: nil)
+        case (_, .purge): purge(item)
+        case (_, .set(let changes)): set(item, changes)
         default:
-            position += 1
-            (items[index].readyAt, items[index].ready) = (now, true)
+            emit(.changed, item)
+            delay(item, until: now)
         }
         return true
     }

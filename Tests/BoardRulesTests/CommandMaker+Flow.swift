@@ -1,0 +1,105 @@
+import BoardRules
+
+/// Commands and options for groups and dependencies.
+extension CommandMaker {
+    /// The last one gets few jobs, so that it is often empty.
+    static let groups = ["a", "a", "a", "ab", "ab", "ab", "b", "b", "c"]
+    private static let patterns = ["*", "a*", "ab*", "a", "ab", "c"]
+
+    mutating func flowCommand() -> Command {
+        switch random.below(100) {
+        case 0..<9: .flow(board: board(), .setGroup(pattern: random.pick(Self.patterns), policy(), resets: random.chance(70)))
+        case 9..<12: .flow(board: board(), .deleteGroup(pattern: random.pick(Self.patterns)))
+        case 12..<15: configure()
+        case 15..<27: post()
+        case 27..<30: batch()
+        case 30..<50: claimInTurn()
+        case 50..<72: consumeCommand()
+        case 72..<87: endDependency()
+        default: tendTrash()
+        }
+    }
+
+    mutating func addFlow(to job: inout NewJob, on board: String) {
+        // Groups compete only within a priority.
+        if random.chance(70) { job.priority = .normal }
+        if random.chance(75) { job.group = random.pick(Self.groups) }
+        if random.chance(30) { job.after = (0...random.below(2)).map { _ in dependency(of: job, on: board) } }
+        if random.chance(12), job.group != "c" { job.afterGroup = random.pick(["c", "c", "c", "b"]) }
+        guard !job.after.isEmpty || job.afterGroup != nil else { return }
+        job.afterFailed = random.pick([.trash, .trash, .run, .wait])
+        if random.chance(15) { job.delayMilliseconds = UInt64(random.below(9000)) }
+    }
+
+    /// Usually one of the board's latest jobs, so that chains form.
+    private mutating func dependency(of job: NewJob, on board: String) -> JobID {
+        let others = (random.chance(10) ? trash : live).filter { $0.board == board }.sorted { $0.position > $1.position }
+        if others.isEmpty || random.chance(15) { return random.chance(50) ? any() : jobID(job.id.low - 1) }
+        return others[random.below(min(others.count, 6))].id
+    }
+
+    private mutating func policy() -> GroupPolicy {
+        var policy = GroupPolicy()
+        if random.chance(40) { policy.running = random.pick([0, 1, 1, 2, 2, 3, 5]) }
+        if random.chance(40) { policy.rates = (0...random.below(3)).map { _ in rate() } }
+        if random.chance(50) { policy.weight = random.pick([1, 2, 3, 7, 1000]) }
+        if random.chance(35) { policy.order = random.pick([.fifo, .fifo, .ready]) }
+        if random.chance(20) { policy.maxJobs = random.below(12) }
+        return policy
+    }
+
+    private mutating func rate() -> GroupPolicy.Rate {
+        let (count, milliseconds) = random.pick([(1, 700), (3, 1000), (3, 10_000), (7, 9000), (45, 1000)])
+        return GroupPolicy.Rate(count, per: .milliseconds(milliseconds), burst: random.pick([nil, nil, 1, 2, 3]))
+    }
+
+    private mutating func configure() -> Command {
+        let board = self.board()
+        var settings = BoardSettings()
+        settings.retryOrder = random.pick([.last, .last, .last, .posted])
+        if random.chance(25) { settings.maxJobs = live.count { $0.board == board } + random.below(8) }
+        if random.chance(50) { settings.firstBackoffMilliseconds = UInt64(random.below(400)) }
+        return .configure(board: board, settings, resets: random.chance(80))
+    }
+
+    /// A backlog for one group, or a chain. Now and then it has more names than a closed group hides from claims by name.
+    private mutating func batch() -> Command {
+        let (group, isWide, isChain) = (random.pick(Self.groups), random.chance(12), random.chance(40))
+        var jobs = (0..<(isWide ? 20 : 4)).map { _ in freshJob() }
+        for index in jobs.indices {
+            jobs[index].group = group
+            if isWide { jobs[index].name = "n\(index)" } else if isChain, index > 0 { jobs[index].after = [jobs[index - 1].id] }
+        }
+        return .post(board: board(), jobs: jobs)
+    }
+
+    private mutating func claimInTurn() -> Command {
+        let name = random.chance(35) ? live.randomElement(using: &random)?.name : nil
+        return .claimNext(
+            ClaimNext(board: board(), who: "w1", count: UInt32(random.below(3) + 1), leaseMilliseconds: 2500, name: name))
+    }
+
+    /// Takes a job that others wait for one step towards its end.
+    private mutating func endDependency() -> Command {
+        guard let job = awaited(among: live).randomElement(using: &random) else { return post() }
+        let owner = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "w1")
+        if random.chance(35) { return .trash(owner, reason: random.chance(50) ? "no use" : nil) }
+        if job.state == .claimed { return .consume(owner, result: nil, followUps: []) }
+        return .claim(board: job.board, job: job.id, who: "w1", leaseMilliseconds: nil)
+    }
+
+    private mutating func tendTrash() -> Command {
+        let jobs = random.chance(70) ? awaited(among: trash) : trash
+        guard let job = jobs.randomElement(using: &random) else { return .flow(board: board(), .revive(any())) }
+        switch random.below(10) {
+        case 0..<3: return .flow(board: job.board, .revive(job.id))
+        case 3..<5: return .restore(board: job.board, job: job.id)
+        default: return .purge(board: job.board, job: job.id)
+        }
+    }
+
+    private func awaited(among jobs: [Job]) -> [Job] {
+        let ids = Set((live + trash).flatMap(\.after))
+        return jobs.filter { ids.contains($0.id) || $0.group == "c" }
+    }
+}

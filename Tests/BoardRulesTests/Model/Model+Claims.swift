@@ -1,0 +1,193 @@
+import BoardRules
+import Primitives
+
+/// Claims, their ends, and the sessions that own them.
+extension Model {
+    func find(_ id: JobID, on name: String) throws -> Item { try unwrap(board(name).item(id), else: .notFound) }
+
+    /// The jobs that a claim can get now.
+    func claimable(on board: Board) -> [Item] {
+        let ungrouped = board.items.filter { $0.group == nil && $0.isReady }
+        return (ungrouped + board.groups.flatMap { offered(by: $0) }).filter { item in
+            guard board.stops(.claims, item.name) else { return true }
+            note(.pausedNameInGroup, if: item.group != nil && !board.stops(.claims, nil))
+            return false
+        }
+    }
+
+    func claimNext(_ want: ClaimNext) throws -> [Answer] {
+        let (board, most) = (board(want.board), min(Int(want.count), try room(in: want.session)))
+        guard !board.stops(.claims, want.name), board.items.contains(where: \.isReady) else { return [] }
+        // The first claim by name creates the board's index. If the board has many jobs, it does nothing else.
+        if want.name != nil, !board.hasNameIndex {
+            board.hasNameIndex = true
+            if board.items.count(where: \.isOnBoard) > limits.namesAtOnce { return [] }
+        }
+        var taken: [Answer] = []
+        var priority = JobPriority.veryHigh
+        while taken.count < most {
+            // An answer is ordered by priority, even if a claim in a fifo group uncovers a more urgent job.
+            guard let item = next(for: want, from: priority) else { break }
+            priority = item.priority
+            taken.append(take(item, want))
+        }
+        return taken
+    }
+
+    /// The job that a claim gets next: by priority, then by the turns of groups, then by its place in the line.
+    func next(for want: ClaimNext, from priority: JobPriority = .veryHigh) -> Item? {
+        let fitting = claimable(on: board(want.board)).filter {
+            $0.priority >= priority && (want.name == nil || want.name == $0.name)
+                && (want.priorities.isEmpty || want.priorities.contains($0.priority))
+        }
+        let ranked = fitting.map { item in
+            let turn = turn(of: item)
+            return (item: item, rank: (item.priority, turn.pass, turn.serial, item.turn ?? item.position))
+        }
+        guard let first = ranked.min(by: { $0.rank < $1.rank })?.item else { return nil }
+        let overtakes = fitting.contains {
+            $0.priority == first.priority && $0.group != first.group && $0.position < first.position
+        }
+        note(want.name == nil ? .turnBeforeOlderJob : .turnByName, if: overtakes)
+        return first
+    }
+
+    func claim(_ id: JobID, _ want: ClaimNext) throws -> Answer {
+        _ = try room(in: want.session)
+        let item = try find(id, on: want.board)
+        try require(item.isReady && !item.board.stops(.claims, item.name), else: .unclaimable)
+        try require(claimable(on: item.board).contains { $0 === item }, else: .unclaimable, by: .heldBackClaim)
+        return take(item, want)
+    }
+
+    private func take(_ item: Item, _ want: ClaimNext) -> Answer {
+        emit(.claimed, item)
+        fence += 1
+        let session = want.session.flatMap { sessions[$0] }
+        let lease = session == nil ? leaseEnd(item, want.leaseMilliseconds) : nil
+        if item.new.keyUntil == .claimed { item.hasLostKey = true }
+        countClaim(of: item)
+        move(item, to: .claimed)
+        item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
+        return Answer(id: item.id, state: .claimed)
+    }
+
+    private func leaseEnd(_ item: Item, _ lease: UInt32?) -> Int64 { now + Int64(lease ?? item.new.leaseMilliseconds ?? 30_000) }
+
+    // MARK: What owners do
+
+    func held(_ credential: ClaimCredential) throws -> Item {
+        let item = try find(credential.job, on: credential.board)
+        let claim = try unwrap(item.claim, else: .notClaimed)
+        try require(claim.owner == credential.who, else: .notOwner)
+        try require(credential.fence == nil || credential.fence == claim.fence, else: .staleFence)
+        return item
+    }
+
+    func extend(_ item: Item, lease: UInt32?, progress: [UInt8]?) {
+        emit(.extended, item)
+        item.progress = progress ?? item.progress
+        let end = leaseEnd(item, lease)
+        if item.claim?.session == nil { item.claim?.leaseUntil = end }
+    }
+
+    func abandon(_ item: Item, delay: UInt64? = nil, failure: String? = nil) {
+        var wait = delay.map { Int64($0) }
+        if let failure {
+            (item.failures, item.lastFailure) = (item.failures + 1, failure)
+            guard item.failures < item.maxFailures ?? .max else { return trash(item, because: failure) }
+            wait = wait ?? backoff(item, after: item.failures)
+        }
+        emit(failure == nil ? .abandoned : .failed, item)
+        putBack(item, after: wait ?? 0, isRetry: failure != nil)
+        expireIfOverdue(item)
+    }
+
+    func loseClaim(_ item: Item) {
+        emit(.leaseExpired, item)
+        item.lostClaims += 1
+        putBack(item, after: backoff(item, after: item.lostClaims), isRetry: true)
+        let most = item.new.maxLostClaims ?? 16
+        if most > 0, item.lostClaims >= most { trash(item, because: "claims lost") } else { expireIfOverdue(item) }
+    }
+
+    private func putBack(_ item: Item, after wait: Int64, isRetry: Bool) {
+        if isRetry, item.board.settings.retryOrder == .last {
+            item.turn = position
+            note(.retryLast)
+        }
+        move(item, to: .unclaimed)
+        delay(item, until: now + wait)
+    }
+
+    private func backoff(_ item: Item, after count: Int) -> Int64 {
+        let first = item.board.settings.firstBackoffMilliseconds ?? 1000
+        let longest = item.board.settings.longestBackoffMilliseconds ?? max(first, 300_000)
+        let full = (1..<count).reduce(min(first, longest)) { wait, _ in min(longest, 2 * wait) }
+        note(.backoff)
+        guard format >= .two else { return Int64(full) }
+        // Up to a quarter shorter. Logs are replayed, so the hash that says by how much is part of the format.
+        var hash = Mixer()
+        hash.combine(item.id)
+        hash.combine(UInt64(count))
+        return Int64(full - hash.value % (full / 4 + 1))
+    }
+
+    func consume(_ credential: ClaimCredential, _ followUps: [NewJob]) throws {
+        let board = board(credential.board)
+        if let first = board.item(credential.job)?.consume, first.claim.owner == credential.who,
+            first.claim.fence == credential.fence,
+            first.followUps == followUps || followUps.allSatisfy({ isKnown($0, on: board) })
+        {
+            return
+        }
+        let item = try held(credential)
+        let steps = try plan(followUps, on: board, consumed: item)
+        emit(.consumed, item)
+        item.consume = item.claim.map { ($0, followUps) }
+        board.items.removeAll { $0 === item }
+        board.complete.append(item)
+        move(item, to: .complete)
+        (item.details, item.lastProgress) = ([], nil)
+        for step in steps { _ = carryOut(step) }
+    }
+
+    // MARK: Sessions
+
+    func openSession(_ key: SessionKey) {
+        guard sessions[key] == nil else { return }
+        lastSession += 1
+        sessions[key] = lastSession
+    }
+
+    func closeSession(_ key: SessionKey) {
+        guard let session = sessions.removeValue(forKey: key) else { return }
+        for item in claims(of: session) { abandon(item) }
+    }
+
+    func expireSession(_ session: UInt64) throws {
+        let key = try unwrap(sessions.first { $0.value == session }?.key, else: .sessionExpired)
+        for item in claims(of: session) { loseClaim(item) }
+        sessions[key] = nil
+    }
+
+    func register(_ entity: NewEntity, _ key: SessionKey) throws {
+        let session = try unwrap(sessions[key], else: .sessionExpired)
+        let others = entities[session, default: []].filter { $0.kind != entity.kind || $0.name != entity.name }
+        try require(others.count < limits.sessionEntities, else: .overloaded)
+        entities[session] = others + [entity]
+    }
+
+    /// The claims of a session, in the order in which they were made.
+    private func claims(of session: UInt64) -> [Item] {
+        boards.flatMap(\.items).filter { $0.claim?.session == session }.sorted { ($0.claim?.fence ?? 0) < ($1.claim?.fence ?? 0) }
+    }
+
+    /// How many jobs a claim may take.
+    private func room(in key: SessionKey?) throws -> Int {
+        guard let key else { return .max }
+        let left = limits.sessionClaims - claims(of: try unwrap(sessions[key], else: .sessionExpired)).count
+        try require(left > 0, else: .overloaded)
+        return left
+    }
+}

@@ -1,0 +1,107 @@
+import BoardRules
+import BoardState
+
+/// What the model expects of the machine's events and of its answers to reads.
+extension Model {
+    /// The order of events within a cascade is left to the machine.
+    func compare(events actual: [JobEvent]) throws {
+        func counts(_ events: [Event]) -> [Event: Int] { events.reduce(into: [:]) { $0[$1, default: 0] += 1 } }
+        let seen = actual.map { Event(kind: $0.kind, board: $0.board, job: $0.job) }
+        if seen != events { try ModelDifference.check("the events", counts(seen), counts(events)) }
+        events = []
+    }
+
+    /// `claimable`: the result of `claimable(on:)`, for all boards.
+    func compareCounts(with machine: BoardMachine, claimable: [Item]) throws {
+        try ModelDifference.check("the position", machine.lastPosition, position)
+        try ModelDifference.check("the boards", machine.boardNames, boards.map(\.name).sorted())
+        try ModelDifference.check("the number of groups", machine.groupCount, boards.reduce(0) { $0 + $1.groups.count })
+        for board in boards {
+            for state in JobState.allCases {
+                try ModelDifference.check(
+                    "\(state) on \(board.name)", machine.count(board: board.name, state: state), board.count(state))
+            }
+            // Exact for jobs without a group, of which those with a paused name count too. An open group counts with some of
+            // its ready jobs, and a closed one with none.
+            let open = Set(claimable.filter { $0.board === board }.compactMap(\.group))
+            let ready = board.stops(.claims, nil) ? [] : board.items.filter(\.isReady)
+            let least = ready.count { $0.group == nil } + open.count
+            let most = ready.count { $0.group.map(open.contains) ?? true }
+            let count = machine.claimableCount(board: board.name)
+            try ModelDifference.check("the claimable jobs on \(board.name)", count, min(max(count, least), most))
+        }
+    }
+
+    func compareEverything(with machine: BoardMachine) throws {
+        for board in boards {
+            for item in board.items + board.complete { try compare(item, with: machine) }
+            try compareGroups(on: board, with: machine)
+            for (name, timetable) in board.schedules {
+                let status = try machine.schedule(name, on: board.name)
+                let counts = [timetable.runs, timetable.missed, timetable.skipped]
+                try ModelDifference.check("the runs of schedule \(name)", [status.runs, status.missed, status.skipped], counts)
+            }
+        }
+        let listed = machine.entities(on: nil, after: 0, limit: 1000).entities
+        try ModelDifference.check(
+            "the entities", listed.count, sessions.values.reduce(0) { $0 + entities[$1, default: []].count })
+        for entity in listed {
+            try ModelDifference.check("\(entity)", true, entities[entity.session, default: []].contains(entity.content))
+        }
+    }
+
+    func compare(_ item: Item, with machine: BoardMachine) throws {
+        func check<Value: Equatable>(_ what: String, _ machine: Value, _ model: Value) throws {
+            try ModelDifference.check("\(what) of job \(item.id.low) on \(item.board.name)", machine, model)
+        }
+        guard let job = machine.job(item.id, on: item.board.name) else { return try check("the state", nil, item.state) }
+        let claim = item.claim ?? item.consume?.claim
+        try check("the state", job.state, item.state)
+        try check("the position", job.position, item.position)
+        try check("the priority", job.priority, item.priority)
+        try check("the details", job.details, item.details)
+        try check("the tags", job.tags, item.tags)
+        try check("the trace context", job.traceparent, item.traceparent)
+        try check("the owner", job.owner, claim?.owner)
+        try check("the fence", job.fence, claim?.fence)
+        try check("the lease", job.leaseUntil?.milliseconds, item.claim?.leaseUntil)
+        try check("the session", job.session, item.claim?.session)
+        try check("the failures and lost claims", [job.failures, job.lostClaims], [item.failures, item.lostClaims])
+        try check("the last failure", job.lastFailure, item.lastFailure)
+        try check("the progress", [job.progress, job.lastProgress], [item.progress, item.lastProgress])
+        try check("the expiry", job.expiresOn?.milliseconds, item.expiresAt)
+        try check("the groups", [job.group, job.afterGroup], [item.group, item.awaitedGroup])
+        try check("the schedule", job.schedule, item.schedule)
+        try check("the dependencies", job.after, item.dependencies.compactMap { $0.job?.id })
+        guard item.state == .unclaimed else { return }
+        try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
+        let given = machine.explain(item.id, on: item.board.name)?.reasons ?? []
+        try check("the reasons to wait", Set(given.map { $0.kind == .backoff ? .delayed : $0.kind }), reasons(toWait: item))
+    }
+
+    private func reasons(toWait item: Item) -> Set<WaitReason.Kind> {
+        var reasons: Set<WaitReason.Kind> = []
+        if item.delayedUntil != nil { reasons.insert(.delayed) }
+        if !item.dependencies.isEmpty { reasons.insert(.after) }
+        if item.board.stops(.claims, item.name) { reasons.insert(.paused) }
+        guard let group = group(of: item) else { return reasons }
+        if let head = head(of: group), head !== item { reasons.insert(.groupOrder) }
+        return reasons.union(limitsReached(by: group))
+    }
+
+    private func compareGroups(on board: Board, with machine: BoardMachine) throws {
+        let page = machine.groups(on: board.name, matching: "*", from: "", limit: 100)
+        let policies = Dictionary(uniqueKeysWithValues: page.rules.map { ($0.pattern, $0.policy) })
+        let groups = board.groups.sorted { $0.name < $1.name }
+        try ModelDifference.check("the policies of \(board.name)", policies, board.policies)
+        try ModelDifference.check("the groups of \(board.name)", page.groups.map(\.name), groups.map(\.name))
+        for (status, group) in zip(page.groups, groups) {
+            let (items, name) = (group.items, "group \(group.name) on \(board.name)")
+            let counts = [JobState.unclaimed, .claimed, .trashed].map { state in items.count { $0.state == state } }
+            try ModelDifference.check("the jobs of \(name)", [status.unclaimed, status.claimed, status.trashed], counts)
+            try ModelDifference.check("the ready jobs of \(name)", status.ready, items.count(where: \.isReady))
+            try ModelDifference.check(
+                "the policy of \(name)", status.rule?.policy ?? GroupPolicy(), policy(of: group.name, on: board))
+        }
+    }
+}

@@ -1,0 +1,91 @@
+import BoardRules
+import Primitives
+
+/// States, delays and the trash.
+extension Model {
+    /// Ends the job's claim and delay, if it has them.
+    func move(_ item: Item, to state: JobState) {
+        (item.state, item.claim, item.delayedUntil) = (state, nil, nil)
+        (item.progress, item.lastProgress) = (nil, item.progress ?? item.lastProgress)
+        if !item.isOnBoard { item.endedAt = now }
+        updateGroup(of: item)
+    }
+
+    func delay(_ item: Item, until end: Int64) {
+        item.delayedUntil = end > now ? end : nil
+        updateGroup(of: item)
+    }
+
+    func endDelay(_ item: Item) {
+        // Also if this delay is not the backoff, but a later one; see `FlawTests`.
+        if item.turn != nil, item.board.settings.retryOrder == .last {
+            emit(.changed, item)
+            item.turn = position
+            note(.retryLastAfterBackoff)
+        }
+        delay(item, until: now)
+    }
+
+    /// Changes an unclaimed job. It is not ready meanwhile, which can cost its group its turn; see `FlawTests`.
+    func rearrange(_ item: Item, delayedUntil end: Int64, _ change: () -> Void = {}) {
+        delay(item, until: .max)
+        change()
+        delay(item, until: end)
+    }
+
+    func set(_ item: Item, _ changes: JobChanges) {
+        emit(.changed, item)
+        rearrange(item, delayedUntil: changes.notBefore?.milliseconds ?? item.delayedUntil ?? now) {
+            (item.tags, item.priority) = (changes.tags ?? item.tags, changes.priority ?? item.priority)
+            if let most = changes.maxFailures { item.maxFailures = most == 0 ? nil : most }
+        }
+    }
+
+    /// A job that expires while it is claimed stays until its claim ends.
+    func expireIfOverdue(_ item: Item) {
+        guard let end = item.expiresAt, end <= now else { return }
+        note(.waitingJobExpires, if: !item.dependencies.isEmpty)
+        trash(item, because: "expired")
+    }
+
+    // MARK: The trash
+
+    func trash(_ item: Item, because reason: String?) {
+        emit(.trashed, item)
+        item.lastFailure = reason ?? item.lastFailure
+        move(item, to: .trashed)
+        guard let keeps = item.board.settings.trashedMilliseconds, item.board.nextSweep == nil else { return }
+        item.board.nextSweep = now + Int64(keeps)
+    }
+
+    func restorable(_ id: JobID, on board: String) throws -> Item {
+        let item = try find(id, on: board)
+        try require(item.state == .trashed, else: .notTrashed)
+        try require(canRestore(item), else: .duplicate)
+        return item
+    }
+
+    func canRestore(_ item: Item) -> Bool {
+        guard let key = item.new.key, !item.new.hasTimedKey else { return true }
+        return holder(of: key, on: item.board) == nil
+    }
+
+    func restore(_ item: Item) {
+        emit(.restored, item)
+        (item.failures, item.lostClaims, item.expiresAt, item.turn, item.hasLostKey) = (0, 0, nil, nil, false)
+        note(.restoredWaits, if: item.dependencies.contains { $0.fate != .pending })
+        move(item, to: .unclaimed)
+    }
+
+    func purge(_ item: Item) {
+        emit(.purged, item)
+        forget(item)
+    }
+
+    func forget(_ item: Item) {
+        item.goneAs = format >= .two ? item.state : .complete
+        if item.state == .complete { item.board.forgotten += 1 }
+        item.board.items.removeAll { $0 === item }
+        item.board.complete.removeAll { $0 === item }
+    }
+}

@@ -1,0 +1,145 @@
+import BoardRules
+import Primitives
+
+/// Posts, keys and quotas.
+extension Model {
+    /// What a post does with one of its jobs.
+    struct Step {
+        enum Action { case insert, nothing, replace, delay }
+
+        var action: Action
+        /// The job that is posted, or the one that is there in its place.
+        var item: Item
+        var job: NewJob
+    }
+
+    func post(_ jobs: [NewJob], on board: Board) throws -> [Answer] {
+        let steps = try plan(jobs, on: board)
+        try require(!steps.contains { $0.action != .nothing && board.stops(.posts, $0.job.name) }, else: .paused)
+        return steps.map(carryOut)
+    }
+
+    /// `consumed`: the job whose follow-ups these are.
+    func plan(_ jobs: [NewJob], on board: Board, consumed: Item? = nil) throws -> [Step] {
+        var steps: [Step] = []
+        for job in jobs {
+            if let earlier = steps.first(where: { $0.job.id == job.id }) {
+                try require(earlier.job == job, else: .duplicate)
+                steps.append(Step(action: .nothing, item: earlier.item, job: job))
+            } else if let old = board.item(job.id) {
+                try require(old !== consumed && haveSameContent(old.new, job), else: .duplicate)
+                steps.append(Step(action: .nothing, item: old, job: job))
+            } else if let holder = try holder(ofKeyOf: job, on: board, after: steps, consumed: consumed) {
+                steps.append(try resolve(job, against: holder))
+            } else {
+                steps.append(Step(action: .insert, item: Item(job, on: board, at: now), job: job))
+            }
+        }
+        try admit(steps.filter { $0.action == .insert }.map(\.item), on: board, consumed: consumed)
+        return steps
+    }
+
+    func carryOut(_ step: Step) -> Answer {
+        let (item, job) = (step.item, step.job)
+        switch step.action {
+        case .insert: insert(item)
+        case .nothing: note(.keyOfPurgedJob, if: item.goneAs != nil && item.state == .trashed)
+        case .replace:
+            emit(.replaced, item)
+            note(.replacesFailedJob, if: item.failures > 0)
+            rearrange(item, delayedUntil: start(of: job, like: item)) {
+                (item.details, item.priority) = (job.details, job.priority)
+                guard format >= .two else { return }
+                (item.failures, item.lostClaims, item.lastFailure, item.lastProgress, item.turn) = (0, 0, nil, nil, nil)
+                (item.expiresAt, item.traceparent) = (expiry(of: job), job.traceparent)
+            }
+        case .delay:
+            emit(.changed, item)
+            note(.putsOffExpiringJob, if: item.expiresAt != nil && expiry(of: job) != nil)
+            rearrange(item, delayedUntil: start(of: job, like: item)) {
+                if format >= .two { item.expiresAt = expiry(of: job) ?? item.expiresAt }
+            }
+        }
+        return Answer(
+            id: item.id, state: item.goneAs ?? item.state, isDuplicate: step.action != .insert, isGone: item.goneAs != nil)
+    }
+
+    private func insert(_ item: Item) {
+        emit(.posted, item)
+        (item.position, item.expiresAt, item.dependencies) = (position, expiry(of: item.new), dependencies(of: item))
+        item.board.items.append(item)
+        var keyEnd = item.new.keyMilliseconds.map { now + Int64($0) }
+        if case .time(let end) = item.new.keyUntil { keyEnd = end.milliseconds }
+        if let keyEnd { item.board.timedKeys.append((item, keyEnd)) }
+        joinGroup(item)
+        delay(item, until: start(of: item.new, like: item))
+    }
+
+    /// When a post wants its job to be claimable. `item`: the job that it posts or changes.
+    private func start(of job: NewJob, like item: Item) -> Int64 {
+        let wanted = job.notBefore?.milliseconds ?? now + Int64(job.delayMilliseconds ?? 0)
+        let latest = job.maxDelayMilliseconds.map { item.postedAt + Int64($0) } ?? .max
+        note(.maxDelay, if: latest < wanted && item.postedAt < now)
+        return min(wanted, latest)
+    }
+
+    private func expiry(of job: NewJob) -> Int64? { job.expiresAfterMilliseconds.map { now + Int64($0) } }
+
+    private func haveSameContent(_ one: NewJob, _ other: NewJob) -> Bool {
+        var other = other
+        (other.onConflict, other.traceparent) = (one.onConflict, one.traceparent)
+        return one == other
+    }
+
+    /// Whether a post of the job would change nothing.
+    func isKnown(_ job: NewJob, on board: Board) -> Bool {
+        if let old = board.item(job.id) { return haveSameContent(old.new, job) }
+        return job.onConflict == .same && job.key.flatMap { holder(of: $0, on: board) } != nil
+    }
+
+    // MARK: Keys
+
+    /// The holder of a timed key may be gone.
+    func holder(of key: String, on board: Board, consumed: Item? = nil) -> Item? {
+        board.items.first { $0.isOnBoard && $0.new.key == key && !$0.new.hasTimedKey && !$0.hasLostKey && $0 !== consumed }
+            ?? board.timedKeys.first { $0.item.new.key == key }?.item
+    }
+
+    /// The same for a job of a post, in which earlier jobs take keys too.
+    private func holder(ofKeyOf job: NewJob, on board: Board, after steps: [Step], consumed: Item?) throws -> Item? {
+        guard let key = job.key else { return nil }
+        if let holder = holder(of: key, on: board, consumed: consumed) { return holder }
+        if case .time(let end) = job.keyUntil { try require(end.milliseconds > now, else: .invalidArgument) }
+        guard let earlier = steps.first(where: { $0.action == .insert && $0.job.key == key }) else { return nil }
+        note(.keyTwiceInPost, if: job.onConflict == .replace || job.onConflict == .extendDelay)
+        try require(format >= .two || job.onConflict == .same, else: .duplicate)
+        return earlier.item
+    }
+
+    private func resolve(_ job: NewJob, against holder: Item) throws -> Step {
+        if job.onConflict == .same { return Step(action: .nothing, item: holder, job: job) }
+        try require(job.onConflict != .refuse && holder.state == .unclaimed, else: .duplicate)
+        return Step(action: job.onConflict == .replace ? .replace : .delay, item: holder, job: job)
+    }
+
+    // MARK: Quotas
+
+    /// Checks the dependencies of a post's new jobs, and that there is room for them.
+    private func admit(_ added: [Item], on board: Board, consumed: Item?) throws {
+        guard !added.isEmpty else { return }
+        var jobs = board.items.filter { $0.isOnBoard && $0 !== consumed }
+        let quota = { (rule: Rule) in consumed == nil ? rule : .quotaOfFollowUps }
+        for item in added {
+            for id in item.new.after where board.item(id) == nil {
+                try require(jobs.contains { $0.id == id }, else: .notFound, by: .unknownDependency)
+                note(.dependencyInPost)
+            }
+            jobs.append(item)
+            guard let group = item.group, let most = policy(of: group, on: board).maxJobs else { continue }
+            try require(jobs.count { $0.group == group } <= most, else: .quotaExceeded, by: quota(.groupQuota))
+        }
+        let newGroups = Set(added.compactMap(\.group)).subtracting(board.groups.map(\.name))
+        try require(boards.flatMap(\.groups).count + newGroups.count <= limits.groups, else: .overloaded, by: .tooManyGroups)
+        try require(jobs.count <= board.settings.maxJobs ?? .max, else: .quotaExceeded, by: quota(.boardQuota))
+    }
+}

@@ -1,0 +1,28 @@
+import Primitives
+
+extension Model {
+    /// Rules that random commands reach only if they are made to. The model notes each when it decides something.
+    enum Rule: CaseIterable {
+        // The cases in which the formats differ.
+        case replacesFailedJob, putsOffExpiringJob, keyTwiceInPost, keyOfPurgedJob, shorterPause, pauseOfOtherDirection
+        case pauseOfEmptyBoard, backoff
+        // Format 1 alone.
+        case flowNeedsFormatTwo
+        // From format 2 on.
+        case maxDelay, retryLast, retryLastAfterBackoff, boardQuota, groupQuota, quotaOfFollowUps, tooManyGroups, tooManyPolicies
+        case exactPattern, longerPrefix, policyKeepsLimits, runningLimit, rate, secondRate, burst, emptyGroupOwes, fifo
+        case fifoHeadWaits, turnBeforeOlderJob, turnByName, weight, passBehindClock, pausedNameInGroup, heldBackClaim
+        case unknownDependency, dependencyInPost, metDependency, waitsForGroup, released, releasedByGroup, releasedWhileDelayed
+        case failedTrash, failedRun, failedWait, failedGroup, purgedDependency, cascade, waitingJobExpires, restoredWaits
+        case revived, staleStep, runQueued, runSkipped, runRefused
+
+        static func all(in format: DataFormat) -> Set<Rule> {
+            let older = allCases.prefix { $0 != .maxDelay }
+            return format == .one ? Set(older) : Set(allCases).subtracting([.flowNeedsFormatTwo])
+        }
+    }
+
+    func note(_ rule: Rule, if condition: Bool = true) {
+        if condition { reached.insert(rule) }
+    }
+}

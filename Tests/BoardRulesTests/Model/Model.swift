@@ -1,0 +1,177 @@
+import BoardRules
+import Primitives
+
+/// A second implementation of the rules that is as simple as possible: lists that are searched from the start each time.
+///
+/// It follows `Docs/Jobs.md`, `Docs/Flow.md` and `Docs/Design/Flow.md`, and knows every format. It takes only commands whose
+/// arguments are valid. Where a released format breaks the documents, the model does too, and its comment
+/// names `FlawTests`.
+final class Model {
+    struct Event: Hashable {
+        var kind: JobEvent.Kind
+        var board: String
+        var job: JobID?
+    }
+
+    /// One job in the answer to a post or a claim.
+    struct Answer: Equatable {
+        var id: JobID
+        var state: JobState
+        var isDuplicate = false
+        var isGone = false
+    }
+
+    let limits: BoardLimits
+    var format: DataFormat
+    private(set) var now: Int64
+    private(set) var position: UInt64 = 0
+    var fence: UInt64 = 0
+    private(set) var boards: [Board] = []
+    /// The numbers of the sessions that own claims.
+    var sessions: [SessionKey: UInt64] = [:]
+    var lastSession: UInt64 = 0
+    var entities: [UInt64: [NewEntity]] = [:]
+    var bulk: [Bulk] = []
+    /// The events since the last comparison.
+    var events: [Event] = []
+    /// The rules that have decided something so far.
+    var reached: Set<Rule> = []
+
+    init(limits: BoardLimits, format: DataFormat, now: Int64) { (self.limits, self.format, self.now) = (limits, format, now) }
+
+    /// Any name has a board here; see `Board.exists`.
+    func board(_ name: String) -> Board {
+        if let board = boards.first(where: { $0.name == name }) { return board }
+        boards.append(Board(name: name))
+        return boards[boards.count - 1]
+    }
+
+    func emit(_ kind: JobEvent.Kind, _ item: Item) { emit(kind, on: item.board, job: item.new.id) }
+
+    func emit(_ kind: JobEvent.Kind, on board: Board, job: JobID? = nil) {
+        position += 1
+        events.append(Event(kind: kind, board: board.name, job: job))
+    }
+
+    /// Refuses the command unless the condition holds. Every rule does so before it changes anything.
+    func require(_ condition: Bool, else code: JobboardError.Code, by rule: Rule? = nil) throws {
+        guard !condition else { return }
+        if let rule { reached.insert(rule) }
+        throw JobboardError(code, "refused by the model")
+    }
+
+    func unwrap<Value>(_ value: Value?, else code: JobboardError.Code) throws -> Value {
+        guard let value else { throw JobboardError(code, "refused by the model") }
+        return value
+    }
+
+    // MARK: Commands
+
+    /// Applies a command, or throws its refusal. Returns the jobs of a post or a claim, and nil for other commands.
+    ///
+    /// `actual`: the machine's events. They decide only what the documents leave open: the uuids of a schedule's jobs, and the
+    /// order in which dependants are restored.
+    func run(_ command: Command, actual: [JobEvent]) throws -> [Answer]? {
+        try require(format >= .two || !usesFlow(command), else: .unsupported, by: .flowNeedsFormatTwo)
+        defer { settle() }
+        func jobs(_ kind: JobEvent.Kind) -> [JobID] { actual.filter { $0.kind == kind }.compactMap(\.job) }
+        switch command {
+        case .post(let name, let jobs): return try post(jobs, on: board(name))
+        case .claimNext(let want): return try claimNext(want)
+        case .claim(let name, let id, let who, let lease, let session):
+            return [try claim(id, ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session))]
+        case .extend(let credential, let lease, let progress): extend(try held(credential), lease: lease, progress: progress)
+        case .abandon(let credential, let delay, let failure): abandon(try held(credential), delay: delay, failure: failure)
+        case .consume(let credential, _, let followUps): try consume(credential, followUps)
+        case .release(let name, let id, let reason, let toTrash):
+            let item = try find(id, on: name)
+            try require(item.state == .claimed, else: .notClaimed)
+            if toTrash { trash(item, because: reason) } else { abandon(item) }
+        case .trash(let credential, let reason):
+            let item = try find(credential.job, on: credential.board)
+            trash(try item.state == .unclaimed && credential.fence == nil ? item : held(credential), because: reason)
+        case .restore(let name, let id): restore(try restorable(id, on: name))
+        case .purge(let name, let id):
+            let item = try find(id, on: name)
+            try require(!item.isOnBoard, else: .notTrashed)
+            purge(item)
+        case .set(let name, let id, let changes):
+            let item = try find(id, on: name)
+            try require(item.state == .unclaimed, else: .unclaimable)
+            set(item, changes)
+        case .pause(let want): try pause(want)
+        case .resume(let name, let jobName, let flow): try resume(board(name), jobName, flow)
+        case .configure(let name, let settings, let resets): try configure(board(name), settings, resets: resets)
+        case .startBulk(let want): try startBulk(want)
+        case .cancelBulk(let id): try cancelBulk(id)
+        case .stepBulk(let id, let changes): stepBulk(id, changes: changes)
+        case .openOwningSession(let key, _, _): openSession(key)
+        case .closeOwningSession(let key): closeSession(key)
+        case .expireSession(let number): try expireSession(number)
+        case .register(let entity, let key): try register(entity, key)
+        case .flow(let name, .setGroup(let pattern, let policy, let resets)):
+            try setPolicy(policy, for: pattern, on: board(name), resets: resets)
+        case .flow(let name, .deleteGroup(let pattern)): try deletePolicy(for: pattern, on: board(name))
+        case .flow(let name, .revive(let id)): revive(try restorable(id, on: name), order: jobs(.restored))
+        case .flow(let name, .setSchedule(let schedule)): setSchedule(schedule, on: board(name))
+        case .flow(let name, .deleteSchedule(let schedule)): try deleteSchedule(schedule, on: board(name))
+        case .flow(let name, .pauseSchedule(let schedule, let isPaused)): try pauseSchedule(schedule, on: board(name), isPaused)
+        case .flow(let name, .runSchedule(let schedule)):
+            return [try runSchedule(schedule, on: board(name), id: jobs(.posted).first)]
+        case .stepSchedule(let step): apply(step, ids: jobs(.posted))
+        case .openSession, .closeSession: preconditionFailure("the model has no sessions that number requests")
+        }
+        return nil
+    }
+
+    private func usesFlow(_ command: Command) -> Bool {
+        switch command {
+        case .flow: true
+        case .post(_, let jobs), .consume(_, _, let jobs):
+            jobs.contains { $0.group != nil || !$0.after.isEmpty || $0.afterGroup != nil || $0.maxDelay != nil }
+        case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
+        case .startBulk(let want): want.filter.terms.contains { if case .group = $0 { true } else { false } }
+        default: false
+        }
+    }
+
+    // MARK: Time
+
+    /// Advances the time, and does what is due, the earliest first.
+    func advance(to time: Int64) {
+        now = max(now, time)
+        while let next = deadlines().min(by: { $0.order < $1.order }) { next.action() }
+        settle()
+    }
+
+    /// What is due. Deadlines at the same time are ordered by their kind, and then by position.
+    private func deadlines() -> [(order: (Int64, Int, UInt64), action: () -> Void)] {
+        var due: [(order: (Int64, Int, UInt64), action: () -> Void)] = []
+        for board in boards {
+            for item in board.items where item.isOnBoard {
+                if let end = item.claim?.leaseUntil, end <= now {
+                    due.append(((end, 0, item.position), { self.loseClaim(item) }))
+                }
+                guard item.state == .unclaimed else { continue }
+                if let end = item.delayedUntil, end <= now { due.append(((end, 1, item.position), { self.endDelay(item) })) }
+                if let end = item.expiresAt, end <= now { due.append(((end, 2, item.position), { self.expireIfOverdue(item) })) }
+            }
+            for pause in board.pauses where pause.until <= now {
+                due.append(((pause.until, 3, 0), { self.lift(pause.flow, of: pause.name, on: board) }))
+            }
+            if let start = board.nextSweep, start <= now { due.append(((start, 4, 0), { self.sweep(board) })) }
+        }
+        return due
+    }
+
+    /// What follows from any command, and from the passing of time.
+    func settle() {
+        for board in boards {
+            settleDependants(on: board)
+            dropUnusedGroups(on: board)
+            forgetComplete(on: board)
+            board.timedKeys.removeAll { $0.end <= now }
+        }
+        boards.removeAll { !$0.exists }
+    }
+}

@@ -1,0 +1,121 @@
+import Primitives
+import Testing
+
+@testable import BoardRules
+@testable import BoardState
+
+/// Gives the same random commands to a machine and to the model, and compares them after each.
+struct ModelRun {
+    /// Jobs that are the same to a parked claim.
+    private struct Kind: Hashable {
+        var board: String
+        var name: String
+        var priority: JobPriority
+    }
+
+    let model: Model
+    private(set) var keys = ModelKeys()
+    private(set) var accepted = 0
+    private var maker: CommandMaker
+    private var fixture: BoardFixture
+    /// The kinds of jobs that could be claimed at the last comparison.
+    private var claimable: Set<Kind> = []
+    // What the machine has reported since.
+    private var events: [JobEvent] = []
+    private var announced: Set<Kind> = []
+    private var reopened: Set<String> = []
+
+    /// Most seeds lower some limits. A low `namesAtOnce` makes name indexes incomplete; they are then built at a random pace
+    /// between the commands.
+    init(seed: UInt64, format: DataFormat) {
+        var limits = BoardLimits()
+        (limits.sessionClaims, limits.bulkOperations, limits.endedBulkOperations, limits.groupRules) = (4, 3, 2, 4)
+        if seed % 3 > 0 { limits.namesAtOnce = Int(seed % 4) }
+        if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, 7) }
+        limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
+        maker = CommandMaker(seed: seed)
+        fixture = BoardFixture(format: format, limits: limits)
+        model = Model(limits: limits, format: format, now: fixture.time)
+        model.lastSession = fixture.session
+    }
+
+    mutating func raise(to format: DataFormat) {
+        fixture.machine.raise(to: format)
+        model.format = format
+    }
+
+    mutating func step(_ step: Int) throws {
+        if maker.random.chance(40) {
+            fixture.wait(Int64(maker.random.below(400)))
+            finishCascades()
+            model.advance(to: fixture.time)
+            try compare()
+        }
+        try maker.look(at: fixture.machine)
+        let (command, key) = keys.choose(for: maker.command(), step: step)
+        do {
+            try run(command, key: key)
+            try compare()
+            if step % 50 == 0 { try model.compareEverything(with: fixture.machine) }
+        } catch let difference as ModelDifference {
+            throw ModelDifference(description: "\(difference), after \(command)")
+        }
+        if step % 20 == 0 { fixture.machine.forgetWhatIsOnlyForSpeed() }
+        _ = fixture.machine.buildNameIndexes(records: maker.random.below(6))
+        if step % 100 == 0 { try fixture.machine.inspect() }
+    }
+
+    private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
+        let invalid = fixture.machine.validate(command).flatMap { $0.code == .unsupported ? nil : $0 }
+        if case .claimNext(let want) = command, invalid == nil {
+            let explained = fixture.machine.explain(want).job?.id.low
+            try ModelDifference.check("the job that a claim is said to get", explained, model.next(for: want)?.id.low)
+        }
+        fixture.machine.forgetNewlyReady()
+        let outcome = fixture.run(command, key: key)
+        finishCascades()
+        if keys.answers(command, key, got: outcome, at: fixture.time) { return model.settle() }
+        if let invalid {
+            model.settle()
+            return try ModelDifference.check("the refusal", outcome.code, invalid.code)
+        }
+        do {
+            let expected = try model.run(command, actual: events)
+            try ModelDifference.check("the refusal", outcome.error, nil)
+            accepted += 1
+            guard let expected else { return }
+            let answers = outcome.jobs.enumerated().map { index, job in
+                Model.Answer(id: job.id, state: job.state, isDuplicate: outcome.duplicates?[index] ?? false, isGone: job.isGone)
+            }
+            try ModelDifference.check("the answer", answers, expected)
+        } catch let refusal as JobboardError {
+            try ModelDifference.check("the refusal", outcome.code, refusal.code)
+        }
+    }
+
+    /// Collects what the machine reports. The model ends a cascade at once, so the machine gets the blocks that it needs.
+    private mutating func finishCascades() {
+        while true {
+            events += fixture.events
+            announced.formUnion(fixture.machine.newlyReady.map { Kind(board: $0.board, name: $0.name, priority: $0.priority) })
+            reopened.formUnion(fixture.machine.takeReopened())
+            if fixture.machine.dependencies.endings.isEmpty { return }
+            fixture.wait(0)
+        }
+    }
+
+    private mutating func compare() throws {
+        try model.compare(events: events)
+        let items = model.boards.flatMap { model.claimable(on: $0) }
+        try model.compareCounts(with: fixture.machine, claimable: items)
+        for event in events {
+            guard let id = event.job, let item = model.boards.first(where: { $0.name == event.board })?.item(id) else { continue }
+            try model.compare(item, with: fixture.machine)
+        }
+        // Parked claims are tried again only for jobs that the machine announces.
+        let kinds = Set(items.map { Kind(board: $0.board.name, name: $0.name, priority: $0.priority) })
+        let unannounced = kinds.subtracting(claimable).subtracting(announced).filter { !reopened.contains($0.board) }
+        try ModelDifference.check("claimable jobs that were not announced", unannounced, [])
+        (claimable, events, announced, reopened) = (kinds, [], [], [])
+    }
+}
