@@ -7,20 +7,9 @@ import subprocess
 import time
 from pathlib import Path
 
-from .tools import Failure
+from nodes import Failure, wait_for
 
 TICK = 1 / os.sysconf("SC_CLK_TCK")
-
-
-def wait_for(condition, what, seconds=60.0):
-    """Calls `condition` until it returns something true, and returns that. `what` is the message if the time is up."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        answer = condition()
-        if answer:
-            return answer
-        time.sleep(0.05)
-    raise Failure(f"{what} within {seconds:.0f} s")
 
 
 def listens(port):

@@ -5,14 +5,12 @@ import shutil
 import subprocess
 from pathlib import Path
 
+from nodes import Failure
+
 LOADS = Path(__file__).resolve().parent.parent / "Loads"
 # Debian's interpreter: only this one finds the libraries in Debian's packages.
 SYSTEM_PYTHON = "/usr/bin/python3"
 GUARD = Path("/usr/sbin/policy-rc.d")
-
-
-class Failure(Exception):
-    """An error whose message the user sees in place of a figure."""
 
 
 def is_installed(package):

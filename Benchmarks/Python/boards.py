@@ -16,13 +16,14 @@ from typing import Any
 
 import servers
 from Comparison import processes
+from nodes import wait_for
 from taskflow import exceptions
 from taskflow.jobs import backends
 
 #: The session's time to live, or the claim's expiry.
 TTL = 10
 _CONFS: dict[str, dict[str, Any]] = {
-    "jobboard": {"hosts": servers.JOBBOARD_URLS, "ttl": TTL},
+    "jobboard": {"ttl": TTL},
     # The check of its version needs a command that these servers don't allow.
     "zookeeper": {"hosts": servers.ZOOKEEPER_HOSTS, "timeout": TTL, "check_compatible": False},
     "redis": {"host": "127.0.0.1", "port": servers.REDIS_PORT},
@@ -88,7 +89,7 @@ class Board:
                     return False
                 return True
 
-            processes.wait_for(claims, "the job was not released")
+            wait_for(claims, "the job was not released")
             return time.monotonic() - began
 
 

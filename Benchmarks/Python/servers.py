@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-import json
 import os
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 
-import jobboard
 from Comparison import processes, tools
-from Comparison.systems import redis, zookeeper
+from Comparison.systems import jobboard, redis, zookeeper
 
-JOBBOARD_URLS = ",".join(f"127.0.0.1:{23720 + node}" for node in (1, 2, 3))
 REDIS_PORT = redis.PORT + 1
 ZOOKEEPER_HOSTS = ",".join(f"127.0.0.1:{zookeeper.PORT + node}" for node in (1, 2, 3))
 
@@ -30,13 +26,10 @@ def start(kind: str, stage: processes.Stage) -> None:
         ensemble.build(stage.folder)
         ensemble.start(stage)
     else:
-        ports = {"peer_port": 23700, "client_port": 23710, "http_port": 23720}
-        nodes = [{"id": n, "host": "127.0.0.1", **{key: port + n for key, port in ports.items()}} for n in (1, 2, 3)]
-        Path(stage.folder, "cluster.json").write_text(json.dumps({"cluster": "benchmark", "nodes": nodes}))
-        for n in "123":
-            stage.spawn(f"n{n}", [os.environ["JOBBOARD"], "serve", "--config", "cluster.json", "--node", n, "--data", f"n{n}"])
-        for url in JOBBOARD_URLS.split(","):
-            jobboard.Client(url, timeout=60).count()
+        system = jobboard.Jobboard(os.environ["JOBBOARD"])
+        system.start(stage)
+        # For clients in this process and its children.
+        os.environ["JOBBOARD_URL"] = ",".join(map(system.cluster.url, system.cluster.nodes))
 
 
 @dataclass

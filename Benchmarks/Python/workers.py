@@ -11,17 +11,18 @@ import jobboard
 import redis
 import servers
 from Comparison import processes
+from nodes import wait_for
 
 _redis = redis.Redis(port=servers.REDIS_PORT)
-_client = jobboard.Client(servers.JOBBOARD_URLS, "default")
 
 
 def _fill_jobboard(count: int) -> Callable[[], int]:
     from tasks_jobboard import nothing
 
+    client = jobboard.Client(board="default")
     for _ in range(count // 1000):
-        _client.post_many(nothing.job(number=number) for number in range(1000))
-    return _client.count
+        client.post_many(nothing.job(number=number) for number in range(1000))
+    return client.count
 
 
 def _fill_rq(count: int) -> Callable[[], int]:
@@ -67,7 +68,7 @@ class Worker:
     def run(self, stage: processes.Stage) -> servers.Figures:
         server_pids = stage.all_pids()
         left = self.fill(self.jobs)
-        variables = {"JOBBOARD_URL": servers.JOBBOARD_URLS, "dramatiq_queue_prefetch": str(self.prefetch)}
+        variables = {"dramatiq_queue_prefetch": str(self.prefetch)}
         worker = stage.spawn("worker", [sys.executable, *self.command], env=os.environ | variables)
 
         def until(share: float) -> None:
@@ -75,7 +76,7 @@ class Worker:
                 stage.check()
                 return left() <= share * self.jobs
 
-            processes.wait_for(is_reached, f"{self.title} did not finish", 300)
+            wait_for(is_reached, f"{self.title} did not finish", 300)
 
         # The first and last tenth are left out: the worker starts, and its threads run dry.
         until(0.9)

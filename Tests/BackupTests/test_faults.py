@@ -4,15 +4,20 @@ import itertools
 import json
 import os
 import shutil
+import signal
 import subprocess
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from backups import Board
-from cluster import PATIENCE, Cluster, contents, wait_for
-from releases import UNNUMBERED, program
+import pytest
+from Harness.backups import Board
+from Harness.cluster import Cluster, contents, gives_up, in_time, program
+from jobboard._nodes import PATIENCE, wait_for
+from ReleasedTests.releases import UNNUMBERED
+
+pytestmark = pytest.mark.long
 
 
 def noise(_):
@@ -20,7 +25,20 @@ def noise(_):
 
 
 def serving(board):
-    return next((n for n, status in board.statuses().items() if status["budgets"]["open_backups"]["used"]), None)
+    statuses = {node: json.loads(board.get(node, "/v1/cluster")[1]) for node in board.nodes}
+    return next((node for node, status in statuses.items() if status["budgets"]["open_backups"]["used"]), None)
+
+
+def stopped_midway(board, slowness):
+    """Returns a backup that SIGSTOP holds, and its source; or nothing if the backup was too quick for that."""
+    backup = board.begin("backup", "jobs.backup", "--rate", f"{100_000 // slowness}B")
+    wait_for(lambda: serving(board) or backup.poll() is not None, "a source")
+    backup.send_signal(signal.SIGSTOP)
+    if backup.poll() is None and (source := serving(board)):
+        return backup, source
+    backup.send_signal(signal.SIGCONT)
+    assert backup.wait(PATIENCE) == 0, backup.stderr.read()
+    return None
 
 
 class DyingNodes(unittest.TestCase):
@@ -28,9 +46,9 @@ class DyingNodes(unittest.TestCase):
         with Board(3) as board:
             board.start().post(30, details=noise)
             leader = board.leader()
-            backup = board.begin("backup", "jobs.backup", "--rate", "100KB", "--timeout", "2s")
-            source = wait_for("a source", lambda: serving(board))
+            backup, source = in_time(lambda slowness: stopped_midway(board, slowness), "a backup in progress")
             board.kill(leader, source)
+            backup.send_signal(signal.SIGCONT)
             _, errors = backup.communicate(timeout=PATIENCE)
             self.assertEqual(backup.returncode, 0, errors)
             (contents,) = board.ask("backup", "verify", "jobs.backup")
@@ -42,19 +60,19 @@ class DyingNodes(unittest.TestCase):
             board.post(1)
             board.set_aside(1)
             # With another secret, node 1 stays in repair and node 2 stays behind.
-            (board.folder / "cluster.json").write_text(json.dumps(board.settings | {"secret": "another" * 8}))
+            board.settings["secret"] = "another" * 8
+            board.write_file()
             for node in (1, 2):
                 board.launch(node)
-            wait_for("all nodes", lambda: len(board.statuses()) == 5)
-            done = board.run(["backup", "jobs.backup", "--from", 2, "--timeout", "3s"])
-            self.assertEqual((done.returncode, "on its disk yet" in done.stderr), (5, True), done)
+            self.assertEqual(len(board.statuses()), 5)
+            gives_up("on its disk yet", lambda *options: board.unavailable("backup", "jobs.backup", "--from", 2, *options))
 
     def test_a_stream_fails_with_its_source_or_its_reader(self):
         with Board() as board:
             board.start().post(30, details=noise)
             ends = {"Broken pipe": lambda backup: backup.stdout.close(), "from node 1 failed": lambda _: board.kill()}
             for cause, end in ends.items():
-                backup = board.begin("backup", "-", "--rate", "10KB", "--timeout", "1s")
+                backup = board.begin("backup", "-", "--rate", "10KB")
                 self.assertEqual(backup.stdout.read(4), "jbak")
                 end(backup)
                 self.assertGreater(backup.wait(PATIENCE), 0)
@@ -63,14 +81,14 @@ class DyingNodes(unittest.TestCase):
     def test_a_slow_backup_holds_the_log_while_it_is_compacted(self):
         with Board(snapshot_bytes=1 << 20) as board:
             board.start().post(800, details=noise)
-            wait_for("a snapshot", lambda: board.statuses()[1]["snapshot_index"])
+            wait_for(lambda: board.statuses()[1]["snapshot_index"], "a snapshot")
             board.post(500, details=noise)
             backup = board.begin("backup", "-", "--full-log", "--rate", "3MB")
             data, is_loading = bytearray(backup.stdout.buffer.read(4096)), threading.Event()
 
             def trickle():
-                """Takes a piece every 3 s, and more than two minutes for all."""
-                while not is_loading.wait(0.25):
+                """Takes a piece every minute, and more than half an hour for all."""
+                while not is_loading.wait(5):
                     data.extend(backup.stdout.buffer.read(24_000))
 
             reader = threading.Thread(target=trickle)
@@ -87,14 +105,14 @@ class DyingNodes(unittest.TestCase):
             (board.folder / "slow.backup").write_bytes(data + backup.stdout.buffer.read())
             self.assertEqual(backup.wait(PATIENCE), 0)
             self.assertEqual(board.ask("backup", "verify", "slow.backup")[0]["unclaimed"], 1300)
-            wait_for("the log to be released", lambda: not (board.folder / "n1/segment-00000001").exists())
+            wait_for(lambda: not (board.folder / "n1/segment-00000001").exists(), "the log to be released")
 
 
 class EachStep(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.board = Board()
-        cls.addClassCleanup(cls.board.__exit__)
+        cls.addClassCleanup(cls.board.close)
         cls.board.start().fill()
         cls.board.succeed("backup", "old.backup")
         cls.board.post(250, details=noise)

@@ -6,22 +6,23 @@ import shutil
 import subprocess
 import time
 import unittest
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from backups import Board
-from cluster import wait_for
+import pytest
+from Harness.backups import Board
+from Harness.cluster import gives_up
+from jobboard._nodes import wait_for
 
 PAGE = (Path(__file__).resolve().parents[2] / "Docs/Backups.md").read_text()
 
 
 def last_backup(board, node):
-    with urllib.request.urlopen(f"http://127.0.0.1:{board.nodes[node]['http_port']}/metrics") as response:
-        return float(re.search(r"^jobboard_last_backup_timestamp_seconds\S* (\S+)$", response.read().decode(), re.M)[1])
+    return float(re.search(r"^jobboard_last_backup_timestamp_seconds\S* (\S+)$", board.get(node, "/metrics")[1], re.M)[1])
 
 
 class Runbooks(unittest.TestCase):
+    @pytest.mark.long
     def test_nightly_backups(self):
         with Board(3) as board:
             board.start().fill()
@@ -44,8 +45,9 @@ class Runbooks(unittest.TestCase):
             board.stop(1)
             board.start(1)
             for node in board.nodes:
-                wait_for("the metric", lambda node=node: last_backup(board, node) >= start)
+                wait_for(lambda node=node: last_backup(board, node) >= start, "the metric")
 
+    @pytest.mark.long
     def test_a_restore_to_any_size(self):
         with Board(3) as old, Board(1, cluster="a") as one, Board(3, cluster="b") as three, Board(5, cluster="c") as five:
             old.start().fill()
@@ -63,6 +65,7 @@ class Runbooks(unittest.TestCase):
                 self.assertEqual(len({status["snapshot_digest"] for status in statuses}), 1)
                 new.kill()
 
+    @pytest.mark.long
     def test_a_second_restore_of_one_file_and_a_backup_of_a_restored_cluster(self):
         with Board() as board:
             board.start().fill()
@@ -100,6 +103,7 @@ class Runbooks(unittest.TestCase):
             for job in before:
                 self.assertEqual([after[job["uuid"]][key] for key in ("state", "details")], [job["state"], job["details"]])
 
+    @pytest.mark.long
     def test_a_lost_quorum(self):
         with Board(5) as board:
             board.start().fill()
@@ -110,7 +114,7 @@ class Runbooks(unittest.TestCase):
             jobs = board.jobs()
             board.kill()
             board.set_aside()
-            board.refuse(5, "--data", "backup", "live.backup", "--timeout", "200ms")
+            gives_up("--data", lambda *options: board.unavailable("backup", "live.backup", *options))
             ends = {}
             for node in (leader, behind):
                 (header,) = board.ask("backup", f"{node}.backup", "--data", f"old{node}")
@@ -118,6 +122,7 @@ class Runbooks(unittest.TestCase):
             board.restore(ends[max(ends)])
             self.assertEqual(board.start().jobs(), jobs)
 
+    @pytest.mark.long
     def test_an_old_node_is_refused_and_an_empty_one_joins(self):
         with Board(3) as board:
             board.start().fill()
@@ -129,10 +134,10 @@ class Runbooks(unittest.TestCase):
             generation = board.restore("jobs.backup", nodes=[1, 2])
             board.launch(3)
             self.assertEqual(board.start(1, 2).jobs(), jobs)
-            wait_for("the refusal", lambda: "node 3 has older data" in board.log(1))
-            wait_for("the old node's line", lambda: "this node has older data" in board.log(3))
+            wait_for(lambda: "node 3 has older data" in board.log(1), "the refusal")
+            wait_for(lambda: "this node has older data" in board.log(3), "the old node's line")
             self.assertIsNone(board.statuses()[3]["leader"])
-            board.refuse(5, "no node can serve", "backup", "new.backup", "--from", 3)
+            gives_up("no node can serve", lambda *options: board.unavailable("backup", "new.backup", "--from", 3, *options))
             self.assertIn("node 3: other generation", board.run(["check", "lag"]).stdout)
             board.kill(3)
             self.assertEqual(board.run([*board.serve_arguments(3), "--check"]).returncode, 2)

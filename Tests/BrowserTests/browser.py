@@ -121,5 +121,5 @@ class BrowserCase(unittest.TestCase):
         self.press("main button", action)
         if typed:
             self.find("dialog input").send_keys(*typed)
-        self.find("dialog .command", f"--nodes={self.cluster.nodes[0]['host']}:{self.cluster.nodes[0]['client_port']}")
+        self.find("dialog .command", f"--nodes={self.cluster.nodes[1]['host']}:{self.cluster.nodes[1]['client_port']}")
         self.confirm()

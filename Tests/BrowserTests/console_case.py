@@ -51,7 +51,7 @@ class ConsoleCase(BrowserCase):
 
     def paste(self, command):
         """Runs a command in bash, in the locale that understands least, and returns its output."""
-        with_program = Path(self.cluster.folder.name, "jobboard")
+        with_program = Path(self.cluster.folder, "jobboard")
         if not with_program.exists():
             with_program.symlink_to(Path(PROGRAM).resolve())
         environment = {"PATH": f"{with_program.parent}:{os.environ['PATH']}", "LC_ALL": "C"}

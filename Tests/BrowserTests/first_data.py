@@ -37,7 +37,7 @@ location.hash = `#/${page}`;
 def fill(cluster, jobs):
     """Posts the jobs and claims a few. Returns the uuid of the last in line."""
     subprocess.run(
-        [PROGRAM, "bench", "--config", f"{cluster.folder.name}/cluster.json", "--board", "large", "--held", str(jobs), "--jobs", "1",
+        [PROGRAM, "bench", "--config", f"{cluster.folder}/cluster.json", "--board", "large", "--held", str(jobs), "--jobs", "1",
          "--concurrency", "1", "--warm-up", "0", "--timeout", "60s"], check=True, stdout=subprocess.DEVNULL)
     for worker in range(8):
         cluster.post("v1/boards/large/claim", {"who": f"worker-{worker}", "count": 8, "lease_ms": 600000})

@@ -2,10 +2,8 @@
 
 import json
 import ssl
-import subprocess
 import urllib.error
 import urllib.request
-from pathlib import Path
 
 from browser import OTHER_HOST
 from cluster import Cluster, eventually
@@ -13,35 +11,21 @@ from cluster import Cluster, eventually
 
 class SecureCluster(Cluster):
     def __init__(self, program, nodes=1, clients="require"):
-        tls = {"ca_file": "ca.pem", "cert_file": "node-{node}.pem", "key_file": "node-{node}.key", "clients": clients}
-        super().__init__(program, nodes, tls=tls, access_file="access.json", http_hosts=[OTHER_HOST])
-
-    def run(self, *command):
-        done = subprocess.run(command, cwd=self.folder.name, capture_output=True, text=True, timeout=60)
-        assert done.returncode == 0, f"{command}: {done.stderr}"
-        return done.stdout.strip()
+        self.clients = clients
+        super().__init__(program, nodes, http_hosts=[OTHER_HOST])
 
     def prepare(self):
-        self.program = Path(self.program).resolve()
-        self.run(self.program, "certs", "ca", "--dir=.")
-        self.run(self.program, "certs", "node", "--dir=.", "--config=cluster.json")
+        self.secure(".", clients=self.clients)
         self.admin = self.tokens("add", "ops", "--roles=admin")
-        self.context = ssl.create_default_context(cafile=f"{self.folder.name}/ca.pem")
-        self.browser_home = f"{self.folder.name}/home"
-        database = Path(self.browser_home, ".pki/nssdb")
+        self.context = ssl.create_default_context(cafile=self.folder / "ca.pem")
+        self.browser_home = f"{self.folder}/home"
+        database = self.folder / "home/.pki/nssdb"
         database.mkdir(parents=True)
-        self.run("certutil", "-d", f"sql:{database}", "-N", "--empty-password")
-        self.run("certutil", "-d", f"sql:{database}", "-A", "-n", "jobboard", "-t", "C,,", "-i", "ca.pem")
-
-    def wait_until_ready(self):
-        for node in self.processes:
-            eventually(f"node {node} is ready", lambda node=node: self.open("readyz", node=node))
-
-    def url(self, node=1):
-        return super().url(node).replace("http:", "https:")
+        for options in (["-N", "--empty-password"], ["-A", "-n", "jobboard", "-t", "C,,", "-i", "ca.pem"]):
+            self.succeed("-d", f"sql:{database}", *options, program="certutil")
 
     def tokens(self, *arguments):
-        return self.run(self.program, "tokens", *arguments, "--access-file=access.json")
+        return self.succeed("tokens", *arguments, "--access-file=access.json").stdout.strip()
 
     def add(self, name, *options):
         """Returns the token of a new principal once node 1 accepts it."""

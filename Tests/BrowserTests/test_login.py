@@ -175,7 +175,7 @@ class EmptyClusterTests(SecureCase):
         self.log_in(self.cluster.admin)
         command = self.find(".welcome .command code", "https://").text
         self.inspect("welcome")
-        Path(self.cluster.folder.name, "my.token").write_text(f"{self.cluster.admin}\n")
+        Path(self.cluster.folder, "my.token").write_text(f"{self.cluster.admin}\n")
         self.assertEqual(json.loads(self.paste(command))["name"], "resize")
 
 

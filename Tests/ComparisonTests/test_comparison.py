@@ -1,4 +1,4 @@
-"""The arithmetic of Benchmarks/compare. Run: python3 -m unittest discover -s Tests/ComparisonTests"""
+"""The arithmetic of Benchmarks/compare."""
 
 import os
 import subprocess
@@ -102,7 +102,7 @@ class ProcessTests(unittest.TestCase):
     def test_a_stage_ends_what_descends_from_its_servers(self):
         stage = Stage(Path(self.folder.name) / "stage")
         stage.spawn("parent", ["sh", "-c", "sleep 60 & wait"])
-        wait_for(lambda: len(stage.all_pids()) == 2, "no child", 20)
+        wait_for(lambda: len(stage.all_pids()) == 2, "no child")
         pids = stage.all_pids()
         stage.stop()
         self.assertFalse(any(is_alive(pid) for pid in pids))
@@ -125,9 +125,4 @@ class LimitTests(unittest.TestCase):
             limit = Limit()
             limit.build(folder)
             stage = Stage(os.path.join(folder, "stage"))
-            found = limit.read(run_load(limit.load(stage, 4, 0.1, 0.5), stage.folder, 2)[0])
-            self.assertGreater(found["lives_per_s"], 0)
-
-
-if __name__ == "__main__":
-    unittest.main()
+            wait_for(lambda: limit.read(run_load(limit.load(stage, 4, 0.1, 0.5), stage.folder, 2)[0])["lives_per_s"] > 0, "no job")

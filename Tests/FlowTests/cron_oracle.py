@@ -2,7 +2,7 @@
 
 `Scripts/prove flow` runs it:
 
-    python3 Tests/FlowTests/cron_oracle.py PROGRAM [COUNT] [--seed N]
+    Scripts/check-python run Tests/FlowTests/cron_oracle.py PROGRAM [COUNT] [--seed N]
 
 The node's times must equal cronsim's on a clock that is never changed, placed in the zone by the rules of Debian's cron(8):
 a fixed time that is skipped runs after the change, one that is repeated isn't run again, and expressions with * in the
@@ -25,7 +25,7 @@ from urllib.parse import urlencode
 from zoneinfo import ZoneInfo
 
 from cronsim import CronSim, CronSimError
-from members import Changing
+from Harness.members import Changing
 
 CLASSES = {
     "seconds": "cronsim applies the rules for fixed times only to five fields, so with six it drops a skipped time and runs a "

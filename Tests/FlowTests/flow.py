@@ -8,8 +8,8 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import PATIENCE, wait_for
-from members import Changing
+from Harness.members import Changing
+from jobboard._nodes import PATIENCE, wait_for
 
 
 class Flowing(Changing):
@@ -65,9 +65,7 @@ class Flowing(Changing):
 
     def kill_leader(self, known=None):
         """Kills the leader with SIGKILL, and returns when it serves again."""
-        for node, process in self.running.items():
-            if process.poll() is not None:
-                raise self._failure(node, process)
+        self.check()
         leader = known or self.leader()
         self.kill(leader)
         self.kills += 1
@@ -98,19 +96,19 @@ class Workers:
             if thread.done():
                 thread.result()
 
-    def wait_for(self, what, condition):
-        wait_for(what, lambda: self._check() or condition())
+    def wait_for(self, condition, what):
+        wait_for(lambda: self._check() or condition(), what)
 
     def await_consumed(self, count):
         """Fails only if the workers make no progress."""
         while (before := len(self.consumed)) < count:
-            self.wait_for(f"job {before + 1} of {count} on board {self.board}", lambda: len(self.consumed) > before)
+            self.wait_for(lambda: len(self.consumed) > before, f"job {before + 1} of {count} on board {self.board}")
 
     def await_idle(self):
         """Waits until each worker has asked from now on, and got nothing."""
         for _ in range(2):
             self.idle.clear()
-            self.wait_for("idle workers", lambda: len(self.idle) == self.count)
+            self.wait_for(lambda: len(self.idle) == self.count, "idle workers")
 
     def _work(self, who):
         while not self._stop.is_set():

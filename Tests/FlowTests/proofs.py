@@ -2,7 +2,7 @@
 
 `Scripts/prove flow` runs it, which takes over ten minutes:
 
-    python3 Tests/FlowTests/proofs.py PROGRAM [--quick]
+    Scripts/check-python run Tests/FlowTests/proofs.py PROGRAM [--quick]
 """
 
 import argparse
@@ -79,7 +79,7 @@ def fairness(cluster, sizes):
         return cluster.call("jobs", {"name": "small", "group": "small"}, board)["uuid"]
 
     def await_served(job):
-        workers.wait_for("the small tenant's job", lambda: cluster.call(f"jobs/{job}", board=board)["state"] == "COMPLETE")
+        workers.wait_for(lambda: cluster.call(f"jobs/{job}", board=board)["state"] == "COMPLETE", "the small tenant's job")
 
     # The first one waits through a change of leader; the others arrive while the large tenant is being served.
     first = post_small()
@@ -153,7 +153,7 @@ def prove(sizes):
                 worker.await_consumed(len(worker.consumed) + random.randint(1, 8))
                 time.sleep(random.random())
             until = time.time()
-            worker.wait_for("the schedule to catch up", lambda: seconds(worker.consumed[-1]["scheduled_for"]) >= until)
+            worker.wait_for(lambda: seconds(worker.consumed[-1]["scheduled_for"]) >= until, "the schedule to catch up")
             status = cluster.call("schedules/tick/pause", {}, board)
             worker.await_consumed(status["runs"])
         runs = sorted(seconds(job["scheduled_for"]) for job in worker.consumed)

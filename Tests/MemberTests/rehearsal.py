@@ -2,7 +2,7 @@
 
 Scripts/upgrade-test runs it:
 
-    python3 Tests/MemberTests/rehearsal.py OLD_PROGRAM NEW_PROGRAM LAB_PROGRAM
+    Scripts/check-python run Tests/MemberTests/rehearsal.py OLD_PROGRAM NEW_PROGRAM LAB_PROGRAM
 """
 
 import http.client
@@ -16,9 +16,9 @@ from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 from pathlib import Path
 
-from cluster import PATIENCE
-from members import Changing
-from upgrade import Upgrade, require
+from Harness.members import Changing
+from jobboard._nodes import PATIENCE
+from ReleasedTests.upgrade import Upgrade, require
 
 
 class Rivals:

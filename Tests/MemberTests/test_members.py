@@ -5,11 +5,14 @@ import socket
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import contents, wait_for
-from members import Changing
+import pytest
+from Harness.cluster import contents
+from Harness.members import Changing
+from jobboard._nodes import wait_for
 
 
 class Growing(unittest.TestCase):
+    @pytest.mark.long
     def test_from_one_node_to_three_and_back_to_another_one(self):
         with Changing(1, snapshot_bytes=1 << 16) as cluster:
             cluster.start().fill()
@@ -27,12 +30,12 @@ class Growing(unittest.TestCase):
                 self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
             cluster.await_agreement()
             addresses = [f"127.0.0.1:{node['http_port']}" for node in cluster.nodes.values()]
-            wait_for("the console's list of nodes", lambda: cluster.http_addresses(1) == addresses)
+            wait_for(lambda: cluster.http_addresses(1) == addresses, "the console's list of nodes")
 
             cluster.kill(1)
             cluster.succeed("post", "job", "--board", "later")
-            wait_for("the worker", lambda: (cluster.folder / "done").read_text())
-            wait_for("node 1 to be missed", lambda: cluster.run(["members", "remove", 2, 3, "--dry-run"]).returncode)
+            wait_for(lambda: (cluster.folder / "done").read_text(), "the worker")
+            wait_for(lambda: cluster.run(["members", "remove", 2, 3, "--dry-run"]).returncode, "node 1 to be missed")
             cluster.refuse(4, "node 1 does not answer", "members", "remove", 2, 3, "--yes")
             self.assertEqual(cluster.change("remove", 1, 2), [3])
             cluster.forget(2)
@@ -45,6 +48,7 @@ class Growing(unittest.TestCase):
             cluster.start(3)
             self.assertEqual([job for job in cluster.jobs() if job["board"] != "later"], jobs)
 
+    @pytest.mark.long
     def test_removed_nodes_exit_cleanly_while_http_clients_connect(self):
         def connect(port):
             try:
@@ -61,32 +65,29 @@ class Growing(unittest.TestCase):
             cluster.forget(2, 3)
 
     def test_growing_with_tls(self):
-        tls = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
-        with Changing(1, tls=tls, access_file="access.json") as cluster:
-            cluster.succeed("certs", "ca", "--dir", "pki")
-            cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json")
+        with Changing(1) as cluster:
+            cluster.secure()
             for name, role in (("ops", "admin"), ("viewer", "read")):
-                cluster.succeed("tokens", "add", name, "--roles", role, "--access-file", "access.json", "--file", f"{name}.token")
+                cluster.add_token(name, "--roles", role)
             cluster.environment |= {"JOBBOARD_TLS_CA": "pki/ca.pem", "JOBBOARD_TOKEN_FILE": "ops.token"}
-            cluster.launch(1)
-            cluster.leader()
-            cluster.list_nodes(2, 3)
+            cluster.start().list_nodes(2, 3)
             cluster.write_file()
             for node in (2, 3):
                 cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json", "--node", node)
                 cluster.launch(node)
-                wait_for("the new node", lambda node=node: "whether this node is a member" in cluster.log(node))
+                wait_for(lambda node=node: "whether this node is a member" in cluster.log(node), "the new node")
             cluster.refuse(6, "forbidden", "members", "add", 2, 3, "--yes", "--token-file", "viewer.token")
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
             cluster.await_agreement()
 
+    @pytest.mark.long
     def test_bootstrap_on_new_nodes_founds_no_second_cluster_unnoticed(self):
         with Changing(1) as cluster:
             cluster.start().list_nodes(2, 3)
             cluster.write_file(hangup=[])
             for node in (2, 3):
                 cluster.launch(node, "--bootstrap")
-            wait_for("the second cluster", lambda: "two_clusters" in cluster.run(["status"]).stderr)
+            wait_for(lambda: "two_clusters" in cluster.run(["status"]).stderr, "the second cluster")
             self.assertEqual(cluster.run(["check", "lag"]).returncode, 2)
             for node in (2, 3):
                 cluster.kill(node)
@@ -94,7 +95,7 @@ class Growing(unittest.TestCase):
             cluster.write_file()
             for node in (2, 3):
                 cluster.launch(node, "--bootstrap")
-                wait_for("the new node", lambda node=node: "whether this node is a member" in cluster.log(node))
+                wait_for(lambda node=node: "whether this node is a member" in cluster.log(node), "the new node")
                 self.assertIn("ignoring --bootstrap", cluster.log(node))
             self.assertIn("1 of 1 nodes serve", cluster.succeed("check", "lag").stdout)
             self.assertEqual(cluster.change("add", 2, 3), [1, 2, 3])
@@ -106,6 +107,7 @@ class Growing(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn("the cluster file of node 1 lacks member node 3", done.stdout)
 
+    @pytest.mark.long
     def test_a_new_cluster_needs_an_odd_number_of_nodes(self):
         with Changing(2) as cluster:
             cluster.launch(1)
@@ -113,7 +115,7 @@ class Growing(unittest.TestCase):
             self.assertEqual(done.returncode, 2)
             self.assertIn("a new cluster must have 1, 3, 5 or 7 nodes", done.stderr)
             cluster.launch(2)
-            ended = wait_for("a node to end", lambda: [node for node in (1, 2) if cluster.running[node].poll() == 2])
+            ended = wait_for(lambda: [node for node in (1, 2) if cluster.running[node].poll() == 2], "a node to end")
             self.assertIn("a new cluster must have 1, 3, 5 or 7 nodes", cluster.log(ended[0]))
             cluster.kill()
             cluster.list_nodes(3)
@@ -122,6 +124,7 @@ class Growing(unittest.TestCase):
 
 
 class Replacing(unittest.TestCase):
+    @pytest.mark.long
     def test_replacing_a_dead_node_and_the_leader_and_losing_a_disk(self):
         with Changing(3) as cluster:
             cluster.start().fill()
@@ -160,6 +163,7 @@ class Replacing(unittest.TestCase):
 
 
 class Waiting(unittest.TestCase):
+    @pytest.mark.long
     def test_a_change_outlives_its_command_and_can_be_cancelled(self):
         with Changing(1) as cluster:
             cluster.start()
@@ -169,7 +173,7 @@ class Waiting(unittest.TestCase):
             cluster.settings["memory_bytes"] = 64 << 20
             cluster.prepare(2, 3)
             command = cluster.begin("members", "add", 2, 3, "--yes")
-            wait_for("the change to wait", lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2)
+            wait_for(lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2, "the change to wait")
             command.kill()
             self.assertEqual(cluster.roles(), {1: "leader", 2: "learner", 3: "learner"})
             self.assertEqual(cluster.get(2, "/readyz")[0], 503)
@@ -181,11 +185,11 @@ class Waiting(unittest.TestCase):
 
             cluster.prepare(4, 5)
             command = cluster.begin("members", "add", 4, 5, "--yes")
-            wait_for("the learners", lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2)
+            wait_for(lambda: (cluster.members()["waits_for"] or "").count("too little memory") == 2, "the learners")
             command.kill()
             cluster.kill()
             del cluster.settings["memory_bytes"]
             cluster.write_file()
             cluster.start()
-            wait_for("the change to end", lambda: cluster.members()["phase"] == "stable")
+            wait_for(lambda: cluster.members()["phase"] == "stable", "the change to end")
             self.assertEqual(cluster.roles().keys(), {1, 4, 5})

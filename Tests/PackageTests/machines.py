@@ -6,8 +6,9 @@ import shutil
 import signal
 import subprocess
 import tempfile
-import time
 from pathlib import Path
+
+from jobboard._nodes import Failure, wait_for
 
 ROOT = Path(__file__).resolve().parents[2]
 DIST = ROOT / "dist"
@@ -17,15 +18,6 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 def dist(pattern):
     (path,) = DIST.glob(pattern)
     return path
-
-
-def eventually(what, check, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not (result := check()):
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not in time: {what}")
-        time.sleep(0.05)
-    return result
 
 
 def blocks(heading):
@@ -88,7 +80,7 @@ class Machine:
             ["systemd-nspawn", *options, f"--machine={self.namespace}", f"--directory={self.root}",
              f"--network-namespace-path=/run/netns/{self.namespace}"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        self.init = eventually("systemd starts", self.find_init)
+        self.init = wait_for(self.find_init, "systemd starts")
         self.wait("[[ $(systemctl is-system-running) =~ running|degraded ]]")
 
     def find_init(self):
@@ -130,8 +122,8 @@ class Machine:
     def wait(self, script):
         """Repeats the commands until they succeed."""
         try:
-            eventually(script, lambda: self.attempt(script).returncode == 0)
-        except AssertionError:
+            wait_for(lambda: self.attempt(script).returncode == 0, script)
+        except Failure:
             self.run(script)
 
     def unit(self, name, key):

@@ -3,7 +3,8 @@
 import json
 import unittest
 
-from machines import Network, blocks, eventually
+from jobboard._nodes import wait_for
+from machines import Network, blocks
 
 PROGRAM = """#!/bin/sh -e
 jobboard show "$JOBBOARD_JOB"
@@ -24,7 +25,7 @@ class WalkTests(unittest.TestCase):
             own.copy_to(machine, "access.json", "pki/ca.pem", f"pki/node-{number}.pem", f"pki/node-{number}.key")
         for machine in machines[:2]:
             machine.run(start)
-        eventually("the status names the missing node", lambda: first.unit("jobboard", "StatusText") == "Waiting for node 3")
+        wait_for(lambda: first.unit("jobboard", "StatusText") == "Waiting for node 3", "the status names the missing node")
         first.run("jobboard check livez")
         self.assertEqual(first.attempt("jobboard check readyz").returncode, 2)
         disk = "jobboard check disk --nodes 10.0.0.1:7201 --timeout 1s --tls-ca pki/ca.pem --token-file ops.token"
@@ -67,9 +68,9 @@ class WalkTests(unittest.TestCase):
         job = own.run("jobboard post resize --max-failures 1 -o id").strip()
         own.wait(f"journalctl --unit jobboard-worker@resize | grep '{job}.*CLAIMED'")
         own.run("systemctl restart --no-block jobboard-worker@resize")
-        eventually("the worker drains", lambda: own.unit("jobboard-worker@resize", "ActiveState") == "deactivating")
+        wait_for(lambda: own.unit("jobboard-worker@resize", "ActiveState") == "deactivating", "the worker drains")
         own.run("touch /srv/go")
-        eventually("the worker is back", lambda: own.unit("jobboard-worker@resize", "ActiveState") == "active")
+        wait_for(lambda: own.unit("jobboard-worker@resize", "ActiveState") == "active", "the worker is back")
         shown = json.loads(own.run(f"jobboard show {job}"))
         self.assertEqual((shown["state"], shown["claims"]), ("COMPLETE", 1))
 
@@ -87,7 +88,7 @@ class WalkTests(unittest.TestCase):
 
         # A node comes back after a crash, and with its machine.
         first.run("systemctl kill --kill-whom main --signal KILL jobboard")
-        eventually("systemd restarts the node", lambda: first.unit("jobboard", "NRestarts") == "1")
+        wait_for(lambda: first.unit("jobboard", "NRestarts") == "1", "systemd restarts the node")
         machines[1].shut_down()
         machines[1].boot()
         first.wait("jobboard check lag && jobboard check disk && jobboard check backlog")

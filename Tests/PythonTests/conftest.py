@@ -8,7 +8,8 @@ import threading
 
 import jobboard
 import pytest
-from support import PATIENCE, Blocking, Proxy
+from jobboard._nodes import PATIENCE
+from support import Blocking, Proxy
 
 
 @pytest.fixture(params=["Client", "AsyncClient"])
@@ -35,7 +36,7 @@ def proxy(job_board):
 
 @pytest.fixture
 def client(connect, proxy, job_board):
-    return connect(proxy.url, job_board.name, timeout=30)
+    return connect(proxy.url, job_board.name, timeout=PATIENCE)
 
 
 @pytest.fixture

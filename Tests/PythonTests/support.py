@@ -9,19 +9,15 @@ import re
 import socket
 import ssl
 import threading
-import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from unittest import mock
 from urllib.parse import urlsplit
 
-PATIENCE = 60
+from jobboard._core.calls import Request
+from jobboard._nodes import PATIENCE
 
-
-def wait_for(condition):
-    end = time.monotonic() + PATIENCE
-    while not (result := condition()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.01)
-    return result
+#: Seconds that no test outlasts, for sessions, leases and delays whose end is not the subject.
+HOUR = 3600
 
 
 @contextlib.contextmanager
@@ -55,7 +51,17 @@ class Proxy(ThreadingHTTPServer):
         self.requests, self.dropped = [], 0
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
+    def __enter__(self):
+        # Tests count requests and hold answers, so a client in this process must not repeat a request that is merely slow.
+        def patiently(request, node, security, wait, limit, attempt=Request.attempt):
+            return attempt(request, node, security, wait, PATIENCE if node == self.url else limit)
+
+        self._patch = mock.patch.object(Request, "attempt", patiently)
+        self._patch.start()
+        return self
+
     def __exit__(self, *_):
+        self._patch.stop()
         self.shutdown()
         self.server_close()
 

@@ -2,16 +2,20 @@ import dataclasses
 import math
 import pickle
 import socket
+import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 from importlib.metadata import version
 from itertools import islice
+from types import SimpleNamespace
 
 import jobboard
 import pytest
 from jobboard import Abandon, Consume, NewJob, errors
-from support import PATIENCE, refusing_url, wait_for
+from jobboard._core import calls, ledger, sessions
+from jobboard._nodes import PATIENCE, wait_for
+from support import HOUR, refusing_url
 
 
 def public(kind):
@@ -85,16 +89,18 @@ def test_a_refusal_has_its_class_and_details_and_can_be_pickled(client):
         client.using(board="a/../b").count()
 
 
-def test_an_unreachable_cluster_names_each_node(connect):
+def test_an_unreachable_cluster_names_each_node(connect, monkeypatch):
+    # The pause after the first round uses up the timeout.
+    monkeypatch.setattr(calls, "backoff", lambda _: 30)
     with refusing_url() as first, refusing_url() as second, pytest.raises(errors.Unavailable) as raised:
-        connect([first, second], timeout=0.3).post("x")
-    assert str(raised.value) == f"no node answered within 0.3 s ({first}: connection refused; {second}: connection refused)"
+        connect([first, second], timeout=30).post("x")
+    assert str(raised.value) == f"no node answered within 30 s ({first}: connection refused; {second}: connection refused)"
     assert raised.value.outcome == "not_applied"
 
 
 def test_dead_and_silent_nodes_are_passed_over_once(connect, proxy, job_board):
     with refusing_url() as dead, socket.create_server(("127.0.0.1", 0)) as silent:
-        client = connect([dead, f"127.0.0.1:{silent.getsockname()[1]}", proxy.url], job_board.name, timeout=3)
+        client = connect([dead, f"127.0.0.1:{silent.getsockname()[1]}", proxy.url], job_board.name, timeout=PATIENCE)
         client.post("x")
         assert client.count() == 1
         silent.accept()[0].close()
@@ -109,11 +115,12 @@ def test_another_kind_of_server_is_recognised(client, proxy):
         client.count()
 
 
+@pytest.mark.long
 def test_lists_and_watches_cross_pages_and_finish_splits_its_requests(client):
     posted = [job.uuid for job in client.post_many(NewJob("x", number) for number in range(2100))]
     assert [job.uuid for job in client.jobs("name=x", state=iter(["unclaimed"]))] == posted
     assert [event.uuid for event in islice(client.watch(0, kinds="posted"), 2100)] == posted
-    jobs = client.claim_next(1024, who="a") + client.claim_next(1024, who="a") + client.claim_next(1024, who="b")
+    jobs = [job for who in "aab" for job in client.claim_next(1024, who=who, lease=HOUR)]
     assert client.finish(Consume(job, "x" * 3000) for job in jobs) == {}
     assert client.status().complete == 2100
 
@@ -154,24 +161,38 @@ def test_closing_a_session_ends_its_waiting_claim(client, direct):
         assert isinstance(waiting.exception(PATIENCE), errors.SessionExpired)
 
 
-def test_a_released_claim_is_reported_and_a_finished_one_is_not(client, direct):
+def test_a_heartbeat_is_due_a_quarter_of_the_ttl_after_the_last_answered_one(monkeypatch):
+    monkeypatch.setattr(sessions, "time", SimpleNamespace(monotonic=lambda: 1010))
+    state = sessions.SessionState(jobboard.Client("a")._cluster, "w", 100, None)
+    state.adopt(ledger.Ledger("token", expires=1000 + 100))
+    assert next(sessions.keep(state)) == calls.Pause(15)
+
+
+def test_a_released_claim_is_reported_and_a_finished_one_is_not(client, direct, heartbeats):
     lost = []
     direct.post_many([NewJob("x")] * 2)
-    with client.session(ttl=2, on_lost=lost.append) as session:
+    with client.session(ttl=HOUR, on_lost=lost.append) as session:
         finished, released = session.claim_next(2)
         client.consume(finished)
         direct.release(released, "stuck")
+        heartbeats.set()
         assert wait_for(lambda: lost) == [released] and not session.holds(released)
 
 
-def test_unanswered_heartbeats_end_the_claims_and_a_new_session_is_opened(client, proxy, direct):
-    lost = []
+def test_unanswered_heartbeats_end_the_claims_and_a_new_session_is_opened(client, proxy, direct, heartbeats, monkeypatch):
+    lost, clock = [], SimpleNamespace(monotonic=time.monotonic)
+    for module in (calls, ledger, sessions):
+        monkeypatch.setattr(module, "time", clock)
     job = direct.post("x")
-    with client.session(ttl=2, on_lost=lost.append) as session:
+    with client.session(ttl=HOUR, on_lost=lost.append) as session:
         session.register("worker", "w", board=client.board)
         (claim,) = session.claim_next()
         # The node still hears them, so only the client's own clock can tell.
         proxy.drops = lambda method, path, *_: method == "PUT" and "/sessions/" in path
+        heartbeats.set()
+        wait_for(lambda: proxy.dropped)
+        assert session.holds(claim)
+        clock.monotonic = lambda: time.monotonic() + HOUR
         assert wait_for(lambda: lost) == [claim]
         proxy.drops = lambda *_: False
         wait_for(lambda: [entity for entity in direct.entities() if entity.session != claim.session])

@@ -3,6 +3,7 @@ import re
 
 import pytest
 
+pytestmark = pytest.mark.long
 pytest.importorskip("django.tasks", reason="Django 6 needs Python 3.12")
 
 SETTINGS = """

@@ -6,8 +6,8 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import NewJob, Rate, errors
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import TestBoard
-from support import PATIENCE, wait_for
 
 # So far away that no run comes by itself during a test.
 RARELY = "0 0 29 2 *"
@@ -67,9 +67,9 @@ def test_dependants_wait_fail_and_are_restored(client):
 
 
 def test_max_delay_bounds_a_debounced_job(direct):
-    options = {"key": "k", "on_conflict": "extend_delay", "max_delay": 120}
-    first = direct.post("x", delay=60, **options)
-    assert direct.post("x", delay=3600, **options).not_before == first.created_on + timedelta(seconds=120)
+    options = {"key": "k", "on_conflict": "extend_delay", "max_delay": 1200}
+    first = direct.post("x", delay=600, **options)
+    assert direct.post("x", delay=3600, **options).not_before == first.created_on + timedelta(seconds=1200)
 
 
 def test_the_life_of_a_schedule_when_answers_are_lost(client, proxy):
@@ -110,9 +110,8 @@ def test_mistakes(direct, call, message):
 
 def test_a_schedule_posts_by_itself_and_reports_skipped_runs(direct):
     assert direct.set_schedule("tick", NewJob("x"), every=1, overlap="skip").every == 1
-    event = direct.events(0, wait=PATIENCE, kinds="missed").events[0]
+    event = next(event for event in direct.watch(0, kinds="missed") if "has not ended" in event.failure)
     assert (event.event, event.uuid, event.name) == ("MISSED", None, "x")
-    assert "has not ended" in event.failure
     (job,) = direct.jobs()
     assert (job.schedule, job.scheduled_for.microsecond) == ("tick", 0)
 

@@ -11,14 +11,15 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from jobboard import Abandon, Book, Consume, NewJob, Trash, errors
-from support import PATIENCE, wait_for
+from jobboard._nodes import PATIENCE, wait_for
+from support import HOUR
 
 
 def events(client):
     return [event.event for event in client.events(0).events]
 
 
-def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
+def test_every_route_has_a_method_and_acts_once(client, proxy, direct, heartbeats):
     proxy.drop_every_first_answer()
     book = Book("0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21", "b")
     job = client.post("one", {"é": [1]}, priority="very-high", tags="a", book=book, expires_after=timedelta(hours=1))
@@ -27,8 +28,8 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
     assert client.explain(job).verdict == client.explain(job.uuid, any_board=True).verdict == "ready"
     assert client.explain_claim().job.uuid == job.uuid
     assert client.change(job, priority="low").priority == "LOW"
-    claim = client.claim(job, who="w", lease=60)
-    assert client.owner(job) == "w" and 50 < client.expires_in(job) <= 60
+    claim = client.claim(job, who="w", lease=HOUR)
+    assert client.owner(job) == "w" and HOUR * 5 / 6 < client.expires_in(job) <= HOUR
     client.abandon(claim, failure="no", delay=0)
     (claim,) = client.claim_next(wait=PATIENCE)
     client.release(job, "stuck")
@@ -41,7 +42,7 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
     operation = client.start_bulk("restore", "name=one")
     wait_for(lambda: client.bulk(operation.id).state == "DONE")
     assert [each.id for each in client.bulk_operations()] == [client.cancel_bulk(operation.id).id]
-    (follow_up,) = client.consume(client.claim(job), {"ok": True}, post=[NewJob("two", delay=60)]).follow_ups
+    (follow_up,) = client.consume(client.claim(job), {"ok": True}, post=[NewJob("two", delay=HOUR)]).follow_ups
     assert client.wait(job).result == {"ok": True}
     assert client.history(job).events == client.history(job.uuid, any_board=True).events
     client.purge(job)
@@ -49,11 +50,12 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct):
     assert client.pause(reason="why").pauses[0].reason == "why" and client.resume().paused is None
     assert client.configure(first_backoff=2).settings.first_backoff == 2 and client.status().unclaimed == 1
     assert client.board in [board.board for board in client.boards()]
-    with client.session("s", ttl=4) as session:
+    with client.session("s", ttl=HOUR) as session:
         session.register("worker", "a/b c", {"cores": 2}, board=client.board)
         assert [entity.name for entity in client.entities()] == ["a/b c"]
         assert "s" in [each.who for each in client.sessions()]
         assert session.claim_next(boards={"a": 2, "b": 1}) == [] and session.finish([], 1).jobs == []
+        heartbeats.set()
         wait_for(lambda: any(method == "PUT" and "/sessions/" in path for method, path, *_ in proxy.requests))
     assert next(client.watch(0, any_board=True, job=job.uuid)).event == "POSTED"
     assert events(direct) == [event.event for event in client.events(0).events]
@@ -106,31 +108,33 @@ def test_the_common_calls_use_no_idempotency_key(client, proxy):
 
 
 @pytest.mark.parametrize("who", [None, "another name"])
-def test_a_claim_whose_answer_is_lost_is_abandoned_while_the_others_stay(client, proxy, direct, who):
+def test_a_claim_whose_answer_is_lost_is_abandoned_while_the_others_stay(client, proxy, direct, heartbeats, who):
     kept, stray = direct.post_many([NewJob("kept"), NewJob("stray")])
-    with client.session(ttl=2) as session:
+    with client.session(ttl=HOUR) as session:
         (claim,) = session.claim_next()
         proxy.drops = lambda method, path, body, answer: b'"stray"' in answer
         assert session.claim_next(who=who) == []
+        heartbeats.set()
         wait_for(lambda: direct.get(stray).state == "UNCLAIMED")
         assert direct.get(stray).lost_claims == direct.get(stray).failures == 0
         assert session.holds(claim) and direct.get(kept).state == "CLAIMED"
 
 
-def test_a_job_that_was_abandoned_is_not_returned_when_its_answer_arrives_late(client, proxy, direct):
+def test_a_job_that_was_abandoned_is_not_returned_when_its_answer_arrives_late(client, proxy, direct, heartbeats):
     job = direct.post("late")
 
     def delay(method, path, body, answer):
         if b'"late"' in answer:
+            heartbeats.set()
             wait_for(lambda: direct.get(job).state == "UNCLAIMED")
 
     proxy.drops = delay
-    with client.session(ttl=2) as session:
+    with client.session(ttl=HOUR) as session:
         assert session.claim_next() == []
     assert events(direct) == ["POSTED", "CLAIMED", "ABANDONED"]
 
 
-def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, direct):
+def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, direct, heartbeats):
     answered, claimed, lost = threading.Event(), threading.Event(), []
 
     def delay(method, *_):
@@ -140,28 +144,30 @@ def test_a_heartbeat_that_is_older_than_a_claim_does_not_end_it(client, proxy, d
 
     direct.post("x")
     proxy.drops = delay
-    with client.session(ttl=4, on_lost=lost.append) as session:
+    with client.session(ttl=HOUR, on_lost=lost.append) as session:
         session.claim_next(name="other")
-        answered.wait(PATIENCE)
+        heartbeats.set()
+        assert answered.wait(PATIENCE)
         (claim,) = session.claim_next()
         claimed.set()
         wait_for(lambda: sum(method == "PUT" for method, *_ in proxy.requests) >= 2)
         assert session.holds(claim) and lost == []
 
 
-def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client, proxy, direct):
-    def heartbeats():
+def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client, proxy, direct, heartbeats):
+    def sent():
         return sum(method == "PUT" for method, *_ in proxy.requests)
 
     def delay(method, path, *_):
         if path.endswith("/consume"):
-            before = heartbeats()
-            wait_for(lambda: heartbeats() >= before + 2)
+            before = sent()
+            heartbeats.set()
+            wait_for(lambda: sent() >= before + 2)
 
     lost = []
     direct.post("x")
     proxy.drops = delay
-    with client.session(ttl=2, on_lost=lost.append) as session:
+    with client.session(ttl=HOUR, on_lost=lost.append) as session:
         client.consume(session.claim_next()[0])
     assert lost == []
 
@@ -178,20 +184,23 @@ def test_finish_reports_each_outcome(client, proxy, direct):
     assert Counter(events(direct)) == {"POSTED": 6, "CLAIMED": 5, "ABANDONED": 2, "CONSUMED": 1, "FAILED": 1, "TRASHED": 1}
 
 
-def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct):
+def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, heartbeats):
     job = direct.post("x")
-    with client.session(ttl=2) as session:
+    with client.session(ttl=HOUR) as session:
         (claim,) = session.claim_next()
         proxy.answers = lambda method, path: (502, b"") if path.endswith("/consume") else None
         with pytest.raises(errors.Unavailable) as raised:
             client.using(timeout=0.2).consume(claim)
         assert raised.value.outcome == "unknown"
+        heartbeats.set()
         wait_for(lambda: direct.get(job).state == "UNCLAIMED")
 
 
-def test_a_random_third_of_the_answers_is_lost(client, proxy, direct):
+@pytest.mark.long
+def test_a_random_third_of_the_answers_is_lost(client, proxy, direct, heartbeats):
     dice = random.Random(1)
     proxy.drops = lambda *_: dice.random() < 1 / 3
+    heartbeats.set()
 
     def work(session):
         while direct.count():
@@ -201,7 +210,7 @@ def test_a_random_third_of_the_answers_is_lost(client, proxy, direct):
                 assert finished.errors == {}
                 jobs = finished.jobs
 
-    with ThreadPoolExecutor(4) as threads, client.session(ttl=4) as session:
+    with ThreadPoolExecutor(4) as threads, client.session(ttl=HOUR) as session:
         list(threads.map(lambda number: client.post("parent", number), range(40)))
         list(threads.map(work, [session] * 4))
     counts = Counter(events(direct))

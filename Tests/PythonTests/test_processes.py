@@ -4,7 +4,8 @@ import os
 import signal
 
 import pytest
-from support import PATIENCE, refusing_url, wait_for
+from jobboard._nodes import PATIENCE, wait_for
+from support import refusing_url
 
 WORKER = ("-m", "jobboard")
 TASKS = """
@@ -15,7 +16,7 @@ TASKS = """
 
     @app.task
     def hold():
-        pathlib.Path(f"started-{jobboard.current().job.claims}").touch()
+        pathlib.Path(f"started-{os.getpid()}").touch()
         while not os.path.exists("release"):
             time.sleep(0.01)
         return os.getpid()
@@ -28,8 +29,9 @@ def tasks(project, job_board):
     return project
 
 
-def started(project, claims=1):
-    wait_for((project.folder / f"started-{claims}").exists)
+def started(project, besides=None):
+    """Waits until a process runs the task, and returns its id."""
+    return wait_for(lambda: {int(file.name.partition("-")[2]) for file in project.folder.glob("started-*")} - {besides}).pop()
 
 
 @pytest.mark.parametrize("target", ["tasks:app", "tasks", "./tasks.py"])
@@ -68,47 +70,51 @@ def test_no_cluster_with_until_idle_exits_with_5(project):
 @pytest.mark.parametrize("processes", ["1", "2"])
 def test_sigterm_lets_a_job_finish(tasks, direct, processes):
     job = direct.post("hold")
-    worker = tasks.start(*WORKER, "tasks", "--processes", processes)
+    worker = tasks.start(*WORKER, "tasks", "--processes", processes, "--ttl", "1h")
     started(tasks)
     worker.terminate()
     wait_for(lambda: "stopping" in tasks.output)
     tasks.write("release", "")
     assert worker.wait(PATIENCE) == 0
-    assert direct.get(job).state == "COMPLETE" and list(direct.entities()) == []
+    assert direct.get(job).state == "COMPLETE"
+    wait_for(lambda: not list(direct.entities()))
 
 
 def test_a_second_interrupt_abandons_the_job(tasks, direct):
     job = direct.post("hold")
-    worker = tasks.start(*WORKER, "tasks", "--grace", "1h")
+    worker = tasks.start(*WORKER, "tasks", "--grace", "1h", "--ttl", "1h")
     started(tasks)
     worker.send_signal(signal.SIGINT)
     wait_for(lambda: "stopping" in tasks.output)
     worker.send_signal(signal.SIGINT)
     assert worker.wait(PATIENCE) == 0
+    wait_for(lambda: direct.get(job).state == "UNCLAIMED")
     job = direct.get(job)
-    assert (job.state, job.failures, job.lost_claims) == ("UNCLAIMED", 0, 0)
+    assert (job.failures, job.lost_claims) == (0, 0)
 
 
 def test_a_killed_process_is_replaced_and_its_job_runs_again(tasks, direct):
     def pids():
         return {entity.details["pid"] for entity in direct.entities()}
 
+    def two_without(pid):
+        return wait_for(lambda: len(found := pids()) == 2 and pid not in found and found)
+
+    # Expiry is the subject. On a slow machine, sessions of living processes expire too, which changes nothing below.
     direct.configure(first_backoff=0)
-    job = direct.post("hold")
+    job = direct.post("hold", max_lost_claims=100)
     parent = tasks.start(*WORKER, "tasks", "--processes", "2", "--ttl", "2")
-    started(tasks)
-    victim = int(direct.owner(job).rpartition(":")[2])
-    os.kill(victim, signal.SIGKILL)
-    started(tasks, claims=2)
+    os.kill(victim := started(tasks), signal.SIGKILL)
+    started(tasks, besides=victim)
     tasks.write("release", "")
-    assert direct.wait(job, PATIENCE).result != victim
-    wait_for(lambda: len(pids()) == 2 and victim not in pids())
-    os.kill(stopped := pids().pop(), signal.SIGTERM)
-    wait_for(lambda: len(pids()) == 2 and stopped not in pids())
+    assert direct.wait(job, PATIENCE).result not in (None, victim)
+    os.kill(stopped := two_without(victim).pop(), signal.SIGTERM)
+    two_without(stopped)
     parent.kill()
     wait_for(lambda: not pids())
 
 
+@pytest.mark.long
 def test_a_process_that_a_task_forks_can_be_terminated(project, direct):
     project.write(
         "tasks.py",
@@ -134,6 +140,7 @@ def test_a_process_that_a_task_forks_can_be_terminated(project, direct):
     assert project.run(*WORKER, "tasks", "--until-idle", "0")[0] == 0 and direct.get(job).result is True
 
 
+@pytest.mark.long
 def test_child_processes_keep_the_patching_of_their_parent(project, direct):
     project.write("tasks.py", "import jobboard, socket\napp = jobboard.App()\napp.task(name='t')(lambda: str(socket.socket))")
     job = direct.post("t")
@@ -141,6 +148,7 @@ def test_child_processes_keep_the_patching_of_their_parent(project, direct):
     assert status == 0 and "gevent" in direct.get(job).result, output
 
 
+@pytest.mark.long
 def test_a_forked_child_shares_neither_connections_nor_claims(project, direct):
     project.write(
         "forks.py",
@@ -172,6 +180,7 @@ def test_a_forked_child_shares_neither_connections_nor_claims(project, direct):
     assert direct.count() == 203
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("patch", ["import eventlet; eventlet.monkey_patch()", "from gevent import monkey; monkey.patch_all()"])
 def test_green_threads(project, direct, patch):
     project.write(
@@ -181,17 +190,22 @@ def test_green_threads(project, direct, patch):
         import sys, threading
         import jobboard
         from jobboard._cli import main
+        from jobboard._core import calls, sessions
+        from jobboard._nodes import PATIENCE, wait_for
 
         app, everyone = jobboard.App(), threading.Barrier(20)
+        sessions.Pause = lambda _: calls.Pause(0.1)
 
         @app.task
         def meet(number):
-            everyone.wait(60)
+            everyone.wait(PATIENCE)
+            # Heartbeats are answered while another thread waits for a job.
+            ledger = jobboard.current()._session._keeper.get().state.ledger
+            wait_for(lambda before=ledger.expires: ledger.expires > before)
             return app.client.using(board=app.client.board + "-b").post("echo", jobboard.current().job.details).details["number"]
 
         handles = [meet.post(number) for number in range(20)]
-        # The idle time outlasts the session unless heartbeats are sent.
-        status = main(["__main__", "--concurrency", "20", "--ttl", "2", "--until-idle", "2.5"])
+        status = main(["__main__", "--concurrency", "21", "--ttl", "1h", "--until-idle", "0"])
         assert [handle.result(0) for handle in handles] == list(range(20))
         sys.exit(status)
         """,

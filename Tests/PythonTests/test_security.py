@@ -11,8 +11,9 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import errors
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster, TestBoard
-from support import PATIENCE, Proxy, refusing_url, wait_for
+from support import HOUR, Proxy, refusing_url
 
 WORKER = ("-m", "jobboard", "tasks")
 TOKEN = "jbt_" + "5e" * 32
@@ -43,7 +44,7 @@ def nodes():
 
 @pytest.fixture
 def admin(nodes):
-    with jobboard.Client(nodes.urls, uuid4().hex, timeout=30, tls_ca=nodes.tls_ca, token_file=nodes.token_file) as client:
+    with nodes._client(nodes.urls, PATIENCE, uuid4().hex) as client:
         yield client
 
 
@@ -153,6 +154,7 @@ def test_a_bad_certificate_fails_at_once_with_its_cause(connect, nodes, proxy, o
     assert connect([by_name, *nodes.urls], "empty", tls_ca=nodes.tls_ca, token_file=nodes.token_file).count() == 0
 
 
+@pytest.mark.long
 def test_the_systems_authorities_count_only_without_a_ca_file(tasks, nodes, other_ca):
     arguments = *WORKER, "--token-file", nodes.token_file, "--until-idle", "0"
     assert tasks.run(*arguments, SSL_CERT_FILE=nodes.tls_ca)[0] == 0
@@ -182,7 +184,7 @@ def test_a_refusal_after_a_lost_answer_has_an_unknown_outcome(connect, admin, gr
 
 
 def test_posting_needs_only_post(admin, grant, failing_urls):
-    app = jobboard.App(admin.board, urls=failing_urls, timeout=30, **grant("post"))
+    app = jobboard.App(admin.board, urls=failing_urls, timeout=PATIENCE, **grant("post"))
     echo = app.task(name="echo")(lambda n: n)
     handles = [echo.post(n=1), echo.using(key="k").post(n=1), asyncio.run(echo.apost(n=1))]
     assert [(each.job.details, each.job.duplicate) for each in handles] == [({"n": 1}, False)] * 3 and admin.count() == 3
@@ -212,8 +214,8 @@ def test_claims_get_a_name_with_the_tokens_prefix(connect, nodes, admin, grant):
 
 
 @pytest.mark.parametrize("suffixes", [[""], ["", "-b"]])
-def test_a_worker_needs_only_work(admin, grant, failing_urls, proxy, suffixes, caplog):
-    app = jobboard.App(admin.board, urls=failing_urls, timeout=30, **grant("work", who_prefix="w-"))
+def test_a_worker_needs_only_work(admin, grant, failing_urls, proxy, suffixes, caplog, heartbeats):
+    app = jobboard.App(admin.board, urls=failing_urls, timeout=PATIENCE, **grant("work", who_prefix="w-"))
 
     @app.task
     def step(last=False):
@@ -234,12 +236,14 @@ def test_a_worker_needs_only_work(admin, grant, failing_urls, proxy, suffixes, c
 
     proxy.drops = drops
     job = admin.post("step")
-    worker = jobboard.Worker(app, [admin.board + suffix for suffix in suffixes], concurrency=1, ttl=4)
+    worker = jobboard.Worker(app, [admin.board + suffix for suffix in suffixes], concurrency=1, ttl=HOUR)
+    heartbeats.set()
     worker.run()
     assert (admin.get(job).state, admin.count("trashed"), admin.count()) == ("COMPLETE", 1, 0)
     assert "may not" not in caplog.text and list(admin.entities()) == []
 
 
+@pytest.mark.long
 def test_child_processes_and_their_tasks_keep_the_credentials(tasks, nodes, admin, grant):
     tasks.write("tasks.py", TASKS.replace("App()", f"App(token={TOKEN!r})"))
     tasks.write("token", Path(grant("work,read")["token_file"]).read_text())
@@ -248,6 +252,7 @@ def test_child_processes_and_their_tasks_keep_the_credentials(tasks, nodes, admi
     assert (status, admin.get(job).result) == (0, 0), output
 
 
+@pytest.mark.long
 def test_a_refused_worker_exits_with_one_line(tasks, nodes, grant):
     worker = flags(grant("work", who_prefix="w-"))
     for arguments, code, message in [
@@ -263,6 +268,7 @@ def test_a_refused_worker_exits_with_one_line(tasks, nodes, grant):
     assert status == 6 and "on board other" in output and "Traceback" not in output, output
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_busy", [False, True])
 def test_a_revoked_worker_exits(tasks, nodes, admin, grant, is_busy):
     credentials = grant("work")
@@ -276,6 +282,7 @@ def test_a_revoked_worker_exits(tasks, nodes, admin, grant, is_busy):
     assert tasks.output.splitlines()[-1].startswith("jobboard-worker: ") and "Traceback" not in tasks.output
 
 
+@pytest.mark.long
 def test_django_with_limited_tokens(tasks, nodes, admin, grant):
     pytest.importorskip("django.tasks", reason="Django 6 needs Python 3.12")
     options = {key.upper(): value for key, value in grant("post,read").items()}
@@ -316,4 +323,4 @@ def test_least_privilege_survives_the_leader():
         poster.post("kill")
         jobboard.Worker(app, until_idle=0).run()
         with TestBoard(nodes):
-            assert jobboard.Client(board="mail").count("complete") == 2
+            assert jobboard.Client(board="mail", timeout=PATIENCE).count("complete") == 2

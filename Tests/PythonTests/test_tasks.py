@@ -7,7 +7,10 @@ from concurrent.futures import ThreadPoolExecutor
 import jobboard
 import pytest
 from jobboard import errors
-from support import PATIENCE, refusing_url, wait_for
+from jobboard._core import calls
+from jobboard._nodes import PATIENCE, wait_for
+from jobboard.testing import LocalCluster
+from support import HOUR, Proxy, refusing_url
 
 
 @pytest.fixture
@@ -17,7 +20,7 @@ def app(job_board):
 
 @contextlib.contextmanager
 def working(app, **options):
-    worker = jobboard.Worker(app, **options)
+    worker = jobboard.Worker(app, ttl=HOUR, **options)
     with ThreadPoolExecutor(1) as thread:
         running = thread.submit(worker.run)
         try:
@@ -100,10 +103,12 @@ def test_a_failure_is_recorded(app, job_board, body, text, is_async):
         handle.result()
 
 
-def test_retry_reject_and_unknown_names(app, job_board, direct):
+def test_retry_reject_and_unknown_names(app, job_board, direct, monkeypatch):
+    monkeypatch.setattr("jobboard._worker.run.UNKNOWN_DELAY", HOUR)
+
     @app.task
     def later():
-        raise jobboard.Retry(60)
+        raise jobboard.Retry(HOUR)
 
     @app.task
     def never():
@@ -184,7 +189,7 @@ def test_only_free_slots_are_claimed_and_stopping_lets_running_jobs_finish(app, 
     assert (status.complete, status.ready, len(started)) == (2, 8, 2)
 
 
-def test_a_lost_claim_cancels_a_coroutine_and_is_visible_to_a_thread(app, direct):
+def test_a_lost_claim_cancels_a_coroutine_and_is_visible_to_a_thread(app, direct, heartbeats):
     started, noticed = [], []
 
     @app.task
@@ -202,10 +207,11 @@ def test_a_lost_claim_cancels_a_coroutine_and_is_visible_to_a_thread(app, direct
         noticed.append("thread")
 
     jobs = [coroutine.post().job, thread.post().job]
-    with working(app, ttl=2):
+    with working(app):
         wait_for(lambda: len(started) == 2)
         for job in jobs:
             direct.release(job, "stuck", trash=True)
+        heartbeats.set()
         wait_for(lambda: len(noticed) == 2)
     assert direct.count("trashed") == 2
 
@@ -224,16 +230,20 @@ def test_jobs_that_outlast_the_grace_period_are_abandoned_without_a_failure(app,
     job = endless.post().job
     with working(app, grace=0):
         started.wait(PATIENCE)
+    wait_for(lambda: direct.get(job).state == "UNCLAIMED")
     job = direct.get(job)
-    assert (job.state, job.failures, job.lost_claims, cleaned.is_set()) == ("UNCLAIMED", 0, 0, True)
+    assert (job.failures, job.lost_claims, cleaned.wait(PATIENCE)) == (0, 0, True)
 
 
-def test_an_idle_worker_adds_nothing_to_the_log(proxy, direct):
+def test_an_idle_worker_adds_nothing_to_the_log(heartbeats, monkeypatch):
     def last_index():
-        return direct._transport.run(jobboard._core.calls.get(direct._cluster, "/v1/cluster"))["last_index"]
+        return direct._transport.run(calls.get(direct._cluster, "/v1/cluster"))["last_index"]
 
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
-    with working(jobboard.App(), ttl=2):
+    monkeypatch.setattr(calls, "WAIT_SLICE", 50)
+    heartbeats.set()
+    # Its own node, since the leases of earlier tests end on the shared one.
+    with LocalCluster() as node, Proxy(node.urls[0]) as proxy, working(jobboard.App("idle", urls=proxy.url)):
+        direct = jobboard.Client(node.urls, "idle", timeout=PATIENCE)
         wait_for(lambda: direct.explain_claim().waiting_claims)
         before, requests = last_index(), len(proxy.requests)
         wait_for(lambda: len(proxy.requests) >= requests + 4)
@@ -241,13 +251,14 @@ def test_an_idle_worker_adds_nothing_to_the_log(proxy, direct):
         assert {method for method, *_ in proxy.requests[requests:]} == {"PUT"}
 
 
-def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct):
+def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct, heartbeats):
     app, runs = jobboard.App(), []
     task = app.task(name="t")(lambda number: runs.append(number))
     direct.post_many(task.job(number) for number in range(100))
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
     proxy.drops = lambda *_: len(proxy.requests) % 3 == 0
-    with working(app, ttl=4):
+    heartbeats.set()
+    with working(app):
         wait_for(lambda: direct.count() == 0)
     assert sorted(runs) == list(range(100))
 
@@ -255,7 +266,7 @@ def test_a_worker_loses_no_job_when_answers_are_lost(proxy, direct):
 def test_a_proxy_error_neither_fails_a_job_nor_ends_the_worker(proxy, direct):
     app, failed = jobboard.App(), set()
     job = direct.post_many([app.task(name="t", max_failures=1)(lambda: 7).job()])[0]
-    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
     proxy.answers = lambda method, path: None if path in failed else failed.add(path) or (500, b"oops")
     with working(app):
         assert direct.wait(job, PATIENCE).result == 7
@@ -267,10 +278,12 @@ def test_until_idle_does_not_mistake_an_unreachable_cluster_for_an_idle_one():
         jobboard.Worker(jobboard.App(urls=url, timeout=0.2), until_idle=0).run()
 
 
-def test_each_job_finishes_once_while_leaders_are_killed(replicated_job_board):
+@pytest.mark.long
+def test_each_job_finishes_once_while_leaders_are_killed(replicated_job_board, heartbeats):
+    heartbeats.set()
     app, board, runs = jobboard.App(), replicated_job_board, []
     task = app.task(name="t")(lambda number: runs.append(number))
-    with working(app, ttl=8, prefetch=8), ThreadPoolExecutor(4) as posters:
+    with working(app, prefetch=8), ThreadPoolExecutor(4) as posters:
         posts = posters.map(task.post, range(600))
         for count in (50, 200, 350):
             wait_for(lambda count=count: len(runs) >= count)

@@ -1,5 +1,6 @@
 import pytest
 
+pytestmark = pytest.mark.long
 pytest.importorskip("mypy")
 
 

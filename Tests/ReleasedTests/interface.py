@@ -4,7 +4,7 @@ import json
 import re
 import urllib.request
 
-from cluster import PATIENCE, wait_for
+from jobboard._nodes import PATIENCE, wait_for
 
 # Options that have no variable (Docs/CommandLine.md).
 _ONLY_TYPED = {"yes", "all", "where", "reset", "rejoin", "insecure", "idempotency-key", "help", "version"}
@@ -94,7 +94,7 @@ def metrics(cluster):
 
     # Some metrics appear only once there is something to count.
     _fetch(cluster.http_port, "/v1/boards")
-    wait_for("a metric that counts events", counts_an_event)
+    wait_for(counts_an_event, "a metric that counts events")
     texts = [("/metrics", _fetch(node["http_port"], "/metrics")) for node in cluster.nodes.values()]
     found = set()
     for source, text in [*texts, ("status --metrics", cluster.run(["status", "--metrics"]).stdout)]:

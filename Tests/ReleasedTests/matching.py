@@ -8,6 +8,8 @@ _TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z")
 _TYPES = {str: "<string>", int: "<number>", float: "<number>"}
 # Text for people, which any release may reword, and values that no run repeats.
 _ALWAYS_VARIES = {"message", "detail", "title", "text", "request_id", "silent_ms", "expires_in_ms"}
+# Null until the node has run long enough to measure it.
+_MEASURED_LATER = {"commit_p99_ms"}
 
 
 def relative_time(seconds):
@@ -42,6 +44,8 @@ def differences(recorded, actual, path=""):
     """Yields a line for each difference. Objects may have more keys than were recorded."""
     if isinstance(recorded, dict) and isinstance(actual, dict):
         for key, item in recorded.items():
+            if key in _MEASURED_LATER and isinstance(actual.get(key, ""), int | float | None):
+                continue
             if key in actual:
                 yield from differences(item, actual[key], f"{path}.{key}")
             else:

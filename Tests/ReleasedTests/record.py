@@ -1,6 +1,6 @@
 """Records a release: its conversations, its interface, its Python API, a stored cluster and a backup.
 
-    python3 Tests/ReleasedTests/record.py PROGRAM COMMIT
+    Scripts/check-python run Tests/ReleasedTests/record.py PROGRAM COMMIT
 
 PROGRAM is a build of COMMIT. The records go to Releases/VERSION, which must not exist.
 """
@@ -19,7 +19,8 @@ import python_api
 import record_stored
 import scenarios
 import wire
-from cluster import Cluster, free_port, is_ready, wait_for
+from Harness.cluster import Cluster
+from jobboard._nodes import free_port, is_ready, wait_for
 from releases import RELEASES, ROOT, save
 from steps import Conversation
 
@@ -67,16 +68,16 @@ def binary_conversation(program):
         for step in scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS:
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
-        wait_for("the gateway", lambda: is_ready(talk.http_port))
+        wait_for(lambda: is_ready(talk.http_port), "the gateway")
         for step in scenarios.THROUGH_GATEWAY:
             talk.perform(step)
         # A wait whose HTTP client goes away is cancelled.
         waits = tags(proxy.frames).count(WAIT_FOR_END)
         with closing(http.client.HTTPConnection("127.0.0.1", talk.http_port)) as connection:
             connection.request("GET", f"/v1/boards/web/jobs/{scenarios.H}?wait_ms=50000")
-            wait_for("the wait", lambda: tags(proxy.frames).count(WAIT_FOR_END) > waits)
-        wait_for("the cancellation", lambda: CANCEL in tags(proxy.frames))
-        wait_for("the gateway's next request", lambda: is_ready(talk.http_port))
+            wait_for(lambda: tags(proxy.frames).count(WAIT_FOR_END) > waits, "the wait")
+        wait_for(lambda: CANCEL in tags(proxy.frames), "the cancellation")
+        wait_for(lambda: is_ready(talk.http_port), "the gateway's next request")
         requests = [bytes([tag, number, 0]) + body for number, (tag, body) in enumerate(SPELLED_OUT, 1)]
         proxy.ask([bytes.fromhex(proxy.frames[0]["sent"]), *requests])
         frames = list(proxy.frames)

@@ -13,7 +13,8 @@ import tarfile
 from datetime import UTC, datetime
 from pathlib import Path
 
-from cluster import Cluster, wait_for
+from Harness.cluster import Cluster
+from jobboard._nodes import wait_for
 from releases import save
 from scenarios import DETAILS, HOUR, NODES, SUCCESS, full_job, get, post, run, serve, uuid
 from steps import Conversation
@@ -139,7 +140,7 @@ class Writer(Conversation):
             )
             return until()
 
-        wait_for("the log to grow", is_done)
+        wait_for(is_done, "the log to grow")
 
 
 def write_cluster(program, folder):

@@ -1,8 +1,7 @@
-"""The files in Releases, and the program that is tested against them."""
+"""The files in Releases."""
 
 import json
 import lzma
-import os
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -14,10 +13,6 @@ NUMBERED = sorted(RELEASES.glob("*.*.*"))
 SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
 # Stored clusters that a commit between two releases wrote.
 FORMATS = sorted(RELEASES.glob("format-*"))
-
-
-def program():
-    return os.environ["JOBBOARD"]
 
 
 def load(path):

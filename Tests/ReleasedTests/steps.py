@@ -19,7 +19,7 @@ import ssl
 import subprocess
 import threading
 
-from cluster import PATIENCE, wait_for
+from jobboard._nodes import PATIENCE, wait_for
 from matching import differences, masked
 
 _REMEMBERED = ("fence", "token", "cursor", "id", "uuid")
@@ -72,7 +72,7 @@ class Conversation:
             answer = self._run(step) if "run" in step else self._request(step)
             return answer if step.get("until", "") in json.dumps(answer) else None
 
-        answer = wait_for(step, attempt)
+        answer = wait_for(attempt, step)
         self._remember(answer["out"])
         return answer
 
@@ -113,10 +113,9 @@ class Conversation:
         for node in nodes:
             if node in cluster.running:
                 cluster.running[node].send_signal(signal.SIGHUP)
-                continue
-            # It won't be ready until it is added.
-            with open(cluster.folder / f"n{node}.log", "a") as log:
-                cluster.running[node] = cluster.spawn(cluster.serve_arguments(node), stderr=log)
+            else:
+                # It won't be ready until it is added.
+                cluster.launch(node)
 
     def _write(self, files):
         for name, text in files.items():

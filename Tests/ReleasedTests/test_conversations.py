@@ -2,9 +2,10 @@
 
 import unittest
 
+import pytest
 import wire
-from cluster import Cluster
-from releases import NUMBERED, SINCE_0_2, load, program
+from Harness.cluster import Cluster, program
+from releases import NUMBERED, SINCE_0_2, load
 from steps import Conversation
 
 
@@ -28,6 +29,11 @@ def allow_own_address(value):
     return value
 
 
+def allow_later_replay(frame):
+    """The record of 0.2.0 lacks the placeholder for the time that `set --delay 3h` sent."""
+    return frame | {"sent": frame["sent"].replace("8c95fe9dd768", "<now+3h>")} if "sent" in frame else frame
+
+
 class Conversations(unittest.TestCase):
     def replay(self, name, differences, releases=NUMBERED, size=1):
         for release in releases:
@@ -35,6 +41,8 @@ class Conversations(unittest.TestCase):
                 record = load(release / f"{name}.json.xz")
                 if release.name == "0.1.0":
                     record = [allow_own_address(allow_bodies(step)) for step in record]
+                if release.name == "0.2.0":
+                    record = list(map(allow_later_replay, record))
                 found = differences(record, cluster)
                 self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
@@ -43,6 +51,7 @@ class Conversations(unittest.TestCase):
         talk = Conversation.begin(cluster, steps)
         return [line for step in steps for line in talk.check(step)]
 
+    @pytest.mark.long
     def test_command_line(self):
         self.replay("commands", self.check_steps)
 
@@ -52,8 +61,10 @@ class Conversations(unittest.TestCase):
     def test_binary_protocol(self):
         self.replay("binary", lambda frames, cluster: wire.replay(frames, cluster.start().nodes[1]["client_port"]))
 
+    @pytest.mark.long
     def test_security(self):
         self.replay("security", self.check_steps, SINCE_0_2)
 
+    @pytest.mark.long
     def test_members(self):
         self.replay("members", self.check_steps, SINCE_0_2, size=4)

@@ -3,8 +3,12 @@
 import json
 import unittest
 
-from cluster import Cluster, wait_for
-from releases import RELEASES, program
+import pytest
+from Harness.cluster import Cluster, program
+from jobboard._nodes import wait_for
+from releases import RELEASES
+
+pytestmark = pytest.mark.long
 
 NEEDS_TWO = ["post", "job", "--board", "_private"]
 
@@ -41,7 +45,7 @@ class FormatGate(unittest.TestCase):
             done = cluster.run(["upgrade", "finalize", "--yes"])
             self.assertEqual(done.returncode, 0, done)
             self.assertEqual(cluster.run(NEEDS_TWO).returncode, 0)
-            wait_for("all folders to be raised", lambda: superblock_formats(cluster) == {3})
+            wait_for(lambda: superblock_formats(cluster) == {3}, "all folders to be raised")
             for node in cluster.nodes:
                 cluster.stop(node)
             cluster.start()

@@ -5,8 +5,11 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import interface
-from cluster import Cluster
-from releases import NUMBERED, load, program
+import pytest
+from Harness.cluster import Cluster, program
+from releases import NUMBERED, load
+
+pytestmark = pytest.mark.long
 
 
 def keeps(today, released):

@@ -4,6 +4,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import pytest
 import python_api
 from releases import ROOT, SINCE_0_2, load
 
@@ -144,6 +145,7 @@ class PythonAPI(unittest.TestCase):
                 self.assertEqual(list(python_api.breaks(released, today)), [])
 
 
+@pytest.mark.long
 class Comparison(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

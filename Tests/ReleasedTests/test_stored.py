@@ -7,8 +7,9 @@ import shutil
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, contents
-from releases import FORMATS, NUMBERED, SINCE_0_2, UNNUMBERED, load, program
+import pytest
+from Harness.cluster import Cluster, contents, program
+from releases import FORMATS, NUMBERED, SINCE_0_2, UNNUMBERED, load
 from steps import Conversation
 
 
@@ -32,7 +33,7 @@ def conversion(cluster, *nodes):
     return ["upgrade", "data", "--config", "cluster.json", *(f"n{node}" for node in nodes or cluster.nodes)]
 
 
-class StoredClusters(unittest.TestCase):
+class StoredCase(unittest.TestCase):
     def check_answers(self, cluster, reads, writes):
         talk = Conversation(cluster)
         with ThreadPoolExecutor(3) as pool:
@@ -40,14 +41,16 @@ class StoredClusters(unittest.TestCase):
         found += [line for step in writes for line in talk.check(step)]
         self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
+
+class StoredClusters(StoredCase):
     def check_restore(self, cluster, file, expected):
         done = cluster.run(["restore-backup", file, *cluster.serve_arguments(1)[1:]])
         self.assertEqual(done.returncode, 0, done)
         reads, writes = (list(filter(holds_after_restore, expected[kind])) for kind in ("reads", "writes"))
         self.check_answers(cluster.start(), reads, writes)
 
-    def test_stored_clusters_open_whole(self):
-        for release in NUMBERED + FORMATS:
+    def check_open_whole(self, releases):
+        for release in releases:
             archives = sorted(release.glob("*.tar.xz"))
             self.assertTrue(archives, f"{release} has no stored cluster")
             for archive in archives:
@@ -55,6 +58,14 @@ class StoredClusters(unittest.TestCase):
                     expected = expected_of(archive)
                     self.check_answers(cluster.start(), expected["reads"], expected["writes"])
 
+    def test_clusters_of_the_last_release_open_whole(self):
+        self.check_open_whole(NUMBERED[-1:])
+
+    @pytest.mark.long
+    def test_earlier_clusters_open_whole(self):
+        self.check_open_whole(NUMBERED[:-1] + FORMATS)
+
+    @pytest.mark.long
     def test_backups_of_stored_clusters_restore_to_the_same_jobs(self):
         for archive in [archive for release in NUMBERED + FORMATS for archive in sorted(release.glob("*.tar.xz"))]:
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:
@@ -64,6 +75,7 @@ class StoredClusters(unittest.TestCase):
                 self.assertEqual(contents(old.folder), before)
                 self.check_restore(new, file, expected_of(archive))
 
+    @pytest.mark.long
     def test_stored_backups_verify_and_restore(self):
         for archive in (release / "compacted.backup.xz" for release in SINCE_0_2):
             with self.subTest(archive=archive), Cluster(program()) as cluster:
@@ -72,6 +84,7 @@ class StoredClusters(unittest.TestCase):
                 self.check_answers(cluster, expected["backup"], [])
                 self.check_restore(cluster, "stored.backup", expected)
 
+    @pytest.mark.long
     def test_compacted_clusters_have_lost_the_start_of_their_logs(self):
         """So the answers about the board `snapshot` come from a snapshot, and those about `log` from the entries after it."""
         for archive in (release / "compacted.tar.xz" for release in SINCE_0_2):
@@ -90,6 +103,9 @@ class StoredClusters(unittest.TestCase):
                         path.unlink()
                     self.assertEqual(cluster.run(dump).returncode, 1)
 
+
+@pytest.mark.long
+class Conversions(StoredCase):
     def test_clusters_of_8e58e42_open_whole_after_their_conversion(self):
         for archive in sorted(UNNUMBERED.glob("*.tar.xz")):
             with self.subTest(cluster=archive.name), Cluster.stored(program(), archive) as cluster:

@@ -2,7 +2,7 @@
 
 Scripts/upgrade-test runs it:
 
-    python3 Tests/ReleasedTests/upgrade.py OLD_PROGRAM NEW_PROGRAM
+    Scripts/check-python run Tests/ReleasedTests/upgrade.py OLD_PROGRAM NEW_PROGRAM
 """
 
 import json
@@ -14,7 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from cluster import Cluster, contents, ending, wait_for
+from Harness.cluster import Cluster, contents
+from jobboard._nodes import ending, wait_for
 
 # Jobs that each client must get through between two restarts.
 ROUNDS = 3
@@ -132,9 +133,9 @@ class Upgrade:
     def await_rounds(self):
         goals = [load.rounds + ROUNDS for load in self.loads]
         wait_for(
-            "the clients to make progress",
             lambda: any(running.done() for running in self._running)
             or all(load.rounds >= goal for load, goal in zip(self.loads, goals, strict=True)),
+            "the clients to make progress",
         )
         for running in self._running:
             if running.done():
@@ -143,7 +144,7 @@ class Upgrade:
     def await_snapshots(self):
         """Waits until every node has a newer snapshot, which the other version will have to read."""
         index = max(status["applied"] for status in self.statuses().values())
-        wait_for("snapshots", lambda: all((status["snapshot_index"] or 0) > index for status in self.statuses().values()))
+        wait_for(lambda: all((status["snapshot_index"] or 0) > index for status in self.statuses().values()), "snapshots")
 
     def restart(self, version):
         """Moves one more node to a version. The leader goes last, so each version leads followers of the other."""
@@ -161,7 +162,7 @@ class Upgrade:
 
     def check(self):
         posted = Counter(job for load in self.loads for job in load.posted)
-        wait_for("all jobs to be consumed", lambda: sum(len(load.consumed()) for load in self.loads) >= len(posted))
+        wait_for(lambda: sum(len(load.consumed()) for load in self.loads) >= len(posted), "all jobs to be consumed")
         consumed = Counter((job["uuid"], job["fence"]) for load in self.loads for job in load.consumed())
         require(Counter(job for job, _ in consumed.elements()) == posted, "a job was lost, or consumed twice")
 
@@ -170,7 +171,7 @@ class Upgrade:
             indexes = {report.get("state_digest_index") for report in reports}
             return len(reports) == 3 and len(indexes) == 1 and None not in indexes and reports
 
-        reports = wait_for("the nodes to apply the same entries", settled)
+        reports = wait_for(settled, "the nodes to apply the same entries")
         require(len({report["state_digest"] for report in reports}) == 1, f"the nodes' states differ: {self.versions}")
         statuses = [report["status"] for report in reports]
         for load in self.loads:
@@ -180,7 +181,7 @@ class Upgrade:
 
     @staticmethod
     def _check_events(load, position, posted, consumed):
-        wait_for(f"the {load.name} watcher", lambda: len(load.events()) >= position)
+        wait_for(lambda: len(load.events()) >= position, f"the {load.name} watcher")
         events = load.events()
         require([event["position"] for event in events] == list(range(1, position + 1)), "events are missing or repeated")
         events = [event for event in events if event["board"] in ("default", "single")]

@@ -11,12 +11,14 @@ import time
 from collections import defaultdict
 from contextlib import ExitStack, suppress
 
-from cluster import PATIENCE, free_port
+from jobboard._nodes import PATIENCE, free_port
 from matching import differences, relative_time
 
 _HELLO = b"JBCL"
 _REFUSED, _STATUS, _EVENTS, _FAILED, _DIGEST, _ALIVE, _SESSIONS, _BULK_OPERATIONS = 6, 11, 14, 15, 17, 20, 21, 61
 _BACKUP, _FLOW = 90, 100
+# A time is a zigzag varint of six bytes until 2039.
+_TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
 
 class _Reader:
@@ -41,13 +43,27 @@ class _Reader:
 
 
 def _text(data):
-    """The bytes as text, with placeholders for ports and times. A time is a zigzag varint of six bytes until 2039."""
+    """The bytes as text, with placeholders for ports and times."""
 
     def placeholder(match):
         return (relative_time(_Reader(match[0]).varint() / 2000) or "").encode() or match[0]
 
     data = re.sub(rb"127\.0\.0\.1:\d{5}", b"<address>", data)
-    return repr(re.sub(rb"[\x80-\xff]{5}[\x00-\x7f]", placeholder, data))[2:-1]
+    return repr(_TIME.sub(placeholder, data))[2:-1]
+
+
+def _recorded_request(body):
+    """In hex, with placeholders for times that the client has computed from its clock."""
+    parts = enumerate(_TIME.split(body))
+    return "".join((index % 2 and relative_time(_Reader(part).varint() / 2000)) or part.hex() for index, part in parts)
+
+
+def _replayed_request(text):
+    def varint(match):
+        value = 2 * round((time.time() + 3600 * int(match[1])) * 1000)
+        return bytes(value >> 7 * index & 0x7F | (index < 5) << 7 for index in range(6)).hex()
+
+    return bytes.fromhex(re.sub(r"<now\+(\d+)h>", varint, text))
 
 
 def _status(reader):
@@ -182,7 +198,7 @@ def replay(frames, port):
         for index, frame in enumerate(frames):
             connection = connections[frame["connection"]]
             if "sent" in frame:
-                connection.send(bytes.fromhex(frame["sent"]))
+                connection.send(_replayed_request(frame["sent"]))
                 continue
             recorded, deadline = frame["answer"], time.monotonic() + PATIENCE
             while found := list(differences(recorded, connection.answer(recorded["number"]), f"frame {index}")):
@@ -224,7 +240,7 @@ class Proxy:
         with suppress(OSError), source.makefile("rb") as stream:
             while (body := _receive(stream)) is not None:
                 if is_request:
-                    self.frames.append({"connection": name, "sent": body.hex()})
+                    self.frames.append({"connection": name, "sent": _recorded_request(body)})
                 elif _is_pending(body):
                     self.frames.remove(next(frame for frame in reversed(self.frames) if frame["connection"] == name))
                 elif not _is_keepalive(body):

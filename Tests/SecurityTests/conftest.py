@@ -3,6 +3,6 @@ from secure import Cluster
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory):
-    with Cluster(tmp_path_factory.mktemp("secure"), 3) as cluster:
-        yield cluster
+def cluster():
+    with Cluster(3) as cluster:
+        yield cluster.start()

@@ -2,111 +2,62 @@
 
 import http.client
 import json
-import os
 import socket
 import ssl
 import subprocess
 import threading
-import time
 from contextlib import contextmanager
 
-from jobboard.testing import _free_ports, find_program
+from Harness.cluster import SETTINGS, program
+from jobboard._nodes import PATIENCE, Nodes, wait_for
 
 TLS = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
 SECURE = {"tls": TLS, "access_file": "access.json"}
 
 
-def wait_for(condition, seconds=40):
-    end = time.monotonic() + seconds
-    while not (value := condition()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.05)
-    return value
-
-
-class Cluster:
-    def __init__(self, folder, size, keys=SECURE):
-        self.folder, self.processes = folder, {}
-        ports = iter(_free_ports(3 * size))
-        self.nodes = [
-            {"id": node, "host": "127.0.0.1", "peer_port": next(ports), "client_port": next(ports), "http_port": next(ports)}
-            for node in range(1, size + 1)
-        ]
-        self.addresses = ",".join(f"127.0.0.1:{node['client_port']}" for node in self.nodes)
+class Cluster(Nodes):
+    def __init__(self, size, keys=SECURE, folder=None):
+        super().__init__(program(), size, folder)
         self.configure(keys)
         self.issue("pki")
         self.admin = self.token("admin", "--roles", "admin")
 
-    def __enter__(self):
-        for node in self.nodes:
-            self.start(node["id"])
-        for node in self.nodes:
-            self.wait_until_ready(node["id"])
-        return self
-
-    def __exit__(self, *_):
-        for process in self.processes.values():
-            process.kill()
-            process.wait()
-
     def configure(self, keys):
-        contents = {"cluster": "test", "segment_bytes": 8 << 20, "nodes": self.nodes, **keys}
-        (self.folder / "cluster.json").write_text(json.dumps(contents))
+        self.settings = {"cluster": "test", **SETTINGS, **keys}
+        self.write_file()
 
     def issue(self, folder):
-        self.run("certs", "ca", "--dir", folder)
-        self.run("certs", "node", "--dir", folder, "--config", "cluster.json", "--host", "localhost")
+        self.output("certs", "ca", "--dir", folder)
+        self.output("certs", "node", "--dir", folder, "--config", "cluster.json", "--host", "localhost")
 
     def token(self, name, *options):
-        token = self.run("tokens", "add", name, *options, "--access-file", "access.json").splitlines()[-1]
+        token = self.output("tokens", "add", name, *options, "--access-file", "access.json").splitlines()[-1]
         (self.folder / f"{name}.token").write_text(token)
         return token
 
     def known_token(self, name, *options):
         token = self.token(name, *options)
-        wait_for(lambda: all(self.ask("/v1/whoami", token, node=node["id"]).status == 200 for node in self.nodes))
+        wait_for(lambda: all(self.ask("/v1/whoami", token, node=node).status == 200 for node in self.nodes))
         return token
 
     def revoke(self, name, *options):
-        self.run("tokens", "revoke", name, *options, "--access-file", "access.json", "--yes")
+        self.output("tokens", "revoke", name, *options, "--access-file", "access.json", "--yes")
 
-    def spawn(self, *arguments, **options):
-        variables = {"PATH": os.environ["PATH"]}
-        return subprocess.Popen([find_program(), *map(str, arguments)], cwd=self.folder, env=variables, text=True, **options)
-
-    def run(self, *arguments, status=0):
-        process = self.spawn(*arguments, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        output = process.communicate(timeout=60)[0]
+    def output(self, *arguments, status=0):
+        """What a command prints, on both streams."""
+        process = self.spawn(arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        output = process.communicate(timeout=PATIENCE)[0]
         assert process.returncode == status, output
         return output
 
     def acting(self, name):
         return ["--nodes", self.addresses, "--tls-ca", "pki/ca.pem", *(["--token-file", f"{name}.token"] if name else [])]
 
-    def start(self, node):
-        with (self.folder / f"{node}.log").open("a") as log:
-            self.processes[node] = self.spawn("serve", "--config", "cluster.json", "--node", node, stdout=log, stderr=log)
-
-    def wait_until_ready(self, node):
-        def is_ready():
-            assert self.processes[node].poll() is None, self.log(node)
-            try:
-                return self.ask("/readyz", node=node, plain=True).status == 200
-            except OSError:
-                return False
-
-        wait_for(is_ready)
-
     def roll(self, keys):
         self.configure(keys)
-        for node, process in list(self.processes.items())[: len(self.nodes)]:
-            process.terminate()
-            assert process.wait() == 0
+        for node in self.nodes:
+            self.stop(node)
             self.start(node)
-            self.wait_until_ready(node)
-
-    def log(self, node=1):
-        return (self.folder / f"{node}.log").read_text()
 
     def context(self, certificate=None):
         context = ssl.create_default_context(cafile=self.folder / "pki/ca.pem")
@@ -115,13 +66,13 @@ class Cluster:
         return context
 
     def connect(self, port, certificate=None, node=1):
-        plain = socket.create_connection(("127.0.0.1", self.nodes[node - 1][port]), timeout=20)
+        plain = socket.create_connection(("127.0.0.1", self.nodes[node][port]), timeout=PATIENCE)
         return self.context(certificate).wrap_socket(plain, server_hostname="127.0.0.1")
 
     def open(self, path, token=None, body=None, *, method=None, node=1, port=None, plain=False, headers=()):
-        address = ("127.0.0.1", port or self.nodes[node - 1]["http_port"])
+        address = ("127.0.0.1", port or self.nodes[node]["http_port"])
         kind = http.client.HTTPConnection if plain else http.client.HTTPSConnection
-        connection = kind(*address, timeout=40, **({} if plain else {"context": self.context()}))
+        connection = kind(*address, timeout=PATIENCE, **({} if plain else {"context": self.context()}))
         fields = {"Connection": "close", **dict(headers)}
         fields |= {"Authorization": f"Bearer {token}"} if token else {}
         fields |= {} if body is None else {"Content-Type": "application/json"}
@@ -150,11 +101,11 @@ class Cluster:
         def post():
             while not is_over.is_set():
                 try:
-                    posted.append(self.run("post", "load", "--board", "load", "--timeout", "30s", "-o", "id", *options()).strip())
+                    posted.append(self.output("post", "load", "--board", "load", "--timeout", "30s", *options()))
                 except AssertionError as error:
                     failures.append(str(error))
 
-        worker = self.spawn("work", "--board", "load", "--who", "w", *options(), "--", "true", stderr=subprocess.DEVNULL)
+        worker = self.spawn(["work", "--board", "load", "--who", "w", *options(), "--", "true"], stderr=subprocess.DEVNULL)
         thread = threading.Thread(target=post)
         thread.start()
         try:
@@ -164,7 +115,7 @@ class Cluster:
             wait_for(lambda: len(posted) > count)
             is_over.set()
             thread.join()
-            wait_for(lambda: json.loads(self.run("count", "--board", "load", "-o", "json", *options()))["count"] == 0)
+            wait_for(lambda: json.loads(self.output("count", "--board", "load", "-o", "json", *options()))["count"] == 0)
             assert not failures and worker.poll() is None
         finally:
             is_over.set()

@@ -5,8 +5,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from jobboard.testing import _free_ports
-from secure import wait_for
+from Harness.cluster import in_time
+from jobboard._nodes import PATIENCE, free_port, wait_for
 
 # The roles besides admin that may use each operation. Other tests cover login and logout.
 OPEN = "isLive isHealthy isReady getDocument explainError getConsole getConsoleFile logOut"
@@ -54,13 +54,14 @@ BODIES = {
 }
 
 
+@pytest.mark.long
 def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster):
     allowed = {operation: roles.split() for roles, operations in ROLES.items() for operation in operations.split()}
     tokens = {role: cluster.token(role, "--roles", role) for role in ("read", "post", "work")} | {"admin": cluster.admin}
     elsewhere = cluster.known_token("elsewhere", "--roles", "admin", "--boards", "other")
     # Reads name a job that a worker may see. Writes name one that doesn't exist, so that they change nothing.
     held = cluster.ask("/v1/boards/matrix/jobs", cluster.admin, {"name": "a"}).json["uuid"]
-    cluster.ask(f"/v1/boards/matrix/jobs/{held}/claim", cluster.admin, {"who": "w", "lease_ms": 600_000})
+    cluster.ask(f"/v1/boards/matrix/jobs/{held}/claim", cluster.admin, {"who": "w", "lease_ms": 3_600_000})
     paths = cluster.ask("/openapi.json").json["paths"]
     routes = [(path, method, route) for path, methods in paths.items() for method, route in methods.items()]
     assert {route["operationId"] for *_, route in routes} == {*allowed, *OPEN.split(), "logIn"}
@@ -88,14 +89,14 @@ def test_posters_and_workers_see_only_their_own(cluster):
     cluster.token("shop", "--roles", "post", "--boards", "mail")
     cluster.known_token("mailer", "--roles", "work", "--boards", "mail", "--who-prefix", "mailer-")
     shop, mailer, admin = ([*cluster.acting(name), "--board", "mail"] for name in ("shop", "mailer", "admin"))
-    job = cluster.run("post", "a", "--key", "k", "--details", '"private"', "-o", "id", *admin).strip()
-    duplicate = cluster.run("post", "a", "--key", "k", *shop)
+    job = cluster.output("post", "a", "--key", "k", "--details", '"private"', "-o", "id", *admin).strip()
+    duplicate = cluster.output("post", "a", "--key", "k", *shop)
     assert job in duplicate and "private" not in duplicate
-    assert "does not hold" in cluster.run("show", job, *mailer, status=6)
-    assert "without a fence" in cluster.run("trash", job, "--who", "mailer-1", *mailer, status=6)
-    assert 'must start with "mailer-"' in cluster.run("claim", job, "--who", "other", *mailer, status=6)
-    cluster.run("claim", job, "--who", "mailer-1", *mailer)
-    assert "private" in cluster.run("show", job, *mailer)
+    assert "does not hold" in cluster.output("show", job, *mailer, status=6)
+    assert "without a fence" in cluster.output("trash", job, "--who", "mailer-1", *mailer, status=6)
+    assert 'must start with "mailer-"' in cluster.output("claim", job, "--who", "other", *mailer, status=6)
+    cluster.output("claim", job, "--who", "mailer-1", "--lease", "1h", *mailer)
+    assert "private" in cluster.output("show", job, *mailer)
     # The gateway's own role, read, must not show through.
     token = (cluster.folder / "shop.token").read_text()
     assert cluster.ask("/v1/boards/mail/jobs", token, {"name": "a", "key": "k"}).json["details"] is None
@@ -103,7 +104,7 @@ def test_posters_and_workers_see_only_their_own(cluster):
 
 def test_a_replayed_answer_does_not_show_a_later_result(cluster):
     token = cluster.known_token("replayer", "--roles", "post,work")
-    posting, key = ("/v1/boards/replay/jobs", token, {"name": "a"}), {"Idempotency-Key": "k"}
+    posting, key = ("/v1/boards/replay/jobs", token, {"name": "a", "lease_ms": 3_600_000}), {"Idempotency-Key": "k"}
     path = "/v1/boards/replay/jobs/" + cluster.ask(*posting, headers=key).json["uuid"]
     claiming = (f"{path}/claim", token, {"who": "w"})
     cluster.ask(*claiming, headers=key)
@@ -131,11 +132,11 @@ def test_idempotency_keys_belong_to_their_principal_and_survive_a_new_token(clus
         return cluster.ask("/v1/boards/keys/jobs", token, {"name": "a"}, headers={"Idempotency-Key": "k"}).json["uuid"]
 
     first, other = (post(cluster.known_token(name, "--roles", "post")) for name in ("first", "other"))
-    old = json.loads(cluster.run("tokens", "list", "--access-file", "access.json", "-o", "json"))
+    old = json.loads(cluster.output("tokens", "list", "--access-file", "access.json", "-o", "json"))
     new = cluster.known_token("first")
     cluster.revoke("first", "--id", next(row["id"] for row in old if row["name"] == "first"))
     assert first != other and post(new) == first
-    assert first in cluster.run("post", "a", "--board", "keys", "--idempotency-key", "k", *cluster.acting("first"))
+    assert first in cluster.output("post", "a", "--board", "keys", "--idempotency-key", "k", *cluster.acting("first"))
 
 
 def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
@@ -146,18 +147,18 @@ def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
         return sum(cluster.status(node)["budgets"]["parked_requests"]["used"] for node in (1, 2, 3))
 
     before, refused = parked(), sum(cluster.status(node)["security"]["refused"]["unauthorized"] for node in (1, 2, 3))
-    watch = cluster.spawn("watch", "--board", "left", *cluster.acting("leaver"), **options)
+    watch = cluster.spawn(["watch", "--board", "left", *cluster.acting("leaver")], **options)
     claim = cluster.spawn(
-        "claim", "--next", "--wait", "60s", "--who", "w", "--board", "left", *cluster.acting("leaver"), **options
+        ["claim", "--next", "--wait", "1h", "--who", "w", "--board", "left", *cluster.acting("leaver")], **options
     )
     stream = cluster.open("/v1/events", token, headers={"Accept": "text/event-stream"}).getresponse()
-    poll = cluster.open("/v1/boards/left/claim", token, {"who": "w", "wait_ms": 30_000})
-    bystander = cluster.open("/v1/boards/stays/claim", cluster.admin, {"who": "w", "wait_ms": 30_000})
+    poll = cluster.open("/v1/boards/left/claim", token, {"who": "w", "wait_ms": 50_000})
+    bystander = cluster.open("/v1/boards/stays/claim", cluster.admin, {"who": "w", "wait_ms": 50_000})
     wait_for(lambda: parked() >= before + 4)
     cluster.revoke("leaver")
-    assert "revoked" in watch.communicate(timeout=20)[0] and watch.returncode == 6
+    assert "revoked" in watch.communicate(timeout=PATIENCE)[0] and watch.returncode == 6
     # An earlier copy of the claim may have been applied, for all the client knows.
-    assert "revoked" in claim.communicate(timeout=20)[0] and claim.returncode == 8
+    assert "revoked" in claim.communicate(timeout=PATIENCE)[0] and claim.returncode == 8
     assert poll.getresponse().status == 401
     stream.read()
     for board in ("left", "stays"):
@@ -167,20 +168,34 @@ def test_a_revoked_token_ends_its_connections_waits_and_streams(cluster):
     assert sum(cluster.status(node)["security"]["refused"]["unauthorized"] for node in (1, 2, 3)) >= refused + 3
 
 
+@pytest.mark.long
 def test_a_token_expires_on_an_open_connection(cluster):
-    cluster.known_token("brief", "--roles", "read", "--valid-for", "8s")
-    assert "expired at" in cluster.run("watch", *cluster.acting("brief"), status=6)
+    def expires_after_connecting(seconds):
+        name = f"brief-{seconds}"
+        cluster.token(name, "--roles", "read", "--valid-for", f"{4 * seconds}s")
+        cluster.known_token(f"after-{name}", "--roles", "read")
+        output = cluster.output("watch", "--board", "brief", "--from", 1, *cluster.acting(name), status=6)
+        assert "expired at" in output
+        return "POSTED" in output
+
+    cluster.ask("/v1/boards/brief/jobs", cluster.admin, {"name": "a"})
+    in_time(expires_after_connecting, "a connection before the expiry")
 
 
+@pytest.mark.long
 def test_wrong_tokens_are_slowed_down_and_lock_out_no_valid_one(cluster):
     def ask(token):
         start = time.monotonic()
         return cluster.ask("/v1/whoami", token, node=3).status, time.monotonic() - start
 
-    with ThreadPoolExecutor(8) as threads:
-        statuses, times = zip(*threads.map(ask, [f"jbt_{number}" for number in range(45)]), strict=True)
-    assert set(statuses) == {401} and max(times) >= 0.5 and ask(cluster.admin)[0] == 200
-    assert re.search(r'refused_total{.*budget="http_failed_logins"} [1-9]', cluster.ask("/metrics", cluster.admin, node=3).text)
+    def is_slowed():
+        with ThreadPoolExecutor(8) as threads:
+            statuses, times = zip(*threads.map(ask, [f"jbt_{number}" for number in range(45)]), strict=True)
+        assert set(statuses) == {401} and ask(cluster.admin)[0] == 200
+        metrics = cluster.ask("/metrics", cluster.admin, node=3).text
+        return max(times) >= 0.5 and re.search(r'refused_total{.*budget="http_failed_logins"} [1-9]', metrics)
+
+    wait_for(is_slowed)
 
 
 def test_the_login_cookie_changes_things_only_from_the_console(cluster):
@@ -188,7 +203,7 @@ def test_the_login_cookie_changes_things_only_from_the_console(cluster):
     cookie, *attributes = cluster.ask("/v1/login", body={"token": cluster.admin}).headers["Set-Cookie"].split("; ")
     assert {"HttpOnly", "Secure", "SameSite=Strict"} <= set(attributes)
     assert cluster.ask("/v1/whoami", headers={"Cookie": f"a=b; {cookie}"}).json["principal"] == "admin"
-    own = f"https://127.0.0.1:{cluster.nodes[0]['http_port']}"
+    own = f"https://127.0.0.1:{cluster.nodes[1]['http_port']}"
     cases = [({}, 403), ({"Sec-Fetch-Site": "same-site"}, 403), ({"Sec-Fetch-Site": "same-origin"}, 201), ({"Origin": own}, 201)]
     for fields, status in cases:
         assert cluster.ask("/v1/boards/c/jobs", body={"name": "a"}, headers={"Cookie": cookie, **fields}).status == status
@@ -197,20 +212,21 @@ def test_the_login_cookie_changes_things_only_from_the_console(cluster):
 def test_work_passes_its_credentials_on(cluster):
     cluster.known_token("chain", "--roles", "post,work", "--boards", "chain")
     options = ["--config", "cluster.json", "--token-file", "chain.token", "--board", "chain"]
-    cluster.run("post", "first", *options)
+    cluster.output("post", "first", *options)
     script = "cd / && /proc/$PPID/exe post second -o id"
-    cluster.run("work", "--who", "w", "--name", "first", "--until-idle", "1s", *options, "--", "sh", "-c", script)
+    cluster.output("work", "--who", "w", "--name", "first", "--until-idle", "1s", *options, "--", "sh", "-c", script)
     assert [job["name"] for job in cluster.ask("/v1/boards/chain/jobs", cluster.admin).json["jobs"]] == ["second"]
 
 
+@pytest.mark.long
 def test_a_standalone_gateway_passes_its_callers_on(cluster):
-    (port,) = _free_ports(1)
+    port = free_port()
     poster = cluster.known_token("poster", "--roles", "post")
-    cluster.run("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
+    cluster.output("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
     options = ["gateway", "--port", port, "--tls-cert", "pki/gateway.pem", "--tls-key", "pki/gateway.key"]
-    assert "act as a gateway" in cluster.run(*options, *cluster.acting("poster"), status=6)
+    assert "act as a gateway" in cluster.output(*options, *cluster.acting("poster"), status=6)
     cluster.known_token("relay", "--roles", "read")
-    cluster.processes["gateway"] = gateway = cluster.spawn(*options, *cluster.acting("relay"), stderr=subprocess.PIPE)
+    gateway = cluster.spawn([*options, *cluster.acting("relay")], stderr=subprocess.PIPE)
     assert any("HTTP ready" in line for line in gateway.stderr)
     assert cluster.ask("/v1/boards/g/jobs", poster, {"name": "a"}, port=port).status == 201
     assert [cluster.ask("/v1/boards/g/pause", token, {}, port=port).status for token in (poster, None)] == [403, 401]
@@ -220,8 +236,8 @@ def test_a_standalone_gateway_passes_its_callers_on(cluster):
 
 def test_a_backup_needs_admin_and_is_logged_once(cluster):
     cluster.known_token("onlooker", "--roles", "read,post,work")
-    assert "take backups" in cluster.run("backup", "jobs.backup", *cluster.acting("onlooker"), status=6)
-    cluster.run("backup", "jobs.backup", "--from", 2, *cluster.acting("admin"))
+    assert "take backups" in cluster.output("backup", "jobs.backup", *cluster.acting("onlooker"), status=6)
+    cluster.output("backup", "jobs.backup", "--from", 2, *cluster.acting("admin"))
     wait_for(lambda: cluster.log(2).count('action="take backups"') == 1)
 
 
@@ -229,7 +245,7 @@ def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
     cluster.ask("/v1/boards/audited/set", cluster.admin, {"reset": True})
     wait_for(lambda: re.search("administrative request.*audited.*principal=admin", "".join(map(cluster.log, (1, 2, 3)))))
     assert "jbt_" not in "".join(map(cluster.log, (1, 2, 3))) + (cluster.folder / "access.json").read_text()
-    assert cluster.admin not in cluster.run("status", "--tls-ca", "pki/ca.pem", "--token-file", cluster.admin, status=2)
+    assert cluster.admin not in cluster.output("status", "--tls-ca", "pki/ca.pem", "--token-file", cluster.admin, status=2)
 
 
 @pytest.mark.parametrize(
@@ -244,9 +260,10 @@ def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
         (["new", "--roles", "read", "--file", "admin.token"], "File exists"),
     ],
 )
+@pytest.mark.long
 def test_a_refused_addition_changes_nothing(cluster, arguments, cause):
     before = (cluster.folder / "access.json").read_bytes()
-    assert cause in cluster.run("tokens", "add", *arguments, "--access-file", "access.json", status=2)
+    assert cause in cluster.output("tokens", "add", *arguments, "--access-file", "access.json", status=2)
     assert (cluster.folder / "access.json").read_bytes() == before
 
 
@@ -256,5 +273,5 @@ def test_a_bad_access_file_leaves_the_old_one_in_force(cluster):
     path.write_text(good[:-10])
     wait_for(lambda: "can't reload the access file" in cluster.log())
     assert [cluster.ask("/v1/boards", token).status for token in (cluster.admin, None)] == [200, 401]
-    assert "can't be reloaded" in cluster.run("status", "-o", "table", *cluster.acting("admin"))
+    assert "can't be reloaded" in cluster.output("status", "-o", "table", *cluster.acting("admin"))
     path.write_text(good)

@@ -11,7 +11,11 @@ from contextlib import suppress
 from pathlib import Path
 
 import pytest
-from secure import SECURE, TLS, Cluster, wait_for
+from Harness.cluster import gives_up
+from jobboard._nodes import PATIENCE, PORTS, wait_for
+from secure import SECURE, TLS, Cluster
+
+pytestmark = pytest.mark.long
 
 
 def frame(body):
@@ -47,8 +51,8 @@ def openssl(cluster, *arguments, **options):
 @pytest.fixture(scope="module")
 def strangers(cluster):
     cluster.issue("foreign")
-    cluster.run("certs", "node", "--dir", "pki", "--config", "cluster.json", "--out", "expired", "--valid-for", "1s")
-    cluster.run("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
+    cluster.output("certs", "node", "--dir", "pki", "--config", "cluster.json", "--out", "expired", "--valid-for", "1s")
+    cluster.output("certs", "gateway", "--dir", "pki", "--host", "127.0.0.1")
     wait_for(lambda: openssl(cluster, "verify", "-CAfile", "pki/ca.pem", "expired/node-2.pem").returncode)
     # BoringSSL accepts a certificate throughout its last second.
     end = time.time() + 1
@@ -67,42 +71,38 @@ def test_a_peer_needs_its_own_valid_certificate(cluster, strangers, certificate)
 
 def test_plain_text_is_refused_on_every_port(cluster):
     before = cluster.refused("plain")
-    with socket.create_connection(("127.0.0.1", cluster.nodes[0]["peer_port"]), timeout=20) as connection:
+    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["peer_port"]), timeout=PATIENCE) as connection:
         connection.sendall(peer_hello(2))
         assert connection.recv(100) == b""
-    with socket.create_connection(("127.0.0.1", cluster.nodes[0]["client_port"]), timeout=20) as connection:
+    with socket.create_connection(("127.0.0.1", cluster.nodes[1]["client_port"]), timeout=PATIENCE) as connection:
         connection.sendall(client_hello({3: cluster.admin.encode()}))
         assert b"127.0.0.1" not in read_frame(connection)
     assert cluster.refused("plain") == before + 2
     for command in (["post", "a"], ["status"], ["watch"]):
-        assert "requires TLS" in cluster.run(*command, "--nodes", cluster.addresses, status=6)
+        assert "requires TLS" in cluster.output(*command, "--nodes", cluster.addresses, status=6)
     assert "requires TLS" in cluster.ask("/v1/boards", cluster.admin, plain=True).text
-    assert "OK" in cluster.run("check", "readyz", "--config", "cluster.json", "--node", 1)
+    assert "OK" in cluster.output("check", "readyz", "--config", "cluster.json", "--node", 1)
     assert cluster.ask("/v1/boards/default/count", cluster.admin).json["count"] == 0
 
 
-def test_clients_verify_the_authority_and_the_host(cluster, strangers, tmp_path):
-    options = ["count", "--timeout", "2s", "--token-file", "admin.token", "--nodes", cluster.addresses]
-    assert "not signed by a trusted authority" in cluster.run(*options, "--tls-ca", "foreign/ca.pem", status=5)
-    assert "only over TLS" in cluster.run(*options, status=2)
-    assert "requires a token" in cluster.run("count", *cluster.acting(None), status=6)
-    other = Cluster(tmp_path, 1)
-    other.nodes[0]["listen"] = "127.0.0.2"
-    other.configure(SECURE)
-    other.start(1)
-    try:
+def test_clients_verify_the_authority_and_the_host(cluster, strangers):
+    count = ["count", "--token-file", "admin.token", "--nodes", cluster.addresses]
+    foreign = [*count, "--tls-ca", "foreign/ca.pem"]
+    gives_up("not signed by a trusted authority", lambda *options: cluster.output(*foreign, *options, status=5))
+    assert "only over TLS" in cluster.output(*count, status=2)
+    assert "requires a token" in cluster.output("count", *cluster.acting(None), status=6)
+    with Cluster(1) as other:
+        other.nodes[1]["listen"] = "127.0.0.2"
+        other.write_file()
+        other.launch(1)
         wait_for(lambda: "node ready" in other.log())
-        address = f"127.0.0.2:{other.nodes[0]['client_port']}"
-        assert "not valid for 127.0.0.2" in other.run(
-            "count", "--timeout", "2s", "--nodes", address, "--tls-ca", "pki/ca.pem", status=5
-        )
-    finally:
-        other.__exit__()
+        count = ["count", "--nodes", f"127.0.0.2:{other.nodes[1]['client_port']}", "--tls-ca", "pki/ca.pem"]
+        gives_up("not valid for 127.0.0.2", lambda *options: other.output(*count, *options, status=5))
 
 
 def test_openssl_curl_and_python_accept_the_certificates(cluster):
-    node = cluster.nodes[0]
-    for port in ("peer_port", "client_port", "http_port"):
+    node = cluster.nodes[1]
+    for port in PORTS:
         options = [
             "s_client",
             "-connect",
@@ -137,7 +137,7 @@ def test_openssl_curl_and_python_accept_the_certificates(cluster):
 def test_large_requests_and_answers(cluster):
     jobs = [{"name": "large", "details": os.urandom(100_000).hex()} for _ in range(15)]
     assert cluster.ask("/v1/boards/large/jobs", cluster.admin, jobs).status == 201
-    listed = cluster.run("list", "--board", "large", *cluster.acting("admin")).splitlines()
+    listed = cluster.output("list", "--board", "large", *cluster.acting("admin")).splitlines()
     assert [json.loads(line)["details"] for line in listed] == [job["details"] for job in jobs]
     assert cluster.ask("/v1/boards/large/jobs", cluster.admin, jobs * 3).status == 413
 
@@ -146,7 +146,7 @@ def test_large_requests_and_answers(cluster):
 def test_a_relayed_client_keeps_its_own_roles(cluster, name, answer):
     token = cluster.admin if name == "admin" else cluster.known_token(name, "--roles", "post")
     leader = cluster.status()["leader"]
-    address = f"127.0.0.1:{cluster.nodes[leader - 1]['client_port']}"
+    address = f"127.0.0.1:{cluster.nodes[leader]['client_port']}"
     with cluster.connect("client_port", node=leader % 3 + 1) as connection:
         connection.sendall(client_hello({2: address.encode(), 3: token.encode()}))
         assert read_frame(connection)[13] == leader
@@ -157,7 +157,7 @@ def test_a_relayed_client_keeps_its_own_roles(cluster, name, answer):
 
 def captured(cluster, action):
     """What crosses the cluster's own ports meanwhile."""
-    ports = {node[key] for node in cluster.nodes for key in ("peer_port", "client_port", "http_port")}
+    ports = {node[key] for node in cluster.nodes.values() for key in PORTS}
     ports = " or ".join(f"port {port}" for port in ports)
     path = cluster.folder / "capture"
     command = ["tcpdump", "-i", "lo", "-U", "--immediate-mode", "-B", "32768", "-Z", "root", "-w", path, ports]
@@ -171,14 +171,15 @@ def captured(cluster, action):
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="capturing needs root")
-def test_a_capture_has_no_job_and_no_token(cluster, tmp_path):
+def test_a_capture_has_no_job_and_no_token(cluster):
     def post(cluster, options, **http):
-        cluster.run("post", "confidential", "--board", "seen", *options)
+        cluster.output("post", "confidential", "--board", "seen", *options)
         cluster.ask("/v1/boards/seen/jobs", cluster.admin, {"name": "confidential"}, **http)
 
     packets = captured(cluster, lambda: post(cluster, cluster.acting("admin")))
     assert b"confidential" not in packets and b"jbt_" not in packets and b"JBDU\x02" in packets and b"JBDU\x01" not in packets
-    with Cluster(tmp_path, 1, {}) as plain:
+    with Cluster(1, {}) as plain:
+        plain.start()
         assert b"confidential" in captured(plain, lambda: post(plain, ["--nodes", plain.addresses], plain=True))
 
 
@@ -198,7 +199,7 @@ def test_a_capture_has_no_job_and_no_token(cluster, tmp_path):
 def test_a_wrong_file_is_refused_with_its_cause(cluster, strangers, change, cause):
     contents = json.loads((cluster.folder / "cluster.json").read_text()) | {"tls": TLS | change}
     (cluster.folder / "wrong.json").write_text(json.dumps(contents))
-    output = cluster.run("serve", "--config", "wrong.json", "--node", 1, status=2)
+    output = cluster.output("serve", "--config", "wrong.json", "--node", 1, status=2)
     assert cause in output and output.count("\n") == 1
 
 
@@ -209,27 +210,27 @@ def test_the_alerts_use_series_that_a_node_serves(cluster):
 
 
 def test_check_uses_tls(cluster):
-    assert cluster.run("serve", "--check", "--config", "cluster.json", "--node", 1).count("accepts our certificate") == 2
+    assert cluster.output(*cluster.serve_arguments(1), "--check").count("accepts our certificate") == 2
     for check in ("lag", "disk"):
-        assert "requires a token" in cluster.run("check", check, *cluster.acting(None), status=3)
+        assert "requires a token" in cluster.output("check", check, *cluster.acting(None), status=3)
 
 
-def test_only_a_secure_cluster_may_leave_loopback(tmp_path):
-    cluster = Cluster(tmp_path, 3)
-    cluster.nodes[0]["listen"] = "0.0.0.0"
+def test_only_a_secure_cluster_may_leave_loopback():
     lacking = [
         ({"tls": TLS}, 'without an "access_file"'),
         (SECURE | {"tls": TLS | {"clients": "accept"}}, "without requiring TLS"),
     ]
-    for keys, cause in lacking:
-        cluster.configure(keys)
-        assert cause in cluster.run("serve", "--check", "--config", "cluster.json", "--node", 1, status=2)
-    cluster.configure(SECURE)
-    cluster.run("serve", "--check", "--config", "cluster.json", "--node", 1)
+    with Cluster(3) as cluster:
+        cluster.nodes[1]["listen"] = "0.0.0.0"
+        for keys, cause in lacking:
+            cluster.configure(keys)
+            assert cause in cluster.output(*cluster.serve_arguments(1), "--check", status=2)
+        cluster.configure(SECURE)
+        cluster.output(*cluster.serve_arguments(1), "--check")
 
 
 def test_an_operators_own_authority_with_rsa_and_an_intermediate(tmp_path):
-    cluster = Cluster(tmp_path, 3)
+    cluster = Cluster(3, folder=tmp_path)
     authority = ["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"]
 
     def issue(name, issuer, extensions):
@@ -246,7 +247,7 @@ def test_an_operators_own_authority_with_rsa_and_an_intermediate(tmp_path):
         with (tmp_path / f"pki/node-{node}.pem").open("a") as chain:
             chain.write((tmp_path / "pki/middle.pem").read_text())
     with cluster:
-        cluster.run("post", "a", *cluster.acting("admin"))
+        cluster.start().output("post", "a", *cluster.acting("admin"))
         assert cluster.ask("/v1/boards/default/count", cluster.admin).json["count"] == 1
 
 
@@ -254,7 +255,8 @@ def test_from_plain_text_to_tls_under_load(tmp_path):
     (tmp_path / "secret").touch(0o600)
     (tmp_path / "secret").write_text("s" * 32)
     old = {"secret_file": "secret", "insecure": True}
-    with Cluster(tmp_path, 3, old) as cluster:
+    with Cluster(3, old, tmp_path) as cluster:
+        cluster.start()
         with cluster.load(lambda: ["--nodes", cluster.addresses]):
             for peers in ("accept", "dial", "require"):
                 keys = old | {"tls": TLS | {"peers": peers, "clients": "accept"}}
@@ -269,7 +271,7 @@ def test_from_plain_text_to_tls_under_load(tmp_path):
         with cluster.load(lambda: cluster.acting("admin")):
             cluster.revoke("anonymous")
             cluster.roll(SECURE)
-        assert all(member["datagrams"] for member in cluster.status()["members"])
+        wait_for(lambda: all(member["datagrams"] for member in cluster.status()["members"]))
 
 
 def test_a_new_token_new_certificates_and_a_new_authority_under_load(tmp_path):
@@ -287,15 +289,16 @@ def test_a_new_token_new_certificates_and_a_new_authority_under_load(tmp_path):
         for path in (tmp_path / folder).glob("node-*"):
             replace(f"pki/{path.name}", path.read_text())
 
-    with Cluster(tmp_path, 3) as cluster, cluster.load(lambda: cluster.acting("admin")):
-        first = json.loads(cluster.run("tokens", "list", "--access-file", "access.json"))["id"]
-        former, cluster.admin = cluster.admin, cluster.run("tokens", "add", "admin", "--access-file", "access.json").split()[-1]
+    with Cluster(3, folder=tmp_path) as cluster, cluster.start().load(lambda: cluster.acting("admin")):
+        first = json.loads(cluster.output("tokens", "list", "--access-file", "access.json"))["id"]
+        former = cluster.admin
+        cluster.admin = cluster.output("tokens", "add", "admin", "--access-file", "access.json").split()[-1]
         wait_for(lambda: all(cluster.ask("/v1/whoami", cluster.admin, node=node).status == 200 for node in (1, 2, 3)))
         replace("admin.token", cluster.admin)
         cluster.revoke("admin", "--id", first)
         wait_for(lambda: all(cluster.ask("/v1/whoami", former, node=node).status == 401 for node in (1, 2, 3)))
         shutil.copytree(tmp_path / "pki", tmp_path / "stolen")
-        cluster.run("certs", "node", "--dir", "pki", "--config", "cluster.json", "--out", "renewed", "--valid-for", "2d")
+        cluster.output("certs", "node", "--dir", "pki", "--config", "cluster.json", "--out", "renewed", "--valid-for", "2d")
         before = cluster.status()["security"]["certificate_expires"]
         reloaded(lambda: install("renewed"))
         assert cluster.status()["security"]["certificate_expires"] < before

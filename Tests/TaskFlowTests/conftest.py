@@ -8,7 +8,7 @@ from jobboard.testing import LocalCluster
 from taskflow.jobs import backends
 
 
-@pytest.fixture(scope="session", autouse=True)
+@pytest.fixture(scope="module", autouse=True)
 def cluster():
     """Three nodes at JOBBOARD_URL. With KILL_LEADER_EVERY, their leader is killed at that interval in seconds."""
     done, kills = threading.Event(), []

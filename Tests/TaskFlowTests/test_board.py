@@ -9,11 +9,11 @@ from unittest import mock
 
 import jobboard
 import pytest
+from jobboard._nodes import PATIENCE, wait_for
 from taskflow import exceptions, states
 from taskflow.jobs import backends, base
 from taskflow.persistence import models
 from taskflow.types import entity
-from waiting import PATIENCE, wait_for
 
 
 @pytest.fixture
@@ -103,17 +103,18 @@ def test_an_older_owner_of_the_same_name_is_fenced_off(board, open_board):
     second.consume(new, "w")
 
 
-def test_closing_abandons_claims_and_a_board_can_reconnect(board):
+def test_closing_abandons_claims_and_a_board_can_reconnect(open_board):
+    board = open_board(ttl=3600)
     job = board.post("x")
     board.register_entity(entity.Entity("conductor", "c@host:1", {"pid": 1}))
     board.claim(job, "w")
     assert [(each.name, each.details) for each in board._client.entities()] == [("c@host:1", {"pid": 1})]
-    assert job.expires_in() == 30 and job.extend_expiry(0.1) and job.expires_in() == 30
+    assert job.expires_in() == 3600 and job.extend_expiry(0.1) and job.expires_in() == 3600
     board.close()
     with pytest.raises(exceptions.JobFailure, match="not connected"):
         board.post("x")
     board.connect()
-    assert job.state == states.UNCLAIMED and list(board._client.entities()) == []
+    wait_for(lambda: job.state == states.UNCLAIMED and not list(board._client.entities()))
     board.claim(job, "w")
 
 
@@ -122,9 +123,9 @@ def test_a_claim_with_expiry_can_be_extended_through_another_board(board, open_b
     assert not job.extend_expiry(5)
     with pytest.raises(ValueError):
         board.claim(job, "w", expiry=0)
-    board.claim(job, "w", expiry=50)
+    board.claim(job, "w", expiry=500)
     other = next(open_board().iterjobs())
-    assert 20 < other.expires_in() <= 50 and other.extend_expiry(500) and job.expires_in() > 400
+    assert 200 < other.expires_in() <= 500 and other.extend_expiry(5000) and job.expires_in() > 4000
     job.extend_expiry(0.1)
     wait_for(lambda: job.state == states.UNCLAIMED)
     assert not job.extend_expiry(5)

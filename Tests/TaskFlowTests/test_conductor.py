@@ -4,13 +4,14 @@ from unittest import mock
 
 import pytest
 from jobboard._core import calls
+from jobboard._nodes import PATIENCE, wait_for
+from jobboard.testing import LocalCluster
 from taskflow import engines, exceptions, task
 from taskflow.conductors import backends
 from taskflow.patterns import linear_flow
 from taskflow.persistence.backends import impl_memory
 from taskflow.utils import persistence_utils
 from taskflow_jobboard.conductor import JobboardConductor
-from waiting import PATIENCE, wait_for
 
 steps, release = [], threading.Event()
 
@@ -29,7 +30,7 @@ def two_steps():
 def board(open_board):
     steps.clear()
     release.clear()
-    return open_board(impl_memory.MemoryBackend(), ttl=2)
+    return open_board(impl_memory.MemoryBackend(), ttl=3600)
 
 
 def post(board):
@@ -51,11 +52,12 @@ def conducting(board, **options):
         assert conductor.wait(PATIENCE)
 
 
-def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board):
+def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board, heartbeats):
     job = post(board)
     with conducting(board, max_simultaneous_jobs=1) as conductor:
         (future,) = wait_for(lambda: steps and list(conductor._dispatched))
         board._client.release(job.uuid, "stuck", trash=True)
+        heartbeats.set()
         wait_for(lambda: future.job.claim_lost)
         release.set()
         assert future.result(PATIENCE) is False and steps == ["first"]
@@ -63,20 +65,23 @@ def test_a_lost_claim_suspends_the_engine_and_the_next_owner_resumes(board):
         assert job.wait(PATIENCE) and steps == ["first", "second"]
 
 
-def test_an_idle_conductor_only_sends_heartbeats(board):
-    client = board._client
-
+def test_an_idle_conductor_only_sends_heartbeats(open_board, heartbeats, monkeypatch):
     def last_index():
-        status = client._transport.run(calls.get(client._cluster, "/v1/cluster/nodes"))
-        return max(node["status"]["last_index"] for node in status["nodes"])
+        return client._transport.run(calls.get(client._cluster, "/v1/cluster"))["last_index"]
 
-    with conducting(board):
+    def methods():
+        return [call.args[0].method for call in perform.call_args_list if isinstance(call.args[0], calls.Attempt)]
+
+    monkeypatch.setattr(calls, "WAIT_SLICE", 50)
+    heartbeats.set()
+    # A single node, since an election adds an entry.
+    with LocalCluster() as node, conducting(board := open_board(impl_memory.MemoryBackend(), hosts=node.urls, ttl=3600)):
+        client = board._client
         wait_for(lambda: client.explain_claim().waiting_claims)
         before = last_index()
         with mock.patch.object(client._transport, "_perform", wraps=client._transport._perform) as perform:
-            wait_for(lambda: perform.call_count >= 6)
-        assert {getattr(call.args[0], "method", "PUT") for call in perform.call_args_list} == {"PUT"}
-        assert last_index() == before
+            wait_for(lambda: len(methods()) >= 3)
+        assert set(methods()) == {"PUT"} and last_index() == before
 
 
 def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):

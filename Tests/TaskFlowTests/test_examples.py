@@ -5,7 +5,10 @@ import subprocess
 import sys
 import uuid
 
-from waiting import PATIENCE, wait_for
+import pytest
+from jobboard._nodes import PATIENCE, wait_for
+
+pytestmark = pytest.mark.long
 
 LOAD = """
 import importlib, sys
@@ -20,13 +23,22 @@ def start(name, code, output):
 
 def test_99_bottles_resumes_after_kill_9(tmp_path):
     setup = f"""
-example.JB_CONF = {{"board": "jobboard", "path": "/bottles/{uuid.uuid4()}", "ttl": 2}}
+example.JB_CONF = {{"board": "jobboard", "path": "/bottles/{uuid.uuid4()}", "ttl": 3600}}
 example.PERSISTENCE_URI = "sqlite:///{tmp_path}/bottles.db"
-example.HOW_MANY_BOTTLES, example.TAKE_DOWN_DELAY, example.PASS_AROUND_DELAY = 12, 0, 0.1
+example.HOW_MANY_BOTTLES, example.TAKE_DOWN_DELAY, example.PASS_AROUND_DELAY = 12, 0, 0
+"""
+    # Only the first conductor's session has to expire, and it waits to be killed.
+    until_nine = """
+import threading
+take = example.TakeABottleDown.execute
+def execute(self, bottles_left):
+    return take(self, bottles_left) if bottles_left > 9 else threading.Event().wait()
+example.TakeABottleDown.execute = execute
+example.JB_CONF["ttl"] = 2
 """
     assert start("99_bottles", setup + "example.run_poster()", tmp_path / "poster").wait(PATIENCE) == 0
     outputs = [tmp_path / "first", tmp_path / "second"]
-    first = start("99_bottles", setup + "example.run_conductor()", outputs[0])
+    first = start("99_bottles", setup + until_nine + "example.run_conductor()", outputs[0])
     try:
         wait_for(lambda: "9 bottles of beer" in outputs[0].read_text())
     finally:

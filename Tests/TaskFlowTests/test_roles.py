@@ -6,13 +6,15 @@ from pathlib import Path
 
 import pytest
 from jobboard import errors
+from jobboard._nodes import PATIENCE
 from jobboard.testing import LocalCluster
 from taskflow import engines, exceptions
 from taskflow.conductors import backends
 from taskflow.patterns import linear_flow
 from taskflow.persistence.backends import impl_memory
 from taskflow.utils import persistence_utils
-from waiting import PATIENCE
+
+pytestmark = pytest.mark.long
 
 
 def empty_flow():

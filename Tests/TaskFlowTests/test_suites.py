@@ -3,6 +3,7 @@
 import uuid
 from unittest import mock
 
+import pytest
 from taskflow import states, test
 from taskflow.conductors import backends as conductors
 from taskflow.jobs import backends
@@ -13,6 +14,8 @@ from taskflow.tests.unit.jobs import base
 # Otherwise the suites look for a ZooKeeper, and skip themselves.
 with mock.patch.object(utils, "zookeeper_available", return_value=True):
     from taskflow.tests.unit import test_conductors, test_listeners
+
+pytestmark = pytest.mark.long
 
 
 def new_board(case, persistence=None):

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import jobboard
 import pytest
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
-from waiting import PATIENCE, wait_for
 
 PROGRAMS = Path(sys.executable).parent
 CONTROLLER = """

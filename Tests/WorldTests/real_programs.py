@@ -15,10 +15,10 @@ from pathlib import Path
 import jobboard
 import pytest
 from jobboard import Consume, NewJob
-from jobboard.testing import LocalCluster, _free_ports, find_program
+from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard.testing import LocalCluster, find_program
 from selenium import webdriver
 from test_http import ask
-from world import PATIENCE, cluster_file, wait_for
 
 SECRET = {"insecure": True, "secret": "9f3c1b7e5a2d4c60818f0e6b7d5a3c21"}
 
@@ -32,7 +32,7 @@ def run(*command, **options):
 @contextlib.contextmanager
 def nginx(folder, node):
     """Serves the documented location at /documented/ and a plain proxy_pass at /."""
-    (port,) = _free_ports(1)
+    port = free_port()
     page = (Path(__file__).resolve().parents[2] / "Docs/HTTP.md").read_text()
     documented = page.split("```nginx\n")[1].split("```")[0].replace("location /", "location /documented/")
     temporary = "".join(f"{kind}_temp_path {folder}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
@@ -100,8 +100,7 @@ def test_event_source_continues_across_a_repair(tmp_path):
         client.post("during")
         cluster.kill(3)
         shutil.rmtree(cluster.folder / "n1")
-        command = [cluster.program, "serve", "--config", "cluster.json", "--node", "1", "--data", "n1"]
-        cluster.processes[1] = subprocess.Popen(command, cwd=cluster.folder, stderr=subprocess.DEVNULL)
+        cluster._nodes.launch(1)
         wait_for(lambda: driver.execute_script("return opened") >= 2)
         cluster.start()
         client.post("after")
@@ -127,15 +126,11 @@ def mounted(tmp_path):
     (tmp_path / "image").unlink(missing_ok=True)
 
 
-def serve(shell, data):
-    return shell.start("serve", "--node", 1, "--config", "cluster.json", "--data", data, "--log-level", "warning")
-
-
 @pytest.mark.parametrize("kind", ["btrfs", "xfs"])
 def test_jobs_can_be_finished_on_a_full_copy_on_write_disk(shell, mounted, kind):
-    disk, (node,) = mounted(kind), cluster_file(shell.folder, segment_bytes=64 << 20)
-    server = serve(shell, disk / "data")
-    client = jobboard.Client(f"127.0.0.1:{node['http_port']}", "b", timeout=PATIENCE)
+    disk, cluster = mounted(kind), shell.cluster(segment_bytes=64 << 20, log_level="warning")
+    cluster.launch(1, "--data", disk / "data")
+    client = jobboard.Client(cluster.url(), "b", timeout=PATIENCE)
     client.post_many([NewJob("x")] * 3000)
     wait_for(lambda: sum(file.stat().st_size >= 64 << 20 for file in (disk / "data").iterdir() if file.name != "lock") >= 3)
     if kind == "xfs":
@@ -145,22 +140,21 @@ def test_jobs_can_be_finished_on_a_full_copy_on_write_disk(shell, mounted, kind)
     for round in range(3000):
         assert client.finish(map(Consume, client.claim_next())) == {}
         if round == 1500:
-            assert server.poll() is None
-            server.kill()
-            server.wait()
-            server = serve(shell, disk / "data")
+            cluster.check()
+            cluster.kill()
+            cluster.launch(1, "--data", disk / "data")
     assert client.status().complete == 3000
 
 
 @pytest.mark.parametrize("frozen", ["leader", "follower"])
 def test_a_disk_that_stalls_for_three_seconds_fails_no_call(shell, mounted, frozen):
-    disk, nodes = mounted("ext4"), cluster_file(shell.folder, ["127.0.0.1"] * 3)
-    options = ["--config", "cluster.json"]
-    servers = [shell.start("serve", *options, "--node", n, "--data", disk / "1" if n == 1 else n) for n in (1, 2, 3)]
+    disk, cluster = mounted("ext4"), shell.cluster(["127.0.0.1"] * 3)
+    cluster.launch(1, "--data", disk / "1")
+    cluster.start()
     del shell.variables["JOBBOARD_NODES"]
-    client = jobboard.Client(f"127.0.0.1:{nodes[2]['http_port']}", "b", timeout=PATIENCE)
+    client = jobboard.Client(cluster.url(3), "b", timeout=PATIENCE)
     client.post("first")
-    shell("transfer-leader", 1 if frozen == "leader" else 2, *options)
+    shell("transfer-leader", 1 if frozen == "leader" else 2, "--config", "cluster.json")
 
     def post_for(seconds):
         times = [time.monotonic()]
@@ -174,15 +168,16 @@ def test_a_disk_that_stalls_for_three_seconds_fails_no_call(shell, mounted, froz
     with subprocess.Popen(["sh", "-c", 'sleep 3; exec /usr/sbin/fsfreeze --unfreeze "$0"', disk]):
         waits += post_for(4)
     print(f"the longest wait for a post was {max(waits):.2f} s")
-    assert max(waits) < 2.9 and all(server.poll() is None for server in servers)
-    stalled = jobboard.Client(f"127.0.0.1:{nodes[0]['http_port']}", "b", timeout=PATIENCE)
+    assert max(waits) < 2.9
+    cluster.check()
+    stalled = jobboard.Client(cluster.url(1), "b", timeout=PATIENCE)
     wait_for(lambda: len(list(stalled.jobs(fresh=False))) == len(waits) + 1)
 
 
 def test_ramfs_is_not_full(shell, mounted):
-    (node,) = cluster_file(shell.folder)
-    serve(shell, mounted("ramfs") / "data")
-    jobboard.Client(f"127.0.0.1:{node['http_port']}", timeout=PATIENCE).post("x")
+    cluster = shell.cluster()
+    cluster.launch(1, "--data", mounted("ramfs") / "data")
+    jobboard.Client(cluster.url(), timeout=PATIENCE).post("x")
 
 
 def isolated(folder, hosts, script):
@@ -202,8 +197,8 @@ def isolated(folder, hosts, script):
     )
 
 
-def test_a_silent_name_server_does_not_stop_a_majority(tmp_path):
-    cluster_file(tmp_path, ["127.0.0.1", "127.0.0.1", "third.test"], **SECRET)
+def test_a_silent_name_server_does_not_stop_a_majority(shell, tmp_path):
+    shell.cluster(["127.0.0.1", "127.0.0.1", "third.test"], **SECRET)
     isolated(
         tmp_path,
         "127.0.0.3 third.test\n",
@@ -218,8 +213,8 @@ def test_a_silent_name_server_does_not_stop_a_majority(tmp_path):
     )
 
 
-def test_a_name_that_means_loopback_here_is_found(tmp_path):
-    cluster_file(tmp_path, ["n1", "n2", "n3"], **SECRET)
+def test_a_name_that_means_loopback_here_is_found(shell, tmp_path):
+    shell.cluster(["n1", "n2", "n3"], **SECRET)
     output = isolated(tmp_path, "127.0.1.1 n1\n10.0.0.2 n2\n10.0.0.3 n3\n", "(serve 1 --check) || true")
     assert "WRONG n1" in output and "correct /etc/hosts" in output
 

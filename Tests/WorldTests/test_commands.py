@@ -5,10 +5,12 @@ import socket
 import subprocess
 
 import pytest
+from Harness.cluster import gives_up
 from jobboard import NewJob
-from world import PATIENCE, cluster_file, wait_for
+from jobboard._nodes import PATIENCE, wait_for
 
 
+@pytest.mark.long
 def test_a_job_is_found_by_any_spelling_of_its_id(shell, client):
     job = client.using(board=f"{client.board}-b").post("x")
     for form in (job.uuid.upper(), job.uuid.replace("-", ""), f"{{{job.uuid}}}", job.uuid + "\r", job.uuid[:8]):
@@ -56,9 +58,11 @@ def test_the_commands_of_other_tools_get_a_hint(shell, typed, meant):
     assert f"Did you mean '{meant}'?" in shell(typed, status=2)
 
 
+@pytest.mark.long
 def test_the_http_port_is_recognised(shell, client):
     assert "client_port" in shell("count", "--nodes", client.urls[0], status=2)
-    assert "client_port" in shell("status", "--nodes", client.urls[0].removeprefix("http://"), "--timeout", "1s", status=5)
+    address = client.urls[0].removeprefix("http://")
+    gives_up("client_port", lambda *options: shell("status", "--nodes", address, *options, status=5))
 
 
 def test_the_oldest_ready_job_counts_even_if_it_is_not_the_first(client):
@@ -91,30 +95,31 @@ def test_a_failure_has_the_last_lines_without_colours(shell, client):
     assert client.get(job).last_failure == "exit 1: Error: no file\n    at main\nNode.js v20"
 
 
+@pytest.mark.long
 def test_check_finds_what_serve_would_fail_on(shell):
     def check(**options):
-        return shell("serve", "--check", "--node", 1, "--config", "cluster.json", **options)
+        return shell(*cluster.serve_arguments(1), "--check", **options)
 
-    (node,) = cluster_file(shell.folder)
-    with socket.create_server(("127.0.0.1", node["http_port"])):
+    cluster = shell.cluster()
+    with socket.create_server(("127.0.0.1", cluster.nodes[1]["http_port"])):
         assert "(http_port of node 1): already in use" in check(status=2)
-    shell.start("serve", "--node", 1, "--config", "cluster.json", stderr=subprocess.DEVNULL)
-    shell("count", "--config", "cluster.json", "--timeout", "60s")
+    cluster.start()
     check()
-    cluster_file(shell.folder, ["192.0.2.1"], insecure=True)
+    shell.cluster(["192.0.2.1"], insecure=True)
     assert "is not an address of this machine" in check(status=2)
-    cluster_file(shell.folder, ["0.0.0.0", "127.0.0.1", "127.0.0.1"], insecure=True, secret="9f3c1b7e5a2d4c60818f0e6b7d5a3c21")
+    shell.cluster(["0.0.0.0", "127.0.0.1", "127.0.0.1"], insecure=True, secret="9f3c1b7e5a2d4c60818f0e6b7d5a3c21")
     assert "other machines can't connect to" in check(status=2)
 
 
+@pytest.mark.long
 def test_a_new_cluster_says_which_node_it_waits_for(shell):
-    cluster_file(shell.folder, ["127.0.0.1"] * 3)
+    cluster = shell.cluster(["127.0.0.1"] * 3)
     for node in (1, 2):
-        shell.start("serve", "--node", node, "--config", "cluster.json", stderr=subprocess.DEVNULL)
+        cluster.launch(node)
 
     def status():
         output = shell("status", "--config", "cluster.json", "-o", "table", status=5)
         return output.count("starting") == 2 and "waiting for node 3" in output and output
 
     assert "repairing" not in wait_for(status)
-    assert "waiting for node 3" in shell("post", "x", "--config", "cluster.json", "--timeout", "1s", status=5)
+    gives_up("waiting for node 3", lambda *options: shell("post", "x", "--config", "cluster.json", *options, status=5))

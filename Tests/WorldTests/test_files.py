@@ -4,7 +4,6 @@ import json
 
 import pytest
 from jobboard.testing import LocalCluster, TestBoard
-from world import cluster_file
 
 JOBS = [{"name": "é", "priority": "HIGH", "details": {"to": 'a, "b"\nc'}}, {"name": "two", "details": {"to": "€"}}]
 LINES = "".join(json.dumps(job, ensure_ascii=False) + "\n" for job in JOBS)
@@ -19,6 +18,7 @@ TEXTS = {
 }
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("kind", TEXTS)
 def test_every_form_of_a_job_file_gives_the_same_jobs(shell, client, kind):
     forms = [
@@ -60,6 +60,7 @@ def test_a_table_has_typed_fields_and_says_where_its_other_columns_go(shell, cli
         (b"PK\x03\x04", "save the sheet as CSV"),
     ],
 )
+@pytest.mark.long
 def test_a_refusal_names_its_cause(shell, client, text, cause):
     output = shell("post", "--from", "-", stdin=text, status=2)
     assert cause in output and output.count("\n") == 1 and client.count() == 0, output
@@ -89,6 +90,7 @@ def test_a_broken_line_does_not_swallow_the_next(shell, client):
         "```\n| name | key |\n|---|:--|\n| a | |\n```\n",
     ],
 )
+@pytest.mark.long
 def test_nothing_but_a_job_is_posted(shell, client, text):
     shell("post", "--from", "-", stdin=text.encode())
     assert [job.name for job in client.jobs()] == ["a"]
@@ -104,10 +106,12 @@ def test_nothing_but_a_job_is_posted(shell, client, text):
         ('{"name":"a"}\n{"name":""}\n{"name":"c"}\n', "standard input, line 2: "),
     ],
 )
+@pytest.mark.long
 def test_a_doubtful_file_posts_nothing(shell, client, text, cause):
     assert cause in shell("post", "--from", "-", stdin=text.encode(), status=2) and client.count() == 0
 
 
+@pytest.mark.long
 def test_a_table_can_be_continued_and_its_refused_rows_posted_again(shell, client):
     table = b"name,priority\na,low\nb,urgent\nc,low\n"
     assert "continue with --skip 1" in shell("post", "--from", "-", "--batch", 1, stdin=table, status=2)
@@ -116,16 +120,18 @@ def test_a_table_can_be_continued_and_its_refused_rows_posted_again(shell, clien
     assert [job.name for job in client.jobs()] == ["a", "c", "b"]
 
 
+@pytest.mark.long
 def test_an_array_may_be_longer_than_any_line(shell, client):
     shell("post", "--from", "-", stdin=json.dumps([{"name": "x", "details": "y" * 100_000}] * 30).encode())
     assert client.count() == 30
 
 
+@pytest.mark.long
 def test_moving_jobs_leaves_nothing_behind_silently(shell):
     with LocalCluster() as old, LocalCluster() as new, TestBoard(old) as source, TestBoard(new) as target:
         client, mail = source.client, source.client.using(board="mail")
         client.post("held", key="k", key_for=0.001, delay=3600)
-        client.claim(client.post("running", expires_after=3600))
+        client.claim(client.post("running", expires_after=3600), lease=3600)
         mail.trash(mail.post("bad", key="shared"), "why")
         mail.post("live", key="shared", lease=77, delay=3600)
         mail.consume(mail.claim(mail.post("done")))
@@ -169,8 +175,9 @@ def check(shell, path="cluster.json", **options):
     return shell("serve", "--check", "--node", 1, "--config", path, **options)
 
 
+@pytest.mark.long
 def test_cluster_files(shell):
-    (node,) = cluster_file(shell.folder, log_level="INFO", data="~/jb")
+    node = shell.cluster(log_level="INFO", data="~/jb").nodes[1]
     text = (shell.folder / "cluster.json").read_text().replace(str(node["peer_port"]), f'"{node["peer_port"]}"')
     text = "// Orders\r\n" + text.replace("}]", "},] /* one */")
     for encoding in ("utf-8", "utf-8-sig", "utf-16"):
@@ -182,9 +189,10 @@ def test_cluster_files(shell):
     assert "larger than" in check(shell, "/dev/zero", status=2)
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(("start", "end", "cause"), [("\ufeff", "", "byte order mark"), ("", " ", "ends with white space")])
 def test_an_invisible_part_of_a_secret_is_named(shell, start, end, cause):
-    cluster_file(shell.folder, secret_file="secret")
+    shell.cluster(secret_file="secret")
     (shell.folder / "secret").write_text(f"{start}9f3c1b7e5a2d4c60818f0e6b7d5a3c21{end}\r\n")
     (shell.folder / "secret").chmod(0o600)
     assert cause in check(shell)

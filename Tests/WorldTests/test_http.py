@@ -4,14 +4,13 @@ import http.client
 import json
 import re
 import socket
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import pytest
 from jobboard import errors
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
-from world import PATIENCE, cluster_file, wait_for
 
 JSON = {"Content-Type": "application/json"}
 
@@ -32,7 +31,7 @@ def board(client):
 
 def test_values_may_be_spelled_as_on_the_command_line(board, client):
     uuid = "0192F0C1-2F7A-4C3E-9D7B-5A1E0B6C4D21"
-    assert board("jobs", {"name": "x", "uuid": uuid, "priority": "very-high", "delay_ms": 1500.0}).body.endswith(b"}\n")
+    assert board("jobs", {"name": "x", "uuid": uuid, "priority": "very-high", "delay_ms": 3_600_000.0}).body.endswith(b"}\n")
     board(f"jobs/{uuid.replace('-', '')}/set", {"priority": "low", "not_before": "2037-01-05 11:00:00+0200"})
     job = client.get(uuid)
     assert (job.priority, job.not_before.hour) == ("LOW", 9)
@@ -121,15 +120,14 @@ def test_metrics_and_addresses(client):
 
 
 def test_an_origin_is_allowed_however_the_cluster_file_writes_it(shell):
-    (node,) = cluster_file(shell.folder, http_origins=["https://Tools.example.com:443/"], http_hosts=["http://board.example:80/"])
-    shell.start("serve", "--node", 1, "--config", "cluster.json", stderr=subprocess.DEVNULL)
-    shell("count", "--config", "cluster.json", "--timeout", "60s")
-    url, headers = f"127.0.0.1:{node['http_port']}", {"Origin": "https://tools.example.com", "Host": "board.example"}
+    cluster = shell.cluster(http_origins=["https://Tools.example.com:443/"], http_hosts=["http://board.example:80/"])
+    url, headers = cluster.start().url(), {"Origin": "https://tools.example.com", "Host": "board.example"}
     assert ask(url, "/v1/boards/b/jobs", {"name": "x"}, headers).status == 201
     assert "traceparent" in ask(url, "/v1/boards/b/jobs", None, headers, "OPTIONS").headers["Access-Control-Allow-Headers"]
     assert ask(url, "/v1/boards/b/jobs", {"name": "x"}, headers | {"Origin": "http://tools.example.com"}).status == 403
 
 
+@pytest.mark.long
 def test_without_a_majority_histories_share_one_deadline_and_streams_ask_for_a_retry():
     with LocalCluster(3) as cluster, ThreadPoolExecutor(65) as threads:
         cluster.kill(2)

@@ -1,9 +1,10 @@
 """jobboard: three nodes with default settings, loaded by `jobboard bench`."""
 
 import json
-import subprocess
 import time
 from pathlib import Path
+
+from nodes import Nodes
 
 from ..datafiles import allocated
 from ..processes import wait_for
@@ -11,8 +12,6 @@ from ..tools import Failure, run
 from .base import OPERATIONS, System
 
 ROOT = Path(__file__).resolve().parents[3]
-PORT = 23800
-HTTP_PORT = PORT + 20
 # The size of a job's details, the same as in the load programs of the other systems.
 DETAILS = 184
 
@@ -23,8 +22,8 @@ class Jobboard(System):
     synced = "yes: fdatasync on a majority"
     note = "one client with one connection; default settings, HTTP on"
 
-    def __init__(self):
-        self.program = None
+    def __init__(self, program=None):
+        self.program = program
         # Settings in the cluster file besides the nodes.
         self.settings = {}
 
@@ -37,25 +36,16 @@ class Jobboard(System):
         self.program = run([*build, "--show-bin-path"], "swift build").strip() + "/jobboard"
 
     def start(self, stage):
-        nodes = [
-            {"id": node, "host": "127.0.0.1", "peer_port": PORT + node, "client_port": PORT + 10 + node,
-             "http_port": HTTP_PORT + node}
-            for node in range(1, self.nodes + 1)
-        ]
-        (stage.folder / "cluster.json").write_text(json.dumps({"cluster": "compare", "nodes": nodes, **self.settings}))
-        for node in range(1, self.nodes + 1):
-            stage.data_folder(f"node-{node}")
+        self.cluster = Nodes(self.program, self.nodes, stage.folder, **self.settings)
+        for node in self.cluster.nodes:
+            stage.data_folder(f"n{node}")
         self.spawn_nodes(stage)
-        for node in nodes:
-            stage.wait_for_port(node["client_port"])
+        self.cluster.start()
         wait_for(lambda: self.leader_status(stage), "no leader")
         self.wait_until_prepared(stage)
 
     def spawn_nodes(self, stage):
-        for node in range(1, self.nodes + 1):
-            stage.spawn(
-                f"node-{node}",
-                [self.program, "serve", "--config", "cluster.json", "--node", str(node), "--data", f"node-{node}"])
+        stage.servers += [(f"n{node}", self.cluster.launch(node)) for node in self.cluster.nodes]
 
     @staticmethod
     def wait_until_prepared(stage):
@@ -72,9 +62,7 @@ class Jobboard(System):
     def leader_status(self, stage):
         """The leader's status; None while there is no leader."""
         stage.check()
-        done = subprocess.run(
-            [self.program, "status", "-o", "jsonl", "--config", "cluster.json"], cwd=stage.folder, capture_output=True,
-            text=True, check=False, timeout=30)
+        done = self.cluster.run(["status", "-o", "jsonl", "--config", "cluster.json"])
         nodes = [json.loads(line)["status"] for line in done.stdout.splitlines()]
         return next((node for node in nodes if node and node["role"] == "leader"), None)
 

@@ -2,18 +2,13 @@
 
 from __future__ import annotations
 
-import json
 import os
-import random
 import shutil
 import signal
-import socket
 import subprocess
-import tempfile
-import time
-from collections.abc import Iterable
-from contextlib import suppress
-from pathlib import Path
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager, suppress
+from functools import partial
 from uuid import uuid4
 
 from jobboard._app import App, JobHandle
@@ -21,6 +16,7 @@ from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
+from jobboard._nodes import Failure, Nodes, wait_for
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, Unauthorized, Unavailable
 
@@ -38,24 +34,12 @@ def find_program() -> str | None:
     return str(jobboard_server.path())
 
 
-def _free_ports(count: int) -> list[int]:
-    """Below the ephemeral range, so that no outgoing connection takes one while its node is down."""
-    ports: list[int] = []
-    while len(ports) < count:
-        port = random.SystemRandom().randrange(10_000, 32_000)
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
-            try:
-                tcp.bind(("127.0.0.1", port))
-                udp.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-        if port not in ports:
-            ports.append(port)
-    return ports
-
-
-def _environment() -> dict[str, str]:
-    return {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
+@contextmanager
+def _failing_with(kind: type[JobboardError]) -> Iterator[None]:
+    try:
+        yield
+    except Failure as failure:
+        raise kind(str(failure)) from None
 
 
 class LocalCluster:
@@ -75,56 +59,39 @@ class LocalCluster:
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
 
     def __enter__(self) -> LocalCluster:
-        self.folder = Path(tempfile.mkdtemp(prefix="jobboard-"))
-        ports = iter(_free_ports(3 * self.size))
-        nodes = [
-            {"id": node, "host": "127.0.0.1", "peer_port": next(ports), "client_port": next(ports), "http_port": next(ports)}
-            for node in range(1, self.size + 1)
-        ]
-        self.urls = [f"{'https' if self.secure else 'http'}://127.0.0.1:{node['http_port']}" for node in nodes]
         # Small segments, since a node allocates two in advance.
-        settings = {"cluster": "test", "segment_bytes": 8 << 20, "nodes": nodes}
-        (self.folder / "cluster.json").write_text(json.dumps(settings))
+        self._nodes = nodes = Nodes(self.program, self.size, segment_bytes=8 << 20)
+        nodes.environment = {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
+        self.folder, self.processes = nodes.folder, nodes.running
         try:
             if self.secure:
-                self._run("certs", "ca", "--dir", ".")
-                self._run("certs", "node", "--dir", ".", "--config", "cluster.json")
+                with _failing_with(JobboardError):
+                    nodes.secure(".")
                 self.tls_ca, self.token_file = str(self.folder / "ca.pem"), self.add_token("admin", "admin")
-                tls = {"ca_file": "ca.pem", "cert_file": "node-{node}.pem", "key_file": "node-{node}.key"}
-                (self.folder / "cluster.json").write_text(json.dumps({**settings, "tls": tls, "access_file": "access.json"}))
+            self.urls = [nodes.url(node) for node in nodes.nodes]
             self.start()
         except BaseException:
-            self.__exit__()
+            nodes.close()
             raise
         return self
 
     def __exit__(self, *_: object) -> None:
-        for node in list(self.processes):
-            self.kill(node)
-        shutil.rmtree(self.folder, ignore_errors=True)
-
-    def _run(self, *arguments: str) -> None:
-        done = subprocess.run([self.program, *arguments], cwd=self.folder, env=_environment(), capture_output=True, text=True)
-        if done.returncode:
-            raise JobboardError(done.stderr.strip())
+        self._nodes.close()
 
     def _client(self, urls: str | list[str], timeout: float, board: str = "default") -> Client:
         return Client(urls, board, timeout=timeout, tls_ca=self.tls_ca, token_file=self.token_file)
 
     def add_token(self, name: str, roles: str, *, boards: Iterable[str] = (), who_prefix: str | None = None) -> str:
         """Creates a token with roles such as "post,read", and returns its file once the running nodes know it."""
-        path = str(self.folder / f"{name}.token")
         limits = [f"--boards={board}" for board in values.strings(boards)]
         limits += [f"--who-prefix={who_prefix}"] if who_prefix else []
-        self._run("tokens", "add", name, "--roles", roles, *limits, "--access-file", "access.json", "--file", path)
-        end = time.monotonic() + _PATIENCE
+        with _failing_with(JobboardError):
+            path = str(self._nodes.add_token(name, "--roles", roles, *limits))
         for node, process in self.processes.items():
             process.send_signal(signal.SIGHUP)
-            with Client(self.urls[node - 1], timeout=_PATIENCE, tls_ca=self.tls_ca, token_file=path) as client:
-                while not self._knows(client):
-                    if time.monotonic() > end:
-                        raise Unavailable(f"node {node} did not reload the access file")
-                    time.sleep(0.05)
+            client = Client(self.urls[node - 1], timeout=_PATIENCE, tls_ca=self.tls_ca, token_file=path)
+            with client, _failing_with(Unavailable):
+                wait_for(partial(self._knows, client), f"node {node} did not reload the access file", _PATIENCE)
         return path
 
     @staticmethod
@@ -137,45 +104,23 @@ class LocalCluster:
 
     def start(self) -> None:
         """Starts the nodes that aren't running, and waits until all can serve clients."""
-        for node in set(range(1, self.size + 1)) - self.processes.keys():
-            arguments = [self.program, "serve", "--config", "cluster.json", "--node", str(node), "--data", f"n{node}"]
-            with open(self.folder / f"n{node}.log", "ab") as log:
-                self.processes[node] = subprocess.Popen(
-                    arguments, cwd=self.folder, env=_environment(), stdin=subprocess.DEVNULL, stdout=log, stderr=log
-                )
-        end = time.monotonic() + _PATIENCE
-        for node, url in enumerate(self.urls, 1):
-            with self._client(url, 0.5) as client:
-                while not self._answers(client):
-                    if any(process.poll() is not None for process in self.processes.values()) or time.monotonic() > end:
-                        logs = "".join(log.read_text(errors="replace")[-1000:] for log in sorted(self.folder.glob("*.log")))
-                        raise Unavailable(f"node {node} did not start:\n{logs}")
-
-    @staticmethod
-    def _answers(client: Client) -> bool:
-        try:
-            client.count()
-        except Unavailable:
-            return False
-        return True
+        with _failing_with(Unavailable):
+            self._nodes.start()
 
     def leader(self) -> int:
         """Waits for a leader and returns its number."""
-        end = time.monotonic() + _PATIENCE
-        with self._client(self.urls, _PATIENCE) as client:
-            while time.monotonic() < end:
-                client.count()
-                leader = client._transport.run(calls.get(client._cluster, "/v1/cluster"))["leader"]
-                if leader in self.processes:
-                    return int(leader)
-                time.sleep(0.02)
-        raise Unavailable("the cluster has no leader")
+
+        def running_leader() -> int | None:
+            client.count()
+            leader = client._transport.run(calls.get(client._cluster, "/v1/cluster"))["leader"]
+            return int(leader) if leader in self.processes else None
+
+        with self._client(self.urls, _PATIENCE) as client, _failing_with(Unavailable):
+            return wait_for(running_leader, "the cluster has no leader", _PATIENCE)
 
     def kill(self, node: int) -> None:
         """Ends a node with SIGKILL. `start` brings it back."""
-        process = self.processes.pop(node)
-        process.kill()
-        process.wait()
+        self._nodes.kill(node)
 
     def kill_leader(self) -> int:
         """Kills the leader and returns its number. Nodes that were down are started first, so that a majority remains."""
@@ -212,8 +157,10 @@ class TestBoard:
             else:
                 os.environ[key] = value
         # The node outlives the test, and its schedules would keep posting. A test may have left the node down, though.
+        nodes = self._nodes
+        is_up = not isinstance(nodes, str) and [process.poll() for process in nodes.processes.values()] == [None] * nodes.size
         with suppress(JobboardError):
-            client = self.client.using(timeout=2)
+            client = self.client if is_up else self.client.using(timeout=2)
             for schedule in client.schedules():
                 client.delete_schedule(schedule.schedule)
         self.client.close()

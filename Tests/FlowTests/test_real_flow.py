@@ -5,8 +5,9 @@ import re
 import ssl
 import unittest
 
-from cluster import wait_for
+import pytest
 from flow import Flowing
+from jobboard._nodes import wait_for
 from proofs import QUICK, prove
 
 NIGHTLY = {"cron": "0 2 29 2 *", "tz": "Europe/Berlin", "overlap": "skip", "job": {"name": "backup", "group": "ops"}}
@@ -23,7 +24,7 @@ def consume(cluster, job):
 
 def await_run(cluster, name, board="default"):
     before = cluster.call(f"schedules/{name}", board=board)["runs"]
-    wait_for(f"a run of {name}", lambda: cluster.call(f"schedules/{name}", board=board)["runs"] > before)
+    wait_for(lambda: cluster.call(f"schedules/{name}", board=board)["runs"] > before, f"a run of {name}")
 
 
 def settings(cluster):
@@ -31,6 +32,7 @@ def settings(cluster):
 
 
 class Proofs(unittest.TestCase):
+    @pytest.mark.long
     def test_promises_hold_while_leaders_are_killed(self):
         self.assertEqual([line.split(":")[0] for line in prove(QUICK)], ["limit", "dependants", "fairness", "schedule"])
 
@@ -74,12 +76,13 @@ class Operating(unittest.TestCase):
                 cluster.call("jobs", {"name": "filler", "details": {"text": os.urandom(1 << 15).hex()}}, "filler")
                 return cluster.statuses()[1]["snapshot_index"] >= index
 
-            wait_for("a snapshot", has_snapshot)
+            wait_for(has_snapshot, "a snapshot")
             cluster.kill(1)
             cluster.start()
             self.assertGreaterEqual(int(re.findall(r"log recovered.* snapshot\.index=(\d+)", cluster.log(1))[-1]), index)
             self.check(cluster, first, before)
 
+    @pytest.mark.long
     def test_state_survives_a_backup_and_restore(self):
         with Flowing(1) as cluster:
             first, before = self.fill(cluster.start())
@@ -89,13 +92,12 @@ class Operating(unittest.TestCase):
             cluster.restore("jobs.backup")
             self.check(cluster.start(), first, before)
 
+    @pytest.mark.long
     def test_only_admins_change_policies_and_schedules(self):
-        files = {"ca_file": "pki/ca.pem", "cert_file": "pki/node-{node}.pem", "key_file": "pki/node-{node}.key"}
-        with Flowing(1, tls=files, access_file="access.json") as cluster:
-            cluster.succeed("certs", "ca", "--dir", "pki")
-            cluster.succeed("certs", "node", "--dir", "pki", "--config", "cluster.json")
+        with Flowing(1) as cluster:
+            cluster.secure()
             for role in ("admin", "read", "post", "work"):
-                cluster.succeed("tokens", "add", role, "--roles", role, "--access-file", "access.json", "--file", f"{role}.token")
+                cluster.add_token(role, "--roles", role)
             cluster.start()
             tls = ssl.create_default_context(cafile=cluster.folder / "pki/ca.pem")
 
@@ -119,6 +121,7 @@ class Operating(unittest.TestCase):
             for path in ("groups", "schedules", "schedule-times?every_ms=1000"):
                 self.assertEqual([ask(role, path)[0] for role in ("read", "post", "work")], [200, 403, 403], path)
 
+    @pytest.mark.long
     def test_a_missing_time_zone_stops_only_its_schedules(self):
         with Flowing(1) as cluster:
             cluster.start()
@@ -128,7 +131,7 @@ class Operating(unittest.TestCase):
             (cluster.folder / "zones").mkdir()
             cluster.environment["TZDIR"] = str(cluster.folder / "zones")
             cluster.start()
-            wait_for("the error", lambda: re.search(r"error a schedule can't run.*Europe/Berlin", cluster.log(1)))
+            wait_for(lambda: re.search(r"error a schedule can't run.*Europe/Berlin", cluster.log(1)), "the error")
             (stuck,) = cluster.ask("schedule", "show", "berlin")
             self.assertIn("Europe/Berlin", stuck["problem"])
             await_run(cluster, "utc")
@@ -171,6 +174,7 @@ class CommandLine(unittest.TestCase):
             cluster.refuse(3, "no schedule nightly", "schedule", "show", "nightly")
             self.assertEqual([each["uuid"] for each in cluster.ask("list", "schedule=nightly")], [job["uuid"]])
 
+    @pytest.mark.long
     def test_dry_runs_and_errors_change_nothing(self):
         with Flowing(1) as cluster:
             cluster.start().call("groups/set", {"pattern": "a*", "running": 1})

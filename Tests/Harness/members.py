@@ -2,11 +2,9 @@
 
 import json
 import signal
-import urllib.error
-import urllib.request
 
-from backups import Board
-from cluster import PATIENCE, ending, free_port, wait_for
+from Harness.backups import Board
+from jobboard._nodes import PATIENCE, ending, wait_for
 
 
 class Changing(Board):
@@ -14,21 +12,14 @@ class Changing(Board):
 
     def write_file(self, hangup=None):
         """Writes the cluster file, and has these nodes, or all that run, reload it."""
-        self.settings["nodes"] = list(self.nodes.values())
-        (self.folder / "cluster.json").write_text(json.dumps(self.settings))
-        self.environment["JOBBOARD_NODES"] = ",".join(f"127.0.0.1:{node['client_port']}" for node in self.nodes.values())
+        super().write_file()
         for node in self.running if hangup is None else hangup:
             self.hangup(node, "reloaded the nodes")
 
     def hangup(self, node, expected):
         before = self.log(node).count(expected)
         self.running[node].send_signal(signal.SIGHUP)
-        wait_for(f"node {node} to log '{expected}'", lambda: self.log(node).count(expected) > before)
-
-    def list_nodes(self, *nodes):
-        for node in nodes:
-            ports = {key: free_port() for key in ("peer_port", "client_port", "http_port")}
-            self.nodes[node] = {"id": node, "host": "127.0.0.1", **ports}
+        wait_for(lambda: self.log(node).count(expected) > before, f"node {node} to log '{expected}'")
 
     def prepare(self, *nodes, hangup=None):
         """Lists and starts new nodes, and waits until they have found the cluster."""
@@ -37,7 +28,7 @@ class Changing(Board):
         for node in nodes:
             self.launch(node)
         for node in nodes:
-            wait_for(f"node {node} to wait", lambda node=node: "whether this node is a member" in self.log(node))
+            wait_for(lambda node=node: "whether this node is a member" in self.log(node), f"node {node} to wait")
 
     def change(self, *arguments):
         return self.ask("members", *arguments, "--yes")[0]["voters"]
@@ -56,13 +47,6 @@ class Changing(Board):
     def roles(self):
         return {node["node"]: node["role"] for node in self.members()["nodes"]}
 
-    def get(self, node, path):
-        try:
-            with urllib.request.urlopen(f"http://127.0.0.1:{self.nodes[node]['http_port']}{path}", timeout=PATIENCE) as response:
-                return response.status, response.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-
     def http_addresses(self, node):
         return [each["http_address"] for each in json.loads(self.get(node, "/v1/cluster/nodes")[1])["nodes"]]
 
@@ -72,4 +56,4 @@ class Changing(Board):
             states = {(report.get("state_digest_index"), report.get("state_digest")) for report in reports}
             return len(reports) == len(self.nodes) and len(states) == 1 and (None, None) not in states
 
-        wait_for("equal states on all nodes", agreed)
+        wait_for(agreed, "equal states on all nodes")

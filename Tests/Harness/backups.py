@@ -2,20 +2,17 @@
 
 import json
 import subprocess
+import urllib.error
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Cluster, wait_for
-from releases import program
+from Harness.cluster import Cluster, in_time, program
+from jobboard._nodes import PATIENCE, wait_for
 
 
 class Board(Cluster):
     def __init__(self, size=1, **settings):
         super().__init__(program(), size, **settings)
-
-    def succeed(self, *arguments, **options):
-        done = self.run(arguments, **options)
-        assert done.returncode == 0, done
-        return done
 
     def ask(self, *arguments, **options):
         return [json.loads(line) for line in self.succeed(*arguments, "-o", "jsonl", **options).stdout.splitlines()]
@@ -23,6 +20,19 @@ class Board(Cluster):
     def refuse(self, status, cause, *arguments):
         done = self.run(arguments)
         assert (done.returncode, len(done.stderr.splitlines())) == (status, 1) and cause in done.stderr, done
+
+    def unavailable(self, *arguments):
+        """Returns the complaint of a command that gives up."""
+        done = self.run(arguments)
+        assert done.returncode == 5 and done.stderr.count("\n") == 1 + done.stderr.count("jobboard: warning: "), done
+        return done.stderr
+
+    def get(self, node, path):
+        try:
+            with urllib.request.urlopen(f"{self.url(node)}{path}", timeout=PATIENCE) as response:
+                return response.status, response.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.read().decode()
 
     def post(self, count, name="job", details=lambda number: number):
         lines = "".join(json.dumps({"name": name, "details": {"n": details(number)}}) + "\n" for number in range(count))
@@ -42,14 +52,20 @@ class Board(Cluster):
     def counters(self):
         """Returns a new position and a new fence."""
         (job,) = self.ask("post", "probe", "--board", "probes")
-        return job["position"], self.ask("claim", job["uuid"], "--who", "w", "--board", "probes")[0]["fence"]
+        return job["position"], self.ask("claim", job["uuid"], "--who", "w", "--board", "probes", "--lease", "1h")[0]["fence"]
 
     def statuses(self):
-        reports = map(json.loads, self.run(["status", "-o", "jsonl", "--timeout", "1s"]).stdout.splitlines())
-        return {report["status"]["node"]: report["status"] for report in reports if report.get("status")}
+        """Those of all running nodes."""
+
+        def ask(seconds):
+            reports = map(json.loads, self.run(["status", "-o", "jsonl", "--timeout", f"{seconds}s"]).stdout.splitlines())
+            found = {report["status"]["node"]: report["status"] for report in reports if report.get("status")}
+            return found.keys() >= self.running.keys() and found
+
+        return in_time(ask, "the status of all running nodes")
 
     def leader(self):
-        return wait_for("a leader", lambda: next((n for n, s in self.statuses().items() if s["role"] == "leader"), None))
+        return wait_for(lambda: next((n for n, s in self.statuses().items() if s["role"] == "leader"), None), "a leader")
 
     def restoring(self, file, node, *options):
         return ["restore-backup", file, *self.serve_arguments(node)[1:], *options]
@@ -63,23 +79,9 @@ class Board(Cluster):
             list(pool.map(lambda n: self.succeed(*self.restoring(file, n, *options, "--generation", generation)), others))
         return int(generation)
 
-    def launch(self, node, *options):
-        """Starts a node without waiting for it."""
-        with open(self.folder / f"n{node}.log", "a") as log:
-            self.running[node] = self.spawn([*self.serve_arguments(node), *options], stderr=log)
-
     def begin(self, *arguments):
         return self.spawn(arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-
-    def kill(self, *nodes):
-        for node in nodes or list(self.running):
-            process = self.running.pop(node)
-            process.kill()
-            process.wait()
 
     def set_aside(self, *nodes):
         for node in nodes or self.nodes:
             (self.folder / f"n{node}").rename(self.folder / f"old{node}")
-
-    def log(self, node):
-        return (self.folder / f"n{node}.log").read_text()

@@ -1,0 +1,1 @@
+../Clients/python/jobboard/_nodes.py

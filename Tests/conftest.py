@@ -1,0 +1,32 @@
+import os
+import threading
+from pathlib import Path
+
+import pytest
+from Harness.cluster import SETTINGS
+from jobboard._core import calls, sessions
+
+_BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
+os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.environ.get("JOBBOARD") or _BUILT)
+# A busy machine must not cause elections. A killed leader is noticed at once anyway.
+SETTINGS["election_timeout_ms"] = 3000
+
+
+def pytest_ignore_collect(collection_path, config):
+    """The short tier lacks the libraries of files that have only long tests."""
+    is_short = config.getoption("markexpr") == "not long"
+    if is_short and collection_path.suffix == ".py" and "\npytestmark = pytest.mark.long\n" in collection_path.read_text():
+        return True
+    return None
+
+
+@pytest.fixture
+def heartbeats(monkeypatch):
+    """An event. While it is set, sessions send ten heartbeats a second, and otherwise none.
+
+    A test can then use a ttl that never ends, and decide which heartbeats come between its calls.
+    """
+    are_due, beat = threading.Event(), sessions._beat
+    monkeypatch.setattr(sessions, "Pause", lambda _: calls.Pause(0.1))
+    monkeypatch.setattr(sessions, "_beat", lambda *arguments: beat(*arguments) if are_due.is_set() else ())
+    return are_due
