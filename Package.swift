@@ -222,8 +222,8 @@ let simulator = [
 ]
 
 // Debug builds optimise these: simulated clusters then run ten times as fast, and nothing else gains as much as it costs to
-// compile. Not in the checkout of a package that depends on this one, whose debug builds should stay quick.
-if !Context.packageDirectory.contains("/checkouts/") {
+// compile. Not in the checkout of a package that depends on this one, nor in the fast lane, whose builds should stay quick.
+if !Context.packageDirectory.contains("/checkouts/"), Context.environment["JOBBOARD_CORE"] == nil {
     for target in package.targets where simulator.contains(target.name) {
         target.swiftSettings = rules + [.unsafeFlags(["-O"], .when(configuration: .debug))]
     }
