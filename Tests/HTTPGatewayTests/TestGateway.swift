@@ -6,6 +6,7 @@ import NIOPosix
 import NodeServer
 import NodeStorage
 import ServiceLifecycle
+import WireFormat
 
 /// One node with its HTTP interface, in this process, on loopback and in a folder of its own. For suites that run `.alone`.
 final class TestGateway: Sendable {

@@ -85,7 +85,11 @@ struct ModelRun {
             accepted += 1
             guard let expected else { return }
             let answers = outcome.jobs.enumerated().map { index, job in
-                Model.Answer(id: job.id, state: job.state, isDuplicate: outcome.duplicates?[index] ?? false, isGone: job.isGone)
+                let isDuplicate = outcome.duplicates?[index] ?? false
+                // A new job whose dependency has failed is answered either before or after the cascade trashes it.
+                let hasCascaded = !isDuplicate && events.contains { $0.kind == .trashed && $0.job == job.id }
+                let state = hasCascaded && job.state == .trashed ? .unclaimed : job.state
+                return Model.Answer(id: job.id, state: state, isDuplicate: isDuplicate, isGone: job.isGone)
             }
             try ModelDifference.check("the answer", answers, expected)
         } catch let refusal as JobboardError {
