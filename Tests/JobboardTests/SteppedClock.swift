@@ -3,9 +3,13 @@ import NIOConcurrencyHelpers
 
 /// A virtual clock that a test moves from one sleep to the next, so that it never runs ahead of the code under test.
 struct SteppedClock: Clock {
-    private let clock = VirtualClock()
+    private let clock: VirtualClock
     /// Those that have begun and have been neither ended nor cancelled.
     private let sleeps = NIOLockedValueBox<[(length: Duration, deadline: VirtualClock.Instant)]>([])
+
+    init(_ clock: VirtualClock = VirtualClock()) {
+        self.clock = clock
+    }
 
     var now: VirtualClock.Instant { clock.now }
     var minimumResolution: Duration { clock.minimumResolution }

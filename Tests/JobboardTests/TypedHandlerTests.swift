@@ -71,12 +71,19 @@ import Testing
 
     @Test func `a handler longer than the lease keeps its job`() async throws {
         let id = try await board.post(NewJob("long", details: 1)).job.id
-        let clock = board.clock
+        let clock = SteppedClock(board.clock)
         var configuration = JobboardWorker.Configuration()
-        configuration.lease = .seconds(3)
+        configuration.lease = .seconds(400)
         let worker = JobboardWorker(board: board, name: "w", configuration: configuration, clock: clock)
-        worker.register("long", Int.self) { _, _ in try await clock.sleep(for: .seconds(8)) }
-        #expect(try await work(worker, until: id, is: .complete).claims == 1)
+        worker.register("long", Int.self) { _, _ in
+            // Twelve heartbeats take more than two leases.
+            for _ in 0..<12 { try await clock.endSleep(of: Duration.seconds(80)...Duration.seconds(100)) }
+        }
+        let working = Task { try await worker.run() }
+        while try await board.job(id).state != .complete { await Task.yield() }
+        working.cancel()
+        try await working.value
+        #expect(try await board.job(id).claims == 1)
     }
 
     @Test func `middleware runs around the handler, the first one outermost`() async throws {
