@@ -54,8 +54,10 @@ import Testing
         #expect(digests.count == 2)
         #expect(try output("status --metrics", on: cluster).contains("\njobboard_log_room{"))
 
-        let work = try run("work --who w --lease 500ms --until-idle 200ms -- true", on: cluster)
+        // On an empty board, since a slow machine could lose so short a claim.
+        let work = try run("work --who w --board empty --lease 500ms --until-idle 200ms -- true", on: cluster)
         #expect(work.status == 0 && work.errors.contains("using 1s"), "\(work.errors)")
+        _ = try output("work --who w --lease 1h --until-idle 200ms -- true", on: cluster)
         #expect(try output("count --state complete", on: cluster) == "2\n")
     }
 

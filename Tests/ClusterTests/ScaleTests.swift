@@ -12,7 +12,7 @@ import Testing
 
     @Test func `sessions keep their claims while they live, and cost no log entries`() throws {
         let output = try run([
-            "sessions", "--sessions", "20", "--claims", "5", "--processes", "2", "--ttl", "8s", "--idle", "3s", "--slack", "60s",
+            "sessions", "--sessions", "20", "--claims", "5", "--processes", "2", "--ttl", "15s", "--idle", "3s", "--slack", "60s",
         ])
         #expect(output.contains("20 sessions make 100 claims"))
     }

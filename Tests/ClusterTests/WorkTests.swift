@@ -114,11 +114,14 @@ import Testing
         // Enough descriptors to start, and too few for ten commands at a time.
         let result = try await run(
             """
+            : >"$2"
             ulimit -n $((3 * $(getconf _NPROCESSORS_ONLN) + 24))
-            timeout 120 "$0" work --nodes $1 --who w -n 10 --until-idle 500ms -- sleep 0.3
-            """)
+            timeout 120 "$0" work --nodes $1 --who w -n 10 --until-idle 500ms -- \\
+                sh -c 'until grep -q "Too many" "$1"; do sleep 0.1; done' x "$2" 2>"$2"
+            status=$?; cat "$2" >&2; exit $status
+            """, cluster.folder.appending(path: "errors").path)
         #expect(result.status == 0)
-        #expect(result.errors.contains("can't start sleep: Too many open files"), "\(result.errors)")
+        #expect(result.errors.contains("can't start sh: Too many open files"), "\(result.errors)")
         #expect(try await client.count(state: .complete) == 12)
     }
 
@@ -163,9 +166,11 @@ import Testing
         let result = try await run(
             """
             : >"$3"
-            "$0" work --nodes $1 --who w --lease 10m --timeout 1s --until-idle 1s -- sh -c "kill -STOP $2" 2>"$3" &
+            "$0" work --nodes $1 --who w --lease 10m --timeout 1s -- sh -c "kill -STOP $2" 2>"$3" &
             for i in $(seq 1200); do grep -q 'outcome failed' "$3" && break; sleep 0.1; done
-            kill -CONT $2; wait $!; status=$?
+            kill -CONT $2
+            for i in $(seq 600); do [ "$("$0" count --nodes $1 --state complete)" = 1 ] && break; sleep 0.1; done
+            kill $!; wait $!; status=$?
             cat "$3" >&2; exit $status
             """, "\(try #require(cluster.process(of: 1)))", cluster.folder.appending(path: "errors").path)
         #expect(result.status == 0 && result.errors.contains("reporting the job's outcome failed, retrying"), "\(result.errors)")

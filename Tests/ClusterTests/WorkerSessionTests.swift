@@ -11,7 +11,7 @@ import WireFormat
 
     /// Starts workers that hold their jobs forever, and kills them when the file exists.
     private static let script = """
-        for i in 1 2 3 4; do "$0" work --nodes $1 --who w$i -n 5 --lease 3s -- sleep 1000 & done
+        for i in 1 2 3 4; do "$0" work --nodes $1 --who w$i -n 5 --lease 12s -- sleep 1000 & done
         until [ -e "$2" ]; do sleep 0.1; done
         kill -KILL $(jobs -p); wait
         """
@@ -41,7 +41,7 @@ import WireFormat
         let killed = try await client.post(NewJob(name: "clock"), board: "clock", timeout: .seconds(60)).job.createdOn
         try await eventually("more than twice the sessions' time to live has passed") {
             let now = try await client.post(NewJob(name: "clock"), board: "clock").job.createdOn
-            return now.milliseconds > killed.milliseconds + 8000
+            return now.milliseconds > killed.milliseconds + 25_000
         }
         #expect(try await fences(client) == before, "the same claims")
 

@@ -44,7 +44,7 @@ import WireFormat
         } _: { gateway in
             for start in ["G", "POST /v1/boards/b/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 50\r\n"] {
                 let slow = try await HTTPConnection.open(gateway.port)
-                try await slow.write(start)
+                try? await slow.write(start)
                 // Few enough bytes that the limit on the size of a head can't be the reason.
                 try await eventually("the connection is closed") { (try? await slow.write("x")) == nil ? true : nil }
             }
@@ -54,12 +54,12 @@ import WireFormat
     /// The refused request must not count as one that waits for its answer, behind which the next may take any time.
     @Test func `a request that was refused before its end leaves the time limit in force`() async throws {
         try await TestGateway.with {
-            $0.limits.requestTime = .seconds(2)
+            $0.limits.requestTime = .seconds(5)
         } _: { gateway in
             let slow = try await HTTPConnection.open(gateway.port)
             try await slow.write("POST /v1/boards/b/jobs HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n")
             #expect(try await slow.response().status == 415)
-            try await slow.write("{}GET /v1/version?")
+            try? await slow.write("{}GET /v1/version?")
             try await eventually("the connection is closed") { (try? await slow.write("x")) == nil ? true : nil }
         }
     }

@@ -143,11 +143,16 @@ import Testing
     }
 
     @Test func `a command that runs longer than it may is stopped, with all that it started`() async throws {
-        let limit = Duration.milliseconds(500)
-        let result = try await Self.run("sleep 3000 & echo $! >&2; wait", limit: limit)
-        #expect(result.stopReason == .ranTooLong)
+        var seconds = 0
+        var result: JobProcess.Result
+        // On a slow machine the shell may be stopped before it has printed anything.
+        repeat {
+            seconds = 2 * seconds + 1
+            result = try await Self.run("sleep 3000 & echo $! >&2; wait", limit: .seconds(seconds))
+            #expect(result.stopReason == .ranTooLong)
+        } while result.lastErrorLines.isEmpty && seconds < 30
         let left = try #require(pid_t(result.lastErrorLines))
-        #expect(try Self.failure(result, limit: limit) == "ran longer than 500ms: \(left)")
+        #expect(try Self.failure(result, limit: .seconds(seconds)) == "ran longer than \(seconds)s: \(left)")
         #expect(await Self.untilGone(left))
         #expect(try await Self.run("exit 0", limit: .seconds(3600)) == .init(end: .exited(0), lastErrorLines: ""))
     }

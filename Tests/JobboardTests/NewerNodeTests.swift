@@ -64,13 +64,16 @@ import WireFormat
         var configuration = JobboardClient.Configuration(endpoints: [
             try .init(parsing: "127.0.0.1:\(server.localAddress?.port ?? 0)")
         ])
-        configuration.timeouts.call = .seconds(3)
-        let client = try JobboardClient(configuration)
-        let error = await #expect(throws: JobboardError.self) { try await client.count() }
-        #expect(
-            error?.message.contains("this is an HTTP port: use the node's client_port") == true, "\(error?.message ?? "")"
-        )
-        await client.shutdown()
+        let advice = "this is an HTTP port: use the node's client_port"
+        var message = ""
+        // The call tries until its timeout, which on a slow machine may come before the greeting.
+        for seconds in [1, 4, 16, 64] where !message.contains(advice) {
+            configuration.timeouts.call = .seconds(seconds)
+            let client = try JobboardClient(configuration)
+            message = await #expect(throws: JobboardError.self) { try await client.count() }?.message ?? ""
+            await client.shutdown()
+        }
+        #expect(message.contains(advice))
         try await server.close()
     }
 

@@ -3,7 +3,6 @@ import re
 
 import pytest
 
-pytestmark = pytest.mark.long
 pytest.importorskip("django.tasks", reason="Django 6 needs Python 3.12")
 
 SETTINGS = """
@@ -22,6 +21,7 @@ def site(project, job_board, monkeypatch):
     return project
 
 
+@pytest.mark.long
 def test_djangos_tests_of_its_immediate_backend(site):
     site.write("mysite/settings.py", SETTINGS.replace('os.environ["JOBBOARD_BOARD"]', ""))
     site.write(

@@ -11,6 +11,7 @@ from datetime import datetime, timedelta, timezone
 
 import pytest
 from jobboard import Abandon, Book, Consume, NewJob, Trash, errors
+from jobboard._core import calls
 from jobboard._nodes import PATIENCE, wait_for
 from support import HOUR
 
@@ -184,13 +185,15 @@ def test_finish_reports_each_outcome(client, proxy, direct):
     assert Counter(events(direct)) == {"POSTED": 6, "CLAIMED": 5, "ABANDONED": 2, "CONSUMED": 1, "FAILED": 1, "TRASHED": 1}
 
 
-def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, heartbeats):
+def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, heartbeats, monkeypatch):
     job = direct.post("x")
     with client.session(ttl=HOUR) as session:
         (claim,) = session.claim_next()
         proxy.answers = lambda method, path: (502, b"") if path.endswith("/consume") else None
-        with pytest.raises(errors.Unavailable) as raised:
-            client.using(timeout=0.2).consume(claim)
+        with monkeypatch.context() as patch, pytest.raises(errors.Unavailable) as raised:
+            # The pause after the first attempt uses up the timeout.
+            patch.setattr(calls, "backoff", lambda _: 30)
+            client.using(timeout=30).consume(claim)
         assert raised.value.outcome == "unknown"
         heartbeats.set()
         wait_for(lambda: direct.get(job).state == "UNCLAIMED")

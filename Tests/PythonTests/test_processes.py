@@ -2,9 +2,13 @@
 
 import os
 import signal
+import subprocess
 
 import pytest
+from Harness.cluster import in_time
 from jobboard._nodes import PATIENCE, wait_for
+from jobboard.errors import Unavailable
+from jobboard.testing import LocalCluster
 from support import refusing_url
 
 WORKER = ("-m", "jobboard")
@@ -61,10 +65,14 @@ def test_bad_arguments_get_one_line(tasks, arguments, message):
 
 
 def test_no_cluster_with_until_idle_exits_with_5(project):
-    project.write("tasks.py", TASKS.replace("App()", "App(timeout=0.2)"))
-    with refusing_url() as url:
+    def gives_up(seconds):
+        project.write("tasks.py", TASKS.replace("App()", f"App(timeout={seconds})"))
         status, output = project.run(*WORKER, "tasks", "--url", url, "--until-idle", "1s")
-    assert (status, output) == (5, f"jobboard-worker: no node answered within 0.2 s ({url}: connection refused)\n")
+        assert status == 5 and output.startswith(f"jobboard-worker: no node answered within {seconds} s"), output
+        return output.endswith(f" s ({url}: connection refused)\n") and output.count("\n") == 1
+
+    with refusing_url() as url:
+        in_time(gives_up, "the refused connection is named")
 
 
 @pytest.mark.parametrize("processes", ["1", "2"])
@@ -191,7 +199,8 @@ def test_green_threads(project, direct, patch):
         import jobboard
         from jobboard._cli import main
         from jobboard._core import calls, sessions
-        from jobboard._nodes import PATIENCE, wait_for
+        from Harness.cluster import in_time
+from jobboard._nodes import PATIENCE, wait_for
 
         app, everyone = jobboard.App(), threading.Barrier(20)
         sessions.Pause = lambda _: calls.Pause(0.1)
@@ -235,3 +244,13 @@ def test_the_plugin_gives_each_test_its_own_board(project):
     )
     status, output = project.run("-m", "pytest", "-q")
     assert status == 0 and "2 passed" in output, output
+
+
+def test_a_local_cluster_uses_the_program_and_ends_the_processes_that_it_is_given():
+    with LocalCluster() as cluster:
+        cluster.kill(1)
+        cluster.program = "false"
+        with pytest.raises(Unavailable, match="node 1 exited with 1"):
+            cluster.start()
+        cluster.processes[1] = given = subprocess.Popen(["sleep", "3600"])
+    assert given.returncode == -signal.SIGKILL

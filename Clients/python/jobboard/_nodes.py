@@ -59,6 +59,16 @@ def free_port(reserved: ExitStack = _UNTIL_EXIT) -> int:
     raise Failure("no free port on 127.0.0.1")
 
 
+def find_executable(program: str | Path) -> str:
+    """An absolute path, since the processes run in another folder."""
+    return os.path.abspath(shutil.which(program) or program)
+
+
+def inherited_environment() -> dict[str, str]:
+    """Without the variables that would point a command at another cluster."""
+    return {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
+
+
 def is_ready(http_port: int) -> bool:
     with suppress(OSError), closing(http.client.HTTPConnection("127.0.0.1", http_port, timeout=PATIENCE)) as connection:
         connection.request("GET", "/readyz")
@@ -80,13 +90,13 @@ class Nodes:
     """
 
     def __init__(self, program: str | Path, nodes: int | Iterable[int] = 1, folder: Path | None = None, **settings: Any) -> None:
-        self.program = os.path.abspath(shutil.which(program) or program)
+        self.program = find_executable(program)
         self._cleanup = ExitStack()
         if folder is None:
             folder = Path(tempfile.mkdtemp(prefix="jobboard-"))
             self._cleanup.callback(shutil.rmtree, folder, ignore_errors=True)
         self.folder, self.settings = folder, {"cluster": "test", **settings}
-        self.environment = {"PATH": os.environ.get("PATH", os.defpath)}
+        self.environment = inherited_environment()
         #: The entries of the cluster file.
         self.nodes: dict[int, dict[str, Any]] = {}
         self.running: dict[int, subprocess.Popen[Any]] = {}

@@ -16,7 +16,7 @@ from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
-from jobboard._nodes import Failure, Nodes, wait_for
+from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, Unauthorized, Unavailable
 
@@ -61,7 +61,6 @@ class LocalCluster:
     def __enter__(self) -> LocalCluster:
         # Small segments, since a node allocates two in advance.
         self._nodes = nodes = Nodes(self.program, self.size, segment_bytes=8 << 20)
-        nodes.environment = {key: value for key, value in os.environ.items() if not key.startswith("JOBBOARD_")}
         self.folder, self.processes = nodes.folder, nodes.running
         try:
             if self.secure:
@@ -76,7 +75,14 @@ class LocalCluster:
         return self
 
     def __exit__(self, *_: object) -> None:
+        # Also those that the caller has put into `processes`.
+        self._nodes.kill()
         self._nodes.close()
+
+    def _current_nodes(self) -> Nodes:
+        """The caller may have changed `program` or the environment, for example to test an upgrade."""
+        self._nodes.program, self._nodes.environment = find_executable(self.program), inherited_environment()
+        return self._nodes
 
     def _client(self, urls: str | list[str], timeout: float, board: str = "default") -> Client:
         return Client(urls, board, timeout=timeout, tls_ca=self.tls_ca, token_file=self.token_file)
@@ -86,7 +92,7 @@ class LocalCluster:
         limits = [f"--boards={board}" for board in values.strings(boards)]
         limits += [f"--who-prefix={who_prefix}"] if who_prefix else []
         with _failing_with(JobboardError):
-            path = str(self._nodes.add_token(name, "--roles", roles, *limits))
+            path = str(self._current_nodes().add_token(name, "--roles", roles, *limits))
         for node, process in self.processes.items():
             process.send_signal(signal.SIGHUP)
             client = Client(self.urls[node - 1], timeout=_PATIENCE, tls_ca=self.tls_ca, token_file=path)
@@ -105,7 +111,7 @@ class LocalCluster:
     def start(self) -> None:
         """Starts the nodes that aren't running, and waits until all can serve clients."""
         with _failing_with(Unavailable):
-            self._nodes.start()
+            self._current_nodes().start()
 
     def leader(self) -> int:
         """Waits for a leader and returns its number."""
