@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandSupport
+import TestSupport
 import Testing
 
 @testable import JobboardCLI
@@ -70,7 +71,7 @@ import Testing
         }
     }
 
-    @Test func `an error about a value says how to write it`() throws {
+    @Test(.long) func `an error about a value says how to write it`() throws {
         var refused = 0
         for command in try CommandLineCommand.all() {
             for argument in command.arguments where argument.kind != "flag" && argument.valueName != "command" {

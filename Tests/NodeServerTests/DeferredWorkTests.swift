@@ -110,7 +110,8 @@ import WireFormat
             try ask(.write(call, Sending(term: node.hello.term)))
         }
         while node.hello.term == 0 { _ = try nextSyncIsOnLoop() }
-        _ = try nextSyncIsOnLoop()
+        // The leader's first entry, and the one that raises the format.
+        for _ in 0..<2 { _ = try nextSyncIsOnLoop() }
         node.receive(.connectionOpened(1))
         try ask(.session(local: 1, SessionToken(high: 1, low: 2), ttlMilliseconds: 60_000, resumed: false))
         try write(1, .post(board: "b", jobs: (0..<1000).map { _ in NewJob(name: "n") }))

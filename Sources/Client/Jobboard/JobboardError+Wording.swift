@@ -17,7 +17,7 @@ extension JobboardError {
     }
 }
 
-// Released formats carry these facts only in the message. No other code reads a node's messages.
+// Released formats carry these facts only in the message.
 extension JobboardError {
     /// For a refusal of one job of several in a post: the job's number, from 1, and the message without it.
     package var refusedJob: (number: Int, message: String)? {

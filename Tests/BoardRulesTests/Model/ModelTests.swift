@@ -20,8 +20,8 @@ import Testing
             #expect(run.accepted > steps * 46 / 100 && run.keys.repetitions > steps / 66)
             reached.formUnion(run.model.reached)
         }
-        // A short run with an upgrade has too few commands in each format.
-        guard runsAllTests || history.first == history.last else { return }
+        // The short runs have too few commands for the rarest rules.
+        guard runsAllTests else { return }
         #expect(Model.Rule.all(in: history.last).subtracting(reached) == [], "the random commands miss these rules")
     }
 }

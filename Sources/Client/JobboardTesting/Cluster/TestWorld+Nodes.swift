@@ -13,7 +13,6 @@ extension TestWorld {
         guard nodes[node].engine == nil else { return }
         let (voters, seed, moment) = (nodes.map(\.id), nextSeed(), moment)
         var settings = settings
-        settings.newestFormat = .newest
         settings.timeZoneFile = systemTimeZoneFile
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
         step(node, voters.map { .peerOffers($0, .newest) })

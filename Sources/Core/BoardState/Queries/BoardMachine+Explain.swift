@@ -91,7 +91,9 @@ extension BoardMachine {
                 if want.name == nil ? !paused.contains(name) : name == want.name { found = ready.slot } else { left -= 1 }
                 location.moveOn()
             }
-            if let turn = groupInTurn(on: board, priority, named: want.name) { found = job(of: turn, named: want.name, or: found) }
+            if let turn = groupInTurn(on: board, priority, named: want.name) {
+                found = job(of: turn, named: want.name, or: found)
+            }
             if let found { return (job(in: found), true) }
             if order.element(from: &location) != nil { return (nil, false) }
         }

@@ -15,8 +15,6 @@ struct ClusterSetup {
         voters = (1...UInt64(count)).map { NodeID($0) }
         var settings = EngineSettings(
             cluster: "simulated", clientAddresses: Dictionary(uniqueKeysWithValues: voters.map { ($0, "\($0)") }))
-        // For backups and restores. A node knows the formats of the version that is installed on it.
-        settings.newestFormat = .newest
         // Tiny limits, so that every run has full blocks, evicted cache entries and reads from disk.
         settings.batchCommands = 4
         settings.replica.cacheBytes = 4 << 10

@@ -127,7 +127,6 @@ package struct ClusterConfiguration: Sendable, Equatable {
     package func engineSettings() -> EngineSettings {
         var settings = EngineSettings(cluster: cluster, clientAddresses: clientAddressesByNode)
         settings.snapshotBytes = snapshotBytes
-        settings.newestFormat = .newest
         let zones =
             ProcessInfo.processInfo.environment["TZDIR"].flatMap { $0.isEmpty ? nil : $0 } ?? SchedulePlanner.timeZoneFolder
         settings.timeZoneFile = { FileManager.default.contents(atPath: zones + "/" + $0).map(Array.init) }
