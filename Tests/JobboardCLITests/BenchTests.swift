@@ -88,16 +88,19 @@ import WireFormat
         #expect(ListeningProcess.inode(ofPort: 7202, in: table) == nil)
         #expect(ListeningProcess.pid(at: "192.0.2.1:7201") == nil && ListeningProcess.pid(at: "localhost") == nil)
 
-        let file = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-        defer { close(file) }
-        try #require(listen(file, 1) == 0)
-        var address = sockaddr_in()
-        var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-        let code = withUnsafeMutablePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(file, $0, &length) }
+        // More than fit into one read of the table.
+        let files = (0..<40).map { _ in socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0) }
+        defer { for file in files { close(file) } }
+        try #require(files.allSatisfy { listen($0, 1) == 0 })
+        for file in files {
+            var address = sockaddr_in()
+            var length = socklen_t(MemoryLayout<sockaddr_in>.size)
+            let code = withUnsafeMutablePointer(to: &address) { pointer in
+                pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(file, $0, &length) }
+            }
+            try #require(code == 0)
+            #expect(ListeningProcess.pid(at: "127.0.0.1:\(UInt16(bigEndian: address.sin_port))") == getpid())
         }
-        try #require(code == 0)
-        #expect(ListeningProcess.pid(at: "127.0.0.1:\(UInt16(bigEndian: address.sin_port))") == getpid())
     }
 
     @Test func `a machine is described and its unrest named`() {

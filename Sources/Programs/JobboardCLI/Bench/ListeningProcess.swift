@@ -11,7 +11,7 @@ enum ListeningProcess {
         }
         let host = address[..<colon].drop { $0 == "[" }.prefix { $0 != "]" }
         guard HostAddresses(of: String(host), port: Int(port)).areLoopback else { return nil }
-        let tables = ["/proc/net/tcp", "/proc/net/tcp6"].compactMap { try? String(contentsOfFile: $0, encoding: .utf8) }
+        let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(table)
         guard let inode = tables.lazy.compactMap({ Self.inode(ofPort: port, in: $0) }).first else { return nil }
         return owner(of: "socket:[\(inode)]")
     }
@@ -24,6 +24,15 @@ enum ListeningProcess {
             if UInt16(local, radix: 16) == port { return UInt64(fields[9]) }
         }
         return nil
+    }
+
+    /// Foundation stops at the first short read, which here comes after 26 sockets.
+    private static func table(at path: String) -> String {
+        guard let file = fopen(path, "re") else { return "" }
+        defer { fclose(file) }
+        var bytes: [UInt8] = []
+        while case let byte = getc(file), byte != EOF { bytes.append(UInt8(byte)) }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static func owner(of link: String) -> Int32? {
