@@ -85,6 +85,8 @@ class DyingNodes(unittest.TestCase):
             board.post(500, details=noise)
             backup = board.begin("backup", "-", "--full-log", "--rate", "3MB")
             data, is_loading = bytearray(backup.stdout.buffer.read(4096)), threading.Event()
+            # How much of the log was compacted before the backup began depends on when the snapshots were taken.
+            oldest = min((board.folder / "n1").glob("segment-*"))
 
             def trickle():
                 """Takes a piece every minute, and more than half an hour for all."""
@@ -101,11 +103,11 @@ class DyingNodes(unittest.TestCase):
                 snapshots.add(board.statuses()[1]["snapshot_index"])
             is_loading.set()
             reader.join()
-            self.assertTrue((board.folder / "n1/segment-00000001").exists())
+            self.assertTrue(oldest.exists())
             (board.folder / "slow.backup").write_bytes(data + backup.stdout.buffer.read())
             self.assertEqual(backup.wait(PATIENCE), 0)
             self.assertEqual(board.ask("backup", "verify", "slow.backup")[0]["unclaimed"], 1300)
-            wait_for(lambda: not (board.folder / "n1/segment-00000001").exists(), "the log to be released")
+            wait_for(lambda: not oldest.exists(), "the log to be released")
 
 
 class EachStep(unittest.TestCase):

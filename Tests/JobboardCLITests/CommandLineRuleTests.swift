@@ -73,8 +73,11 @@ import Testing
 
     @Test(.long) func `an error about a value says how to write it`() throws {
         var refused = 0
+        var seen: Set<[String?]> = []
         for command in try CommandLineCommand.all() {
             for argument in command.arguments where argument.kind != "flag" && argument.valueName != "command" {
+                // Most commands share their options, and each error takes the parser a third of a second.
+                guard seen.insert([argument.longName, argument.valueName, argument.abstract]).inserted else { continue }
                 let typed = command.words + [argument.longName.map { "--\($0)=?" } ?? "?"]
                 do {
                     // Parsing from the root would describe all commands each time.

@@ -199,8 +199,7 @@ def test_green_threads(project, direct, patch):
         import jobboard
         from jobboard._cli import main
         from jobboard._core import calls, sessions
-        from Harness.cluster import in_time
-from jobboard._nodes import PATIENCE, wait_for
+        from jobboard._nodes import PATIENCE, wait_for
 
         app, everyone = jobboard.App(), threading.Barrier(20)
         sessions.Pause = lambda _: calls.Pause(0.1)
