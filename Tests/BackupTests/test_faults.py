@@ -83,14 +83,14 @@ class DyingNodes(unittest.TestCase):
             board.start().post(800, details=noise)
             wait_for(lambda: board.statuses()[1]["snapshot_index"], "a snapshot")
             board.post(500, details=noise)
-            backup = board.begin("backup", "-", "--full-log", "--rate", "3MB")
+            backup = board.begin("backup", "-", "--full-log", "--rate", "500KB")
             data, is_loading = bytearray(backup.stdout.buffer.read(4096)), threading.Event()
             # How much of the log was compacted before the backup began depends on when the snapshots were taken.
             oldest = min((board.folder / "n1").glob("segment-*"))
 
             def trickle():
-                """Takes a piece every minute, and more than half an hour for all."""
-                while not is_loading.wait(5):
+                """Takes a piece every 2 s, so that the node does not take it for gone, and nine minutes for all."""
+                while not is_loading.wait(1):
                     data.extend(backup.stdout.buffer.read(24_000))
 
             reader = threading.Thread(target=trickle)
