@@ -127,7 +127,7 @@ final class AttackScene: Sendable {
     var isOver: Bool { state.withLock { $0.isOver } }
     func end() { state.withLock { $0.isOver = true } }
 
-    /// The number of attacks that have taken their first step.
+    /// The number of attacks that have sent something.
     var begun: Int { state.withLock { $0.begun } }
 
     var tallies: [AttackKind: AttackTally] { state.withLock { $0.tallies } }
@@ -136,20 +136,22 @@ final class AttackScene: Sendable {
     func run(_ kind: AttackKind, seed: UInt64) async {
         await withCheckedContinuation { (finished: CheckedContinuation<Void, Never>) in
             Thread.detachNewThread { [self] in
-                // Strangers have computers of their own. Here they get the CPU time that the nodes leave. On Linux this changes
-                // the calling thread alone.
-                _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, 19)
                 let attack = kind.make(self, SplitMix64(seed: seed))
-                attack?.step()
+                while let attack, !isOver, attack.tally.sentBytes == 0 { step(attack, kind) }
                 state.withLock { $0.begun += 1 }
-                while let attack, !isOver {
-                    attack.step()
-                    state.withLock { $0.tallies[kind] = attack.tally }
-                    usleep(AttackPace.stepMicroseconds)
-                }
+                // Strangers have computers of their own, so here they get the CPU time that the nodes leave. Not before their
+                // requests are prepared, which would then take minutes on a busy machine. On Linux this affects one thread.
+                _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, 19)
+                while let attack, !isOver { step(attack, kind) }
                 finished.resume()
             }
         }
+    }
+
+    private func step(_ attack: any Attack, _ kind: AttackKind) {
+        attack.step()
+        state.withLock { $0.tallies[kind] = attack.tally }
+        usleep(AttackPace.stepMicroseconds)
     }
 }
 

@@ -5,6 +5,7 @@ import Jobboard
 /// A run: a quiet phase, the attacks, a recovery phase, and a restart of each node.
 struct StrangersRun: Sendable {
     private static let firstLeader: Duration = .seconds(60)
+    private static let preparation: Duration = .seconds(120)
     /// How long nodes may take to recover from the attacks.
     private static let recovery: Duration = .seconds(60)
     private static let restart: Duration = .seconds(60)
@@ -97,7 +98,10 @@ struct StrangersRun: Sendable {
             }
         }
         // On a busy machine an attack may need longer than a short run to prepare its requests.
-        while scene.begun < attacks.count, nodes.lost.isEmpty, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(10)) }
+        let deadline = ContinuousClock.now + Self.preparation
+        while scene.begun < attacks.count, .now < deadline, nodes.lost.isEmpty, !Task.isCancelled {
+            try? await Task.sleep(for: .milliseconds(10))
+        }
         let start = ContinuousClock.now
         while ContinuousClock.now - start < duration, nodes.lost.isEmpty, !Task.isCancelled {
             try? await Task.sleep(for: .milliseconds(100))
