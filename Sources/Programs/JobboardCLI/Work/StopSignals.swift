@@ -6,14 +6,17 @@ import Synchronization
 
 /// The signals that end a worker. As a service, it ends at the first of them.
 ///
-/// A service manager may signal the worker and then its commands. `hasArrived` asks the kernel, so that it does not lose the race
-/// with such a command's end as a stream of signals would. Only the instant before the handler runs is not covered.
+/// A service manager may signal the worker and then its commands. `hasArrived` waits for the handler, so that it does not lose
+/// the race with such a command's end as a stream of signals would.
 final class StopSignals: Service {
     /// Signals within this time of the first count as one: `timeout` signals its command, and then its process group.
     private static let echo = Duration.milliseconds(200)
     private static let received = Atomic(false)
     /// The descriptor by which the handler rings the bell.
     private static let bellFile = Atomic<Int32>(-1)
+    private static let asking = Mutex(())
+    /// On Linux, `signal` is an atomic operation and `sem_post`, which a handler may call.
+    private static let answered = DispatchSemaphore(value: 0)
     private static let all = [SIGINT, SIGTERM, SIGHUP]
 
     private let bell: Bell
@@ -42,9 +45,13 @@ final class StopSignals: Service {
         source.activate()
         // Static properties are initialised at their first use, which must not be in the handler.
         Self.received.store(false, ordering: .releasing)
+        _ = Self.answered
         Self.bellFile.store(bell.ringingFile, ordering: .releasing)
         var action = sigaction()
         action.sa_flags = SA_RESTART
+        sigfillset(&action.sa_mask)
+        action.__sigaction_handler.sa_handler = { _ in StopSignals.answered.signal() }
+        sigaction(SIGURG, &action, nil)
         action.__sigaction_handler.sa_handler = { _ in
             let before = errno
             var byte: UInt8 = 1
@@ -57,14 +64,16 @@ final class StopSignals: Service {
 
     /// Whether a signal was sent, even if its handler has not run yet.
     static var hasArrived: Bool {
-        var (wanted, before, pending) = (sigset_t(), sigset_t(), sigset_t())
-        for number in all { sigaddset(&wanted, number) }
-        // `sigpending` reports only the signals that this thread blocks.
-        pthread_sigmask(SIG_BLOCK, &wanted, &before)
-        sigpending(&pending)
-        pthread_sigmask(SIG_SETMASK, &before, nil)
-        let isPending = all.contains { sigismember(&pending, $0) == 1 && ($0 != SIGHUP || !Hangup.isIgnored) }
-        return isPending || received.load(ordering: .acquiring)
+        guard bellFile.load(ordering: .acquiring) >= 0 else { return false }
+        // Only the main thread takes signals: one at a time, and the lowest number first. Once it has handled this one, it has
+        // handled all earlier stop signals. `sigpending` would miss one that the thread has taken but not handled yet.
+        asking.withLock { _ in
+            // Discard answers to signals from other processes.
+            while answered.wait(timeout: .now()) == .success {}
+            kill(getpid(), SIGURG)
+            answered.wait()
+        }
+        return received.load(ordering: .acquiring)
     }
 
     /// Whether a process was ended by one of the signals, or says so in its exit code as shells do.
