@@ -1,6 +1,9 @@
 """The command line and its workers."""
 
+import ctypes
 import json
+import os
+import signal
 import socket
 import subprocess
 
@@ -93,6 +96,27 @@ def test_a_failure_has_the_last_lines_without_colours(shell, client):
     script = r"printf '\033[31mError: no file\033[0m\n    at main\n\nNode.js v20\n' >&2; exit 1"
     shell("work", "--who", "w", "--until-idle", "100ms", "--", "sh", "-c", script)
     assert client.get(job).last_failure == "exit 1: Error: no file\n    at main\nNode.js v20"
+
+
+def test_a_job_is_given_back_even_if_the_signal_handler_runs_late(shell, client):
+    job = client.post("x")
+    script = "trap 'exit 0' TERM; echo $$; while :; do sleep 0.02; done"
+    worker = shell.start("work", "--who", "w", "--", "sh", "-c", script, stdout=subprocess.PIPE)
+    command = int(worker.stdout.readline())
+    # A traced thread stops after it has taken a signal and before it handles it. The other threads continue.
+    ptrace, seize, detach = ctypes.CDLL(None).ptrace, 0x4206, 17
+    if ptrace(seize, worker.pid, None, None) != 0:
+        pytest.skip("ptrace is not allowed here")
+    worker.terminate()
+    assert os.WSTOPSIG(os.waitpid(worker.pid, 0)[1]) == signal.SIGTERM
+    try:
+        os.killpg(command, signal.SIGTERM)
+        wait_for(lambda: not os.path.exists(f"/proc/{command}"))
+        shell("wait", job.uuid, "--for", "500ms", status=7)
+    finally:
+        ptrace(detach, worker.pid, None, ctypes.c_void_p(signal.SIGTERM))
+    assert worker.wait(PATIENCE) == 0
+    assert (client.get(job).state, client.get(job).failures) == ("UNCLAIMED", 0)
 
 
 @pytest.mark.long
