@@ -139,8 +139,8 @@ final class AttackScene: Sendable {
                 let attack = kind.make(self, SplitMix64(seed: seed))
                 while let attack, !isOver, attack.tally.sentBytes == 0 { step(attack, kind) }
                 state.withLock { $0.begun += 1 }
-                // Strangers have computers of their own, so here they get the CPU time that the nodes leave. Not before their
-                // requests are prepared, which would then take minutes on a busy machine. On Linux this affects one thread.
+                // Strangers have computers of their own, so here they get the CPU time that the nodes leave. Preparing requests
+                // at this priority could take minutes, so that is done first. On Linux this affects only the calling thread.
                 _ = setpriority(.init(PRIO_PROCESS.rawValue), 0, 19)
                 while let attack, !isOver { step(attack, kind) }
                 finished.resume()
