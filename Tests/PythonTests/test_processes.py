@@ -127,25 +127,33 @@ def test_a_process_that_a_task_forks_can_be_terminated(project, direct):
     project.write(
         "tasks.py",
         """
-        import multiprocessing, signal
+        import multiprocessing, time
         import jobboard
 
         app = jobboard.App()
 
+        def spin(started):
+            started.set()
+            deadline = time.monotonic() + 10
+            while time.monotonic() < deadline:
+                pass
+
         @app.task
-        def fork():
+        def fork(wait):
             context = multiprocessing.get_context("fork")
             started = context.Event()
-            child = context.Process(target=lambda: (started.set(), multiprocessing.Event().wait(30)))
+            child = context.Process(target=spin, args=(started,))
             child.start()
-            started.wait()
+            if wait:
+                started.wait()
             child.terminate()
             child.join()
-            return child.exitcode == -signal.SIGTERM
+            return child.exitcode
         """,
     )
-    job = direct.post("fork")
-    assert project.run(*WORKER, "tasks", "--until-idle", "0")[0] == 0 and direct.get(job).result is True
+    jobs = [direct.post("fork", {"wait": wait}) for wait in (True, False)]
+    assert project.run(*WORKER, "tasks", "--until-idle", "0")[0] == 0
+    assert [direct.get(job).result for job in jobs] == [-signal.SIGTERM] * 2
 
 
 @pytest.mark.long

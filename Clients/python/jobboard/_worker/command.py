@@ -10,10 +10,10 @@ import signal
 import threading
 import time
 from collections.abc import Sequence
-from typing import Any
 
 from jobboard._app import App
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
+from jobboard._worker.signals import handling_stops
 from jobboard._worker.supervisor import PARENT_VARIABLE, supervise
 from jobboard._worker.worker import Worker
 
@@ -83,25 +83,16 @@ def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
         return supervise(command, options.processes, until_idle=options.until_idle is not None)
     if parent is not None:
         threading.Thread(target=_stop_with_parent, args=(worker, int(parent)), daemon=True).start()
-    interrupts, pid = 0, os.getpid()
+    interrupts = 0
 
     def stop(number: int, _: object) -> None:
         nonlocal interrupts
-        if os.getpid() != pid:
-            # A task has forked this process.
-            signal.signal(number, previous[number])
-            signal.raise_signal(number)
-            return
         # SIGTERM can arrive twice, from systemd and from the parent.
         interrupts += number == signal.SIGINT
         worker.stop(now=interrupts > 1)
 
-    previous: dict[int, Any] = {number: signal.signal(number, stop) for number in (signal.SIGTERM, signal.SIGINT)}
-    try:
+    with handling_stops(stop):
         worker.run()
-    finally:
-        for number, handler in previous.items():
-            signal.signal(number, handler)
     return 0
 
 

@@ -1,0 +1,47 @@
+"""Handles stop signals in the worker, but not in the processes that its tasks fork."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import signal
+import threading
+from collections.abc import Callable, Iterator
+from typing import Any
+
+_STOP_SIGNALS = (signal.SIGTERM, signal.SIGINT)
+_replaced: dict[int, Any] = {}
+_forking = threading.local()
+
+
+@contextlib.contextmanager
+def handling_stops(handler: Callable[[int, object], None]) -> Iterator[None]:
+    _replaced.update({number: signal.signal(number, handler) for number in _STOP_SIGNALS})
+    try:
+        yield
+    finally:
+        _restore()
+
+
+def _restore() -> None:
+    while _replaced:
+        signal.signal(*_replaced.popitem())
+
+
+def _block() -> None:
+    # Python discards a signal that reaches the child before the fork hooks have run.
+    _forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, _replaced)
+
+
+def _unblock() -> None:
+    signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
+
+
+def _start_child() -> None:
+    # A handler can't pass the signal on: in the child of a thread, Python 3.13.0 runs it only if a system call is interrupted.
+    _restore()
+    _unblock()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_block, after_in_parent=_unblock, after_in_child=_start_child)
