@@ -252,3 +252,23 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: e, severity: info}
             exp_annotations: {summary: "Cluster e has never been backed up."}
+  # The leader changes after five minutes.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_peer_clock_offset_seconds{cluster="c", node="1", peer="3"}', values: "-90x4 stale"}
+      - {series: 'jobboard_peer_clock_offset_seconds{cluster="c", node="2", peer="3"}', values: "_x5 -90x10"}
+      - {series: 'jobboard_peer_clock_offset_seconds{cluster="c", node="2", peer="1"}', values: "0.5x15"}
+      - {series: 'jobboard_log_time_ahead_seconds{cluster="c", node="1"}', values: "0x15"}
+      - {series: 'jobboard_log_time_ahead_seconds{cluster="d", node="1"}', values: "3600x15"}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: JobboardClockOffset, exp_alerts: []}
+      - eval_time: 11m
+        alertname: JobboardClockOffset
+        exp_alerts:
+          - exp_labels: {cluster: c, peer: "3", severity: warning}
+            exp_annotations: {summary: "The clock of node 3 is 1m 30s off."}
+      - eval_time: 11m
+        alertname: JobboardLogTimeAhead
+        exp_alerts:
+          - exp_labels: {cluster: d, severity: warning}
+            exp_annotations: {summary: "Log time of cluster d is 1h 0m 0s ahead; schedules run early."}

@@ -150,3 +150,14 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "Cluster {{ $labels.cluster }} keeps refusing connections or requests ({{ $labels.reason }})."}
+      # Only the leader reports these. Without its labels, the alerts outlast a change of the leader.
+      - alert: JobboardClockOffset
+        expr: max by (cluster, peer) (abs(jobboard_peer_clock_offset_seconds)) > 1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "The clock of node {{ $labels.peer }} is {{ $value | humanizeDuration }} off."}
+      - alert: JobboardLogTimeAhead
+        expr: max by (cluster) (jobboard_log_time_ahead_seconds) > 60
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Log time of cluster {{ $labels.cluster }} is {{ $value | humanizeDuration }} ahead; schedules run early."}

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
+from Harness import flows
 from Harness.backups import Board
 from Harness.cluster import gives_up
 from jobboard._nodes import wait_for
@@ -51,6 +52,8 @@ class Runbooks(unittest.TestCase):
     def test_a_restore_to_any_size(self):
         with Board(3) as old, Board(1, cluster="a") as one, Board(3, cluster="b") as three, Board(5, cluster="c") as five:
             old.start().fill()
+            flows.fill(old)
+            flow = flows.state(old)
             jobs, file = old.jobs(), old.folder / "jobs.backup"
             old.succeed("backup", file)
             given = old.counters()
@@ -59,6 +62,7 @@ class Runbooks(unittest.TestCase):
                 generations = list(pool.map(lambda new: new.restore(file), [one, three, five]))
             for new, generation in zip([one, three, five], generations, strict=True):
                 self.assertEqual(new.start().jobs(), jobs)
+                self.assertEqual(flows.state(new), flow)
                 self.assertGreater(min(new.counters()), max(*given, generation))
                 statuses = new.statuses().values()
                 self.assertEqual([status["generation"] for status in statuses], [generation] * len(new.nodes))
@@ -96,8 +100,7 @@ class Runbooks(unittest.TestCase):
             with Board() as spare:
                 spare.restore(board.folder / "now.backup", "--until", operation["id"] - 1)
                 self.assertEqual(spare.start().jobs(), before)
-                purged = spare.succeed("list", "name=job state=trashed", "-o", "jsonl").stdout
-            board.succeed("post", "--from", "-", "--keep-state", stdin=purged)
+                board.succeed("board", "copy", "name=job state=trashed", "--from-nodes", spare.addresses, "--yes")
             after = {job["uuid"]: job for job in board.jobs()}
             self.assertEqual(len(after), len(before) + 2)
             for job in before:
@@ -121,6 +124,27 @@ class Runbooks(unittest.TestCase):
                 ends[header["last_term"], header["last_entry"]] = f"{node}.backup"
             board.restore(ends[max(ends)])
             self.assertEqual(board.start().jobs(), jobs)
+
+    @pytest.mark.long
+    def test_two_of_three_disks_are_emptied(self):
+        with Board(3) as board:
+            flows.fill(board.start())
+            flow = flows.state(board)
+            wait_for(lambda: len({status["last_index"] for status in board.statuses().values()}) == 1, "equal logs")
+            board.kill(2, 3)
+            board.set_aside(2, 3)
+            for node in (2, 3):
+                board.launch(node)
+            advice = "save the data of node 1 with 'jobboard backup --data FOLDER FILE'"
+            wait_for(lambda: advice in board.run(["status"]).stderr, "the advice of status")
+            wait_for(lambda: "backup --data" in board.log(2), "the advice of the log")
+            board.kill()
+            board.succeed("backup", "--data", "n1", "saved")
+            for node in board.nodes:
+                shutil.rmtree(board.folder / f"n{node}")
+            board.restore("saved")
+            self.assertEqual(flows.state(board.start()), flow)
+            flows.check(board)
 
     @pytest.mark.long
     def test_an_old_node_is_refused_and_an_empty_one_joins(self):

@@ -88,6 +88,7 @@ import Testing
             try #require(one.outcomes == other.outcomes && one.events == other.events, "step \(step): \(call)")
             try fed.state.machine.inspect()
             guard step % 7 == 0 else { continue }
+            if step % 49 == 0 { try fed.state.machine.checkRewinding(by: Int64(1 + step % 900)) }
             let bytes = saved.bytes
             try #require(bytes == fed.bytes, "step \(step)")
             saved.state = try SnapshotService.read(bytes, limits: Self.limits, rememberedEvents: 1, cut: &maker.random)

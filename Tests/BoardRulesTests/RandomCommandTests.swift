@@ -70,6 +70,7 @@ import Testing
                 for machine in machines { machine.checkInvariants() }
                 #expect(machines[0].fingerprint() == machines[1].fingerprint())
                 machines[1].forgetWhatIsOnlyForSpeed()
+                if step % 300 == 0, time > 1000 { try machines[0].checkRewinding(by: step % 600 == 0 ? 500 : time / 2) }
             }
             // The two machines build their indexes at different speeds.
             _ = machines[0].buildNameIndexes(records: maker.random.below(3))

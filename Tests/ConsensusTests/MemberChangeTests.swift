@@ -48,6 +48,15 @@ struct MemberChangeTests {
         #expect(self[4].configuration.voters == ids(1, 4, 5) && self[4].configuration.removed == ids(2, 3))
     }
 
+    @Test(arguments: [1, 2] as [UInt64]) mutating func `a change waits while log time would follow a wrong clock`(wrong: UInt64) {
+        cluster.ahead[NodeID(wrong)] = 1 << 35
+        begin(nodes: 3, founders: 3, wanted: ids(wrong))
+        pass(2000)
+        #expect(self[1].configuration.phase == .catchingUp && self[1].stamp() < 1 << 20)
+        #expect(self[1].obstacles(to: ids(wrong)).map(\.node) == ids(wrong) && self[1].obstacles(to: ids(3)).isEmpty)
+        #expect(self[1].clockOffsets.filter { $0.offset > 1 << 34 }.map(\.node) == ids(wrong))
+    }
+
     @Test mutating func `a leaving node stands if only its log can win`() {
         begin(nodes: 3, founders: 3, wanted: ids(2))
         advance(1, to: .leaving)

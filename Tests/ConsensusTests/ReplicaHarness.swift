@@ -28,6 +28,8 @@ struct ReplicaHarness {
     private var ids: [NodeID] = []
     private var founders = 0
     var transcript = Transcript()
+    /// How far wall clocks are ahead, in milliseconds. To be set before `build`.
+    var ahead: [NodeID: UInt64] = [:]
 
     /// `founders`: how many of the nodes are voters at first; nil for all.
     mutating func build(_ count: Int, founders: Int? = nil) {
@@ -49,7 +51,11 @@ struct ReplicaHarness {
             hardState: shelf.hardState,
             log: ReplicaLog(base: shelf.base, summaries: shelf.entries.map(\.summary), tail: shelf.entries),
             commit: shelf.base.index, snapshot: shelf.base.index > 0 ? .toy(shelf.base) : nil, seed: id.rawValue,
-            now: Moment(monotonic: clocks[id]!, wall: 1000 + clocks[id]!))
+            now: moment(at: id))
+    }
+
+    private func moment(at id: NodeID) -> Moment {
+        Moment(monotonic: clocks[id]!, wall: 1000 + clocks[id]! + ahead[id, default: 0])
     }
 
     /// Stops a node. Its pending writes are lost, and so are the messages in transit to and from it.
@@ -66,7 +72,7 @@ struct ReplicaHarness {
     mutating func step(_ id: NodeID, _ input: ReplicaInput) {
         guard var replica = nodes[id] else { return }
         var outputs: [ReplicaOutput] = []
-        replica.step(input, at: Moment(monotonic: clocks[id]!, wall: 1000 + clocks[id]!), into: &outputs)
+        replica.step(input, at: moment(at: id), into: &outputs)
         replica.checkInvariants()
         nodes[id] = replica
         for output in outputs { take(output, from: id) }

@@ -20,7 +20,7 @@ import Testing
         func completed(_ line: String) -> String {
             CommandWords.completed(line.split(separator: " ").map(String.init), of: RootCommand.self).joined(separator: " ")
         }
-        for rest in ["-", "jobs.backup", "nightly", "./verify", "--rate 1M a"] {
+        for rest in ["-", "jobs.backup", "nightly", "jobs", "boards", "events", "last", "test", "./verify", "--rate 1M a"] {
             #expect(completed("backup \(rest)") == "backup create \(rest)")
         }
         for line in [

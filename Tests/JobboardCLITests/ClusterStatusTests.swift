@@ -62,6 +62,33 @@ import WireFormat
         #expect(!ClusterStatus.table([misleading]).contains("TLS"))
     }
 
+    @Test func `members that only the leader reaches count as serving`() throws {
+        let direct = ClusterStatus.inOrder([Self.report(1, .follower), Self.down(2), Self.down(3)])
+        var leader = try #require(Self.report(2, .leader).status)
+        let reports = ClusterStatus.completed(direct, by: leader)
+        #expect(ClusterStatus.failure(direct)?.code == "no_majority" && ClusterStatus.failure(reports) == nil)
+        #expect(ClusterStatus.hidden(reports) == [3] && ClusterStatus.table(reports).contains("not reachable from here"))
+        // Node 3 is connected, but does not answer heartbeats.
+        leader.clocks = ClockStatus(offsets: [1, 2].map { .init(node: $0, milliseconds: 0) }, logTimeAhead: 0)
+        #expect(ClusterStatus.hidden(ClusterStatus.completed(direct, by: leader)).isEmpty)
+    }
+
+    @Test func `a leader that has just died is not taken for a hidden one`() throws {
+        let direct = ClusterStatus.inOrder([Self.report(1, .follower), Self.report(2, .follower), Self.down(3)])
+        let next = try #require(Self.report(2, .leader, term: 4).status)
+        #expect(ClusterStatus.hidden(ClusterStatus.completed(direct, by: next)).isEmpty)
+    }
+
+    @Test func `clocks are mentioned if they are off`() {
+        var report = Self.report(1, .leader)
+        let offsets: [ClockStatus.Offset] = [.init(node: 1, milliseconds: 900), .init(node: 2, milliseconds: -32_400_000)]
+        report.status?.clocks = ClockStatus(offsets: offsets, logTimeAhead: 0)
+        #expect(ClusterStatus.clocks([report]) == ["the clock of node 2 is 9 hours behind"])
+        report.status?.clocks?.logTimeAhead = 5000
+        #expect(ClusterStatus.table([report]).contains("log time is 5000 ms ahead"))
+        #expect(ClusterStatus.json(report).contains(#"{"node":2,"offset_ms":-32400000}"#))
+    }
+
     @Test func `what was repaired long ago is no damage`() {
         var report = Self.report(1, .leader)
         report.status?.repair.repairedBlocks = 3

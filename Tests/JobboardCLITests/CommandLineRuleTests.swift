@@ -17,7 +17,7 @@ import Testing
     private static let destructive: Set = [
         "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
-        "group delete", "schedule delete",
+        "group delete", "schedule delete", "board copy",
     ]
 
     /// What they do can be undone, or is what workers do all the time.

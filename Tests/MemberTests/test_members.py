@@ -6,6 +6,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from Harness import flows
 from Harness.cluster import contents
 from Harness.members import Changing
 from jobboard._nodes import wait_for
@@ -16,7 +17,8 @@ class Growing(unittest.TestCase):
     def test_from_one_node_to_three_and_back_to_another_one(self):
         with Changing(1, snapshot_bytes=1 << 16) as cluster:
             cluster.start().fill()
-            jobs = cluster.jobs()
+            flows.fill(cluster)
+            jobs, flow = cluster.jobs(), flows.state(cluster)
             # Knows only node 1, and must learn the others before that is gone.
             cluster.begin("work", "--board", "later", "--who", "early", "--just-consume", "--record", "done")
             cluster.prepare(2, 3)
@@ -47,6 +49,7 @@ class Growing(unittest.TestCase):
             cluster.stop(3)
             cluster.start(3)
             self.assertEqual([job for job in cluster.jobs() if job["board"] != "later"], jobs)
+            self.assertEqual(flows.state(cluster), flow)
 
     @pytest.mark.long
     def test_removed_nodes_exit_cleanly_while_http_clients_connect(self):

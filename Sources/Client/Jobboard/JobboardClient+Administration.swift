@@ -12,6 +12,18 @@ extension JobboardClient {
         try Self.isReady(try await ask(.changeMembers(change), timeout: nil).response())
     }
 
+    /// The status of a leader that has just confirmed its quorum, relayed by one of its followers. If that follows another leader
+    /// by now, the status is its own.
+    package func status(ofLeader leader: String, through node: String, timeout: Duration) async throws(JobboardError)
+        -> NodeStatus
+    {
+        let client = try pinned(to: node, relayingTo: leader)
+        let reply = await client.ask(.read(.status, fresh: true), timeout: timeout)
+        await client.shutdown()
+        guard case .status(let status) = try reply.response() else { throw Self.unexpectedResponse }
+        return status
+    }
+
     private static func isReady(_ response: Response) throws(JobboardError) -> Bool {
         guard case .ready(let isReady) = response else { throw unexpectedResponse }
         return isReady

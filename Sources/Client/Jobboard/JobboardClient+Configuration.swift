@@ -22,6 +22,8 @@ extension JobboardClient {
         package var followsLeader = true
         /// False for a client that keeps to the nodes that it was given.
         package var learnsNodes = true
+        /// The address of a leader that is reached through the given nodes.
+        package var relaysTo: String?
 
         /// A configuration with default timeouts, pauses and limits.
         public init(endpoints: [Endpoint], board: String = "default") {
@@ -87,6 +89,7 @@ extension JobboardClient.Configuration {
         configuration.backoff = backoff
         configuration.cluster = cluster ?? ""
         (configuration.followsLeader, configuration.learnsNodes) = (followsLeader, learnsNodes)
+        configuration.relaysTo = relaysTo
         return configuration
     }
 

@@ -139,13 +139,15 @@ public final class JobboardClient: Sendable {
     }
 
     /// A new client that talks to one particular node, whatever its role. The caller must shut it down.
-    package func pinned(to node: String) throws(JobboardError) -> JobboardClient {
+    /// `leader`: the address of its leader, to talk to that through the node.
+    package func pinned(to node: String, relayingTo leader: String? = nil) throws(JobboardError) -> JobboardClient {
         guard let endpoint = Endpoint.parse(node) else {
             throw JobboardError(.invalidArgument, "'\(node)' is not a valid host:port address")
         }
         var configuration = configuration
         configuration.endpoints = [endpoint]
         (configuration.followsLeader, configuration.learnsNodes) = (false, false)
+        configuration.relaysTo = leader
         return JobboardClient(configuration, over: transport)
     }
 

@@ -89,6 +89,11 @@ package struct AppliedState: Sendable {
         self.index = index
     }
 
+    /// Sets log time back for a new cluster, unless it is no later than this; see `BoardMachine.rewound`.
+    package mutating func rewind(to time: JobTimestamp) throws(BrokenInvariant) {
+        if time < machine.now { machine = try machine.rewound(to: time) }
+    }
+
     /// See `BoardMachine.takeReopened`.
     mutating func takeReopened() -> [String] { machine.takeReopened() }
 

@@ -189,9 +189,7 @@ package struct NodeRepair: Sendable {
     /// What the operator must do if too many nodes have lost their data for a repair; otherwise nil.
     package var wayOut: String? {
         guard isLost, !isUnexplained, !awaitsMembers, logEnd.peers.isHopeless else { return nil }
-        return
-            "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, and run "
-            + "'jobboard restore-backup' for every node"
+        return RepairStatus.lostQuorum
     }
 
     /// The progress of the repair, as `status` shows it.

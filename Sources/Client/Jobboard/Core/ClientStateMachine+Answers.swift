@@ -101,7 +101,7 @@ extension ClientStateMachine {
     /// Pauses sending: the node is overloaded or knows no leader.
     mutating func hold(now: Moment, atLeast shortest: Int64 = 0) {
         guard case .ready(_, let health) = state, health.hold == nil else { return }
-        health.hold = now.adding(max(attempts.backoff.next(), min(shortest, configuration.longestHold)))
+        health.hold = now.adding(max(attempts.backoff.next(), min(shortest, Configuration.longestHold)))
         health.troubledSince = health.troubledSince ?? now
     }
 

@@ -64,7 +64,8 @@ extension ClientStateMachine {
         let node = directory.choose()
         connection += 1
         state = .connecting(node)
-        actions.connect = .init(node: node, connection: connection, unreachable: directory.unreachableLeader)
+        actions.connect = .init(
+            node: node, connection: connection, unreachable: configuration.relaysTo ?? directory.unreachableLeader)
     }
 
     /// Disconnects from a node and tries the next.

@@ -32,11 +32,13 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         /// How long closing may be delayed by claims that must be given back.
         package var closeTimeout: Int64 = .milliseconds(1000)
         /// The longest pause that a node can ask for.
-        package var longestHold: Int64 = .milliseconds(1000)
+        static var longestHold: Int64 { .milliseconds(1000) }
         /// Whether to move to the leader that a node names, instead of staying with that node.
         package var followsLeader = true
         /// Whether to use all nodes of the cluster, not only those that the user named.
         package var learnsNodes = true
+        /// The leader to which every node is asked to relay, without an attempt to connect to it.
+        package var relaysTo: String?
         package var backoff = Backoff.Span()
         /// The expected name of the cluster; empty to accept any.
         package var cluster = ""

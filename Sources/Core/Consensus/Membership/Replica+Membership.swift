@@ -1,9 +1,6 @@
 /// Changes of members by joint consensus (dissertation, section 4.3). A configuration is in force as soon as it is in the log.
 /// Any leader takes the next step on its tick, from the configuration alone.
 extension Replica {
-    /// Log time is the median of the voters' clocks, so new voters whose clocks are ahead could end all leases.
-    private static let maxClockOffset: Int64 = 1000
-
     /// Whether this node leads and may append a configuration now. Until its term's first entry is committed, a configuration
     /// of an earlier leader might still replace the latest one.
     package var mayReconfigure: Bool { isTermStartCommitted && members.logged.pending == nil && !isTransferringLeadership }
@@ -54,11 +51,12 @@ extension Replica {
     }
 
     /// The members that keep these nodes from becoming the voters: learners that are not ready, and unhealthy voters if the
-    /// others are no majority, since a joint configuration could then never be left. Nodes that are not members yet count as
-    /// healthy. Empty if this node does not lead.
+    /// others are no majority, since a joint configuration could then never be left; or else voters whose clocks would
+    /// take log time with them. Nodes that are not members yet count as healthy. Empty if this node does not lead.
     package func obstacles(to wanted: [NodeID]) -> [(node: NodeID, trouble: MemberTrouble)] {
         let troubled = wanted.compactMap { node in trouble(of: node).map { (node: node, trouble: $0) } }
-        return troubled.count > (wanted.count - 1) / 2 ? troubled : troubled.filter { !configuration.isVoter($0.node) }
+        let unready = troubled.count > (wanted.count - 1) / 2 ? troubled : troubled.filter { !configuration.isVoter($0.node) }
+        return unready.isEmpty ? misleadingClocks(among: wanted).map { (node: $0.node, trouble: .clock($0.offset)) } : unready
     }
 
     private func trouble(of node: NodeID) -> MemberTrouble? {

@@ -27,6 +27,12 @@ extension Engine {
             nodes: nodes, waitsFor: obstacles.isEmpty ? nil : text(obstacles))
     }
 
+    var clockStatus: ClockStatus? {
+        guard replica.isLeader else { return nil }
+        let offsets = replica.clockOffsets.map { ClockStatus.Offset(node: $0.node.rawValue, milliseconds: $0.offset) }
+        return ClockStatus(offsets: offsets, logTimeAhead: replica.stampAhead)
+    }
+
     private func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }
 
     private func durable(at node: NodeID) -> LogIndex {

@@ -30,6 +30,10 @@ extension Engine {
         try Self.check(wanted, after: current)
         let learners = try wanted.filter { !current.isVoter($0) }.map(learner)
         let obstacles = replica.obstacles(to: wanted)
+        if case .clock? = obstacles.first?.trouble {
+            throw Self.refused(
+                "log time would follow the clocks of \(wanted.asNodes), but \(text(obstacles)); correct the wrong clocks first")
+        }
         guard obstacles.isEmpty else {
             throw Self.refused("a majority of \(wanted.asNodes) must be healthy, but \(text(obstacles))")
         }
@@ -69,7 +73,7 @@ extension Engine {
             case .behind: "node \(node) is catching up"
             case .shortOfDisk: "node \(node) is short of disk space"
             case .shortOfMemory: "node \(node) has too little memory for the jobs"
-            case .clock(let offset): "the clock of node \(node) is \(offset.magnitude) ms \(offset > 0 ? "ahead" : "behind")"
+            case .clock(let offset): ClockStatus.text(node: node.rawValue, offset: offset)
             }
         }.joined(separator: " and ")
     }

@@ -197,7 +197,7 @@ extension Engine {
         status.claimed = UInt64(state.machine.totals(state: .claimed))
         status.complete = UInt64(state.machine.totals(state: .complete))
         status.trashed = UInt64(state.machine.totals(state: .trashed))
-        (status.members, status.membership) = (voterStatus, membershipStatus)
+        (status.members, status.membership, status.clocks) = (voterStatus, membershipStatus, clockStatus)
         (status.formats.cluster, status.formats.newest) = (state.machine.format.rawValue, settings.newestFormat.rawValue)
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort

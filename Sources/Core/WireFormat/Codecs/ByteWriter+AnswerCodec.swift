@@ -110,7 +110,7 @@ extension ByteWriter {
         let hasBackups = status.generation != 0 || status.lastBackup != 0
         let later =
             flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
-            | flag(status.membership != nil, 3)
+            | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -119,6 +119,7 @@ extension ByteWriter {
             for number in [status.formats.cluster, status.formats.folder, status.formats.newest] { u16(number) }
         }
         if let membership = status.membership { self.membership(membership) }
+        if let clocks = status.clocks { self.clocks(clocks) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -241,6 +242,7 @@ extension ByteReader {
             (status.formats.cluster, status.formats.folder, status.formats.newest) = (try u16(), try u16(), try u16())
         }
         if later.has(3) { status.membership = try membership() }
+        if later.has(4) { status.clocks = try clocks() }
         return status
     }
 

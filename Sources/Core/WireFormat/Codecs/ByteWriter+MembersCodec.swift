@@ -22,6 +22,15 @@ extension ByteWriter {
             if let silence = node.silence { varint(silence) }
         }
     }
+
+    mutating func clocks(_ status: ClockStatus) {
+        varint(status.logTimeAhead)
+        varint(UInt64(status.offsets.count))
+        for offset in status.offsets {
+            varint(offset.node)
+            u64(UInt64(bitPattern: offset.milliseconds))
+        }
+    }
 }
 
 extension ByteReader {
@@ -40,6 +49,14 @@ extension ByteReader {
             (node.isWanted, node.isConnected, node.durable) = (flags.has(0), flags.has(1), try varint())
             if flags.has(2) { node.silence = try varint() }
             status.nodes.append(node)
+        }
+        return status
+    }
+
+    mutating func clocks() throws(WireError) -> ClockStatus {
+        var status = ClockStatus(offsets: [], logTimeAhead: try varint())
+        for _ in 0..<(try count(minimumSize: 9, maximum: AnswerBounds.members)) {
+            status.offsets.append(ClockStatus.Offset(node: try varint(), milliseconds: Int64(bitPattern: try u64())))
         }
         return status
     }

@@ -132,6 +132,7 @@ extension JSONWriter {
             field("waits_for", membership.waitsFor)
             endObject()
         }
+        if let clocks = status.clocks { write(clocks) }
         if status.generation != 0 { field("generation", status.generation) }
         if status.lastBackup != 0 {
             key("last_backup")
@@ -149,6 +150,20 @@ extension JSONWriter {
             field("term", change.term)
             field("leader", change.leader)
             field("reason", change.reason.name)
+            endObject()
+        }
+        endArray()
+    }
+
+    private mutating func write(_ clocks: ClockStatus) {
+        field("log_time_ahead_ms", clocks.logTimeAhead)
+        key("clocks")
+        beginArray()
+        for offset in clocks.offsets {
+            beginObject()
+            field("node", offset.node)
+            key("offset_ms")
+            raw(Array("\(offset.milliseconds)".utf8))
             endObject()
         }
         endArray()

@@ -92,6 +92,8 @@ package struct NodeStatus: Sendable, Equatable {
     package var formats = FormatStatus()
     /// Nil in format 1, and while the node is being repaired.
     package var membership: MembershipStatus?
+    /// Nil unless this node leads.
+    package var clocks: ClockStatus?
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }
@@ -157,6 +159,11 @@ extension RepairStatus {
     /// The `reason` of a node that has found a running cluster of which it is not a member.
     package static let notMember = "it is not a member of the cluster yet; add it with 'jobboard members add' or 'replace'"
     package static let noMemberAnswered = "its log is empty, and no member has answered"
+
+    /// The `reason` of a node that can't be repaired, since a majority has lost its data.
+    package static let lostQuorum =
+        "too many data folders are lost or are old copies to tell what was acknowledged: stop all nodes, save each remaining "
+        + "folder with 'jobboard backup --data FOLDER FILE', and run 'jobboard restore-backup' with the newest for every node"
 
     /// What a new node is waiting for; nil for any other node.
     package var awaitedStart: String? {

@@ -109,6 +109,16 @@ package enum ClusterMetrics {
         Metric(name: "peer_datagrams", kind: "gauge", help: "0 if the peer's datagrams are being lost.") { status in
             status.members.map { ([("peer", "\($0.node)")], $0.datagrams ? 1 : 0) }
         },
+        Metric(
+            name: "peer_clock_offset_seconds", kind: "gauge",
+            help: "How far the peer's clock is ahead of the median of the voters' clocks; only the leader reports it."
+        ) { status in
+            (status.clocks?.offsets ?? []).map { ([("peer", "\($0.node)")], Double($0.milliseconds) / 1000) }
+        },
+        Metric(
+            name: "log_time_ahead_seconds", kind: "gauge",
+            help: "How far log time is ahead of the median of the voters' clocks; 0 unless the node is the leader."
+        ) { [([], Double($0.clocks?.logTimeAhead ?? 0) / 1000)] },
     ]
 
     /// Only nodes with TLS have these.

@@ -63,7 +63,7 @@ struct NoticeLog {
             logger.info("installed a fetched snapshot", metadata: [LogKey.snapshot: "\(index)"])
         case .logTimeAhead(let milliseconds):
             logger.warning(
-                "log time is over a day ahead and has slowed down: wait for the clocks, or move the jobs to a new cluster",
+                "log time is over a day ahead and has slowed down: wait for the clocks, or restore a backup with --log-time now",
                 metadata: [LogKey.milliseconds: "\(milliseconds)"])
         case .scheduleStuck(let board, let name, let reason):
             logger.error(

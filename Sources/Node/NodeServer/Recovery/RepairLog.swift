@@ -53,7 +53,11 @@ struct RepairLog {
         guard !state.isUnexplained else {
             return logger.info("waiting for all nodes before bootstrapping the cluster", metadata: [LogKey.waitsFor: "\(waits)"])
         }
-        if let wayOut = state.wayOut { return logger.error("\(wayOut)", metadata: [LogKey.waitsFor: "\(waits)"]) }
+        guard state.wayOut == nil else {
+            return logger.error(
+                "too many data folders are lost or old: stop all nodes, save the rest with 'jobboard backup --data', and restore",
+                metadata: [LogKey.waitsFor: "\(waits)"])
+        }
         logger.info(
             "still damaged",
             metadata: [

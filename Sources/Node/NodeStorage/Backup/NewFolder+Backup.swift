@@ -23,8 +23,10 @@ extension BackupReplay.Contents {
     /// The index of the last entry in a folder that was restored from this backup and has not served yet.
     package var restoredIndex: UInt64 { state.index + 1 }
 
-    /// The `Generation.mark` for restoring this backup, as far as it was replayed, into this cluster.
-    package func mark(cluster: String, voters: [UInt64]) -> UInt64 {
-        Generation.mark(of: digest + "\(state.index) \(state.machine.lastPosition) \(voters.sorted()) \(cluster)".utf8)
+    /// The `Generation.mark` for restoring this backup, as far as it was replayed, into this cluster. `logTime`: to which the
+    /// restore sets log time back.
+    package func mark(cluster: String, voters: [UInt64], logTime: Int64? = nil) -> UInt64 {
+        let restore = "\(state.index) \(state.machine.lastPosition) \(voters.sorted()) \(cluster)"
+        return Generation.mark(of: digest + Array((restore + (logTime.map { "\n\($0)" } ?? "")).utf8))
     }
 }

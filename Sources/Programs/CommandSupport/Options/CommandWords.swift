@@ -30,7 +30,11 @@ package struct CommandWords {
         guard let standard = configuration.defaultSubcommand, let next = rest.first, !["-h", "--help", "help"].contains(next)
         else { return arguments }
         let names = configuration.subcommands.map { $0._commandName }
-        let isCommand = synonyms[next] != nil || nearest(to: next, in: names + ["list", "restore"]) != nil
+        // Nouns such as "jobs" and "db" make good file names, so only verbs and near misses are taken for commands.
+        let verbs = names + ["restore"]
+        let isCommand =
+            ["list", "ls", "show", "check", "delete", "remove", "rm"].contains(next)
+            || verbs.contains { $0.hasPrefix(next) && next.count > 2 || distance(next, $0) <= $0.count / 3 }
         return isCommand && next.allSatisfy(\.isLetter) ? arguments : found.words + [standard._commandName] + rest
     }
 
@@ -54,7 +58,8 @@ package struct CommandWords {
         let near =
             (words + [unknown] == ["backup", "restore"] ? "restore-backup" : meant).map { ". Did you mean '\($0)'?" } ?? ""
         let help = ([program] + words + ["--help"]).joined(separator: " ")
-        throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (see '\(help)')")
+        let file = command.configuration.defaultSubcommand == nil ? "" : "for a file, write ./\(unknown); "
+        throw .usage("Unknown command '\((words + [unknown]).joined(separator: " "))'\(near) (\(file)see '\(help)')")
     }
 
     /// The name that differs least from a mistyped one; nil if none is near.

@@ -16,6 +16,7 @@ enum ValueForm {
         "id|auto": "a node's id, or auto", "node": node, "old": node, "new": node,
         "size": "a number of bytes, or a size such as 500KB or 20MiB",
         "position|time": "an event's position, or a time such as \(time)",
+        "now|time": "now, or a time such as \(time)",
         "numbers": "whole numbers, such as 1,16,64",
         "when": "claimed, ended, a duration such as 1h, or a time such as \(time)",
     ]

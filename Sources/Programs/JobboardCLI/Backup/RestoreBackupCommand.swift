@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardState
 import CommandSupport
 import EventLog
+import Logging
 import NodeEngine
 import NodeServer
 import NodeStorage
@@ -19,6 +20,9 @@ struct RestoreBackupCommand: AsyncParsableCommand {
 
             Jobs that were consumed after the backup run again, and those posted after it are gone. Events are not restored.
 
+            If a wrong clock has put log time ahead, --log-time now sets it back, so that schedules and times of jobs are right \
+            again. Leases and delays keep the time that they had left.
+
             Examples:
               jobboard restore-backup jobs.backup
               jobboard restore-backup jobs.backup --config new.json --node 1 --data /var/lib/jobboard
@@ -34,6 +38,17 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             let time = RFC3339.parse(argument).map { BackupReplay.Limit.time(UInt64(max(0, $0.milliseconds))) }
             guard let limit = Spelling.wholeNumber(argument).map(BackupReplay.Limit.position) ?? time else { return nil }
             self.limit = limit
+        }
+    }
+
+    /// The value of `--log-time`.
+    struct LogTime: ExpressibleByArgument {
+        /// Nil for "now".
+        let time: JobTimestamp?
+
+        init?(argument: String) {
+            time = RFC3339.parse(argument)
+            guard argument == "now" || time?.milliseconds ?? 0 > 0 else { return nil }
         }
     }
 
@@ -62,6 +77,14 @@ struct RestoreBackupCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Leave out everything after this event or time.", valueName: "position|time"))
     var until: Until?
 
+    @Option(help: ArgumentHelp("Set log time back to now, or to the time that the first run printed.", valueName: "now|time"))
+    var logTime: LogTime?
+
+    @Option(
+        help: ArgumentHelp(
+            "The newest fence or position of a cluster that was restored with a clock that was ahead.", valueName: "number"))
+    var above: UInt64?
+
     @Option(
         help: ArgumentHelp(
             "A token with 'read', to check secure nodes that are already running.", valueName: "file",
@@ -72,6 +95,10 @@ struct RestoreBackupCommand: AsyncParsableCommand {
 
     func validate() throws {
         if (config == nil) != (node == nil) { throw ValidationError("--config and --node must be used together") }
+        if above ?? 0 >= 1 << 53 { throw ValidationError("--above must be a fence or position, which have at most 16 digits") }
+        if generation != nil, let logTime, logTime.time == nil {
+            throw ValidationError("with --generation, --log-time must be the time that the first run printed")
+        }
     }
 
     func run() async throws {
@@ -80,10 +107,12 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         let own = try (node ?? .id(1)).node(in: configuration).id
         let folder = RestoreFolder(path: data ?? ServeCommand.defaultFolder(clusterFile, own))
         try folder.check()
-        let choice = try GenerationChoice(given: generation.map(Generation.init), for: configuration, tokenFile: tokenFile)
+        var choice = try GenerationChoice(
+            given: generation.map(Generation.init), above: above, for: configuration, tokenFile: tokenFile)
         let (settings, voters) = (configuration.engineSettings(), try configuration.founders())
-        let backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings)
-        let chosen = try await choice.generation(for: backup)
+        var backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings)
+        let time = try rewind(&backup.state)
+        let chosen = try await choice.generation(for: backup, logTime: time, nearby: folder.nearbyGenerations)
         if let used = folder.sibling(serving: chosen, after: backup.restoredIndex) {
             throw CommandFailure.usage(
                 "generation \(chosen.number) has already served from \(used); restore all nodes again, with a new one")
@@ -91,8 +120,7 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         let (entry, position, jobs) = (backup.state.index, backup.state.machine.lastPosition, BackupText.jobs(in: backup.state))
         let cancelled = backup.state.machine.bulkOperations.filter { $0.state == .running }.map(\.id)
         guard let cluster = NewFolder(restoring: backup, settings: settings, voters: voters, generation: chosen) else {
-            throw CommandFailure.usage(
-                "generation \(chosen.number) is not above the backup's fences and positions; check this machine's clock")
+            throw CommandFailure.usage("generation \(chosen.number) is not above the backup's fences and positions")
         }
         try folder.write(cluster, node: own, segmentBytes: configuration.segmentBytes)
         Console.note(Console.printable("restored node \(own) into \(folder.path), through position \(position): \(jobs)"))
@@ -100,7 +128,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         if generation == nil {
             Console.note("jobs that were consumed after that position will run again")
             if voters.count > 1 {
-                Console.note("restore each other node with --generation \(chosen.number), then start them all")
+                let options = (choice.above.map { " --above \($0)" } ?? "") + (time.map { " --log-time \($0)" } ?? "")
+                Console.note("restore each other node with --generation \(chosen.number)\(options), then start them all")
             }
         }
         try output.print(["generation \(chosen.number)"], ids: ["\(chosen.number)"]) { json in
@@ -110,6 +139,34 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             json.field("folder", folder.path)
             json.field("through_entry", entry)
             json.field("through_position", position)
+            if let above = choice.above { json.field("above", above) }
+            if let time { json.field("log_time", time.description) }
         }
+    }
+
+    /// Applies `--log-time`, and returns its time. Without the option, warns if it seems to be needed: the clock that is wrong
+    /// may as well be this machine's.
+    private func rewind(_ state: inout AppliedState) throws -> JobTimestamp? {
+        let (now, old) = (JobTimestamp.now, state.machine.now)
+        guard let logTime else {
+            guard old > now.adding(milliseconds: Int64(GenerationClock.tolerance) * 1000) else { return nil }
+            let lead = ClockStatus.length(UInt64(old.milliseconds - now.milliseconds))
+            Console.report(
+                "warning: the backup's log time is \(lead) ahead of this machine's clock; if the clock is right, restore with "
+                    + "--log-time now instead", .warning)
+            return nil
+        }
+        let time = logTime.time ?? now
+        // An earlier time would make the cluster jump ahead at its start, which ends leases and lets jobs expire.
+        guard generation != nil || logTime.time == nil else {
+            throw CommandFailure.usage("--log-time must be 'now' for the first node; that run prints the time for the others")
+        }
+        do {
+            try state.rewind(to: time)
+        } catch {
+            throw CommandFailure.failed("log time can't be set back: \(error.description)")
+        }
+        Console.note(time < old ? "log time goes back from \(old) to \(time)" : "log time is not ahead, and stays as it is")
+        return time
     }
 }

@@ -27,12 +27,20 @@ struct RestoreFolder {
 
     /// A folder beside this one that has served under the generation, as one that was moved away would have.
     func sibling(serving generation: Generation, after restoredIndex: UInt64) -> String? {
-        let parent = Self.parent(of: path)
-        let names = (try? PosixDisk(path: parent, access: .reader).list()) ?? []
-        return names.map { parent + "/" + $0 }.first { path in
+        siblings.first { path in
             guard let disk = try? PosixDisk(path: path, access: .reader) else { return false }
             return EventLog.origin(on: disk).generation == generation.number && EventLog.lastIndex(on: disk) > restoredIndex
         }
+    }
+
+    /// The generations of the folders beside this one.
+    var nearbyGenerations: [UInt64] {
+        siblings.compactMap { path in (try? PosixDisk(path: path, access: .reader)).map { EventLog.origin(on: $0).generation } }
+    }
+
+    private var siblings: [String] {
+        let parent = Self.parent(of: path)
+        return ((try? PosixDisk(path: parent, access: .reader).list()) ?? []).map { parent + "/" + $0 }
     }
 
     func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64) throws {

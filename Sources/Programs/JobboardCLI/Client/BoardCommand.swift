@@ -5,9 +5,10 @@ import CommandSupport
 struct BoardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "board",
-        abstract: "List boards, pause and resume them, and change their settings.",
+        abstract: "List, pause, resume and copy boards, and change their settings.",
         subcommands: [
             BoardListCommand.self, BoardShowCommand.self, BoardSetCommand.self, BoardPauseCommand.self, BoardResumeCommand.self,
+            BoardCopyCommand.self,
         ])
 }
 

@@ -18,11 +18,16 @@ enum ClusterStatus {
         var digest: (index: UInt64, digest: UInt64)?
         /// Deprecated: see `LegacyDigest`.
         var legacyDigest: UInt64?
+        /// The node can't be reached from here, but answers the leader. If it is the leader, its status was relayed.
+        var isHidden = false
 
         var name: String { node.map { "node \($0)" } ?? address }
 
         /// Nil when it has answered.
         var trouble: NodeTrouble? { status == nil ? error.map { NodeTrouble($0) } ?? .unreachable : nil }
+
+        /// The same for people.
+        var troubleText: String? { trouble.map { isHidden ? ClusterStatus.hiddenText : $0.rawValue } }
     }
 
     /// The nodes that take part in the cluster. Of nodes with different generations, the larger group counts.
@@ -77,6 +82,7 @@ enum ClusterStatus {
         if serving.isEmpty, let wait = reports.compactMap(\.status?.repair.awaitedStart).first {
             return CommandFailure(.unavailable, code: "no_majority", wait)
         }
+        if let advice = lostQuorum(reports) { return CommandFailure(.unavailable, code: "no_majority", advice) }
         let leaders = serving.filter { $0.role == .leader }
         for leader in leaders {
             guard let rival = leaders.first(where: { leader.membership?.role(of: $0.node) == .outside }) else { continue }
@@ -86,7 +92,7 @@ enum ClusterStatus {
         }
         let members = bestInformed(serving)?.members.map(\.node)
         let count = members?.count ?? reports.count
-        let voters = Set(serving.map(\.node)).count { members?.contains($0) ?? true }
+        let voters = Set(serving.map(\.node) + hidden(reports)).count { members?.contains($0) ?? true }
         guard voters > count / 2 else {
             return CommandFailure(
                 .unavailable, code: "no_majority", "only \(voters) of \(count) nodes are serving; \(count / 2 + 1) are needed")
@@ -101,7 +107,7 @@ enum ClusterStatus {
     static func ask(_ cluster: ClusterOptions) async throws -> [Report] {
         let addresses = try cluster.addresses().addresses
         let reports = try await cluster.withClient {
-            await ask(addresses, through: $0, timeout: min(cluster.timeout, .seconds(3)))
+            await survey(addresses, through: $0, timeout: min(cluster.timeout, .seconds(3)))
         }
         // That says nothing about the cluster's health.
         if let failure = failure(reports), failure.status == .notAllowed { throw failure }
@@ -127,7 +133,7 @@ enum ClusterStatus {
     /// Asks each node that answered for the digest of its boards.
     static func askDigests(_ reports: [Report], through client: JobboardClient, timeout: Duration) async -> [Report] {
         var reports = reports
-        for offset in reports.indices where reports[offset].status != nil {
+        for offset in reports.indices where reports[offset].status != nil && !reports[offset].isHidden {
             do throws(JobboardError) {
                 reports[offset].digest = try await client.digest(of: reports[offset].address, timeout: timeout)
             } catch {
@@ -191,7 +197,7 @@ enum ClusterStatus {
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
         return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
             + generations(reports) + changes(reports)
-            + (unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()
+            + (clocks(reports) + unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()
     }
 
     private static func security(_ report: Report) -> String? {
@@ -217,7 +223,7 @@ enum ClusterStatus {
 
     private static func cells(of report: Report) -> [String] {
         guard let status = report.status else {
-            let trouble = report.trouble?.rawValue ?? "unreachable"
+            let trouble = report.troubleText ?? "unreachable"
             return [report.node.map { "\($0)" } ?? "-", report.address, trouble] + Array(repeating: "-", count: 15)
         }
         return [
@@ -240,6 +246,7 @@ enum ClusterStatus {
     /// The present damage. Completed repairs are counted in the metrics.
     private static func damage(_ repair: RepairStatus) -> String {
         guard repair.awaitedStart == nil else { return "none" }
+        guard !repair.hasLostQuorum else { return "data lost" }
         var words: [String] = []
         if repair.missingBlocks > 0 { words.append(count(repair.missingBlocks, "block") + " missing") }
         if repair.unobtainableBlocks > 0 { words.append("\(repair.unobtainableBlocks) of them on no other node") }
@@ -269,6 +276,7 @@ enum ClusterStatus {
         writer.field("address", report.address)
         writer.field("reachable", report.status != nil)
         writer.field("trouble", report.trouble?.rawValue)
+        if report.isHidden { writer.field("in_contact_with_leader", true) }
         writer.key("status")
         if let status = report.status {
             writer.raw(LegacyJSON.status(status, digest: report.legacyDigest))

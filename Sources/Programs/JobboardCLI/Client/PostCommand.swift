@@ -23,7 +23,7 @@ struct PostCommand: AsyncParsableCommand {
             The file has JSON objects, alone or in arrays, or a table with a header row. Required: \(keys(required: true)). \
             Optional: \(keys(required: false)), and "board", which --board overrides. A table's other columns become strings in \
             the details. The other keys that 'jobboard list -o jsonl' prints are ignored, so its output can be posted to \
-            another cluster.
+            another cluster; 'jobboard board copy' copies more, such as policies and schedules.
 
             Posting the same uuid with the same content again has no effect, so a file with uuids can be posted again after an \
             interruption. Lines are posted in order until one is refused; the error names the line to continue from. With \
@@ -141,11 +141,7 @@ struct PostCommand: AsyncParsableCommand {
                     path: from, batchSize: batch, send: { try await client.post($0, board: overridesBoard ? nil : $1) },
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
                     skipped: skip)
-                if keepState {
-                    posting.trash = {
-                        _ = try await client.trash($0.id, worker: TrashCommand.noOwner, reason: $1, board: $0.board)
-                    }
-                }
+                if keepState { posting.trash = { try await client.trashUnlessGone($0.id, because: $1, board: $0.board) } }
                 try await posting.run()
             }
         }

@@ -13,7 +13,9 @@ struct StatusCommand: AsyncParsableCommand {
         discussion: """
             Asks the given nodes, and the other members that they report. A node is "unreachable" if no connection can be made, \
             "no answer" if it accepts the connection but does not reply in time, and "refuses" if it closes the connection. \
-            Exits with 5 if there is no leader or no majority is serving; with --metrics, only if no node answered.
+            Through a load balancer or a port forward, members that answer the leader are "not reachable from here", and count \
+            as serving. Exits with 5 if there is no leader or no majority is serving; with --metrics, only if no node answered. \
+            Clocks that are more than a second off are listed below the table.
 
             Columns: LOG is the size of the log before compression, STORED its size after compression, and DISK the space it \
             takes on disk. FSYNC P99 is the 99th percentile of recent syncs. Jobs are counted over all boards. CONNS is the \
@@ -50,7 +52,7 @@ struct StatusCommand: AsyncParsableCommand {
         let (addresses, _) = try cluster.addresses()
         let reports = try await cluster.withClient { client in
             let timeout = min(cluster.timeout, .seconds(3))
-            var found = await ClusterStatus.ask(addresses, through: client, timeout: timeout)
+            var found = await ClusterStatus.survey(addresses, through: client, timeout: timeout)
             if isJSON { found = await LegacyDigest.add(to: found, through: client, timeout: timeout) }
             return digest ? await ClusterStatus.askDigests(found, through: client, timeout: cluster.timeout) : found
         }

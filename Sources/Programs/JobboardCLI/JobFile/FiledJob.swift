@@ -20,6 +20,8 @@ struct FiledJob: Sendable {
     let state: JobState?
     /// Why it is in the trash, if it is.
     let lastFailure: String?
+    /// Its place in the posting order of the board that listed it; nil if it is not from a listing.
+    let position: UInt64?
     private(set) var losses: [Loss] = []
 
     /// The job gets its uuid here, so that repeating its post can't create a second one.
@@ -30,19 +32,11 @@ struct FiledJob: Sendable {
         if board == nil, member("board") != nil { throw JobboardError(.invalidArgument, "\"board\" must be a string") }
         state = member("state")?.string.flatMap { JobState(spelled: $0) }
         lastFailure = member("last_failure")?.string
+        position = state == nil ? nil : member("position")?.unsigned
         guard let state else { return }
         if state == .claimed { losses.append(.claim) }
         if member("expires_on") != nil { losses.append(.expiry) }
-        // A board refuses a key whose time is over, and a released key may belong to another listed job by now.
-        let isReleased =
-            if case .time(let end) = job.keyUntil {
-                end.milliseconds < JobTimestamp.now.milliseconds + 5000
-            } else {
-                state == .trashed || state == .complete || job.keyUntil == .claimed && member("claims")?.unsigned ?? 0 > 0
-            }
-        if job.key != nil, isReleased {
-            (job.key, job.keyUntil) = (nil, .ended)
-            losses.append(.key)
-        }
+        let (isOver, wasClaimed) = (state == .trashed || state == .complete, member("claims")?.unsigned ?? 0 > 0)
+        if job.dropReleasedKey(isOver: isOver, wasClaimed: wasClaimed, now: .now) { losses.append(.key) }
     }
 }

@@ -39,6 +39,7 @@ struct JobFilePosting {
 
     func run() async throws {
         var reader = try JobFileReader(path, encoding: encoding, skipsBad: refused != nil)
+        reader.sortsListings = trash != nil
         var (tally, printer) = (PostingTally(path: path, refused: refused, done: skipped), printer)
         do {
             try await post(&reader, &tally, &printer)
@@ -120,7 +121,8 @@ struct JobFilePosting {
         guard posted.stop == nil, let first = jobs.first, let last = jobs.last?.item else { return }
         do {
             let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
-            for ((_, filed), answer) in zip(jobs, answers) {
+            // Dependants first, so that each keeps its own reason for being in the trash.
+            for ((_, filed), answer) in zip(jobs, answers).reversed() {
                 posted.losses += filed.losses
                 if let board = filed.board, board != answer.job.board { posted.losses.append(.board) }
                 if filed.state != nil, answer.job.id != filed.job.id { posted.losses.append(.conflict) }
@@ -175,6 +177,6 @@ struct JobFilePosting {
 
     /// The jobs themselves are refused, so it is useless to try again.
     private static func isRefusal(_ error: JobboardError) -> Bool {
-        [.invalidArgument, .tooLarge, .duplicate, .unsupported].contains(error.code)
+        [.invalidArgument, .tooLarge, .duplicate, .unsupported, .notFound].contains(error.code)
     }
 }

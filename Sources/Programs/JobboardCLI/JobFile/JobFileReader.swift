@@ -25,6 +25,10 @@ struct JobFileReader: ~Copyable {
     private var count = 0
     private var isAtEnd = false
     private let skipsBad: Bool
+    /// The rest of the file, once it was read to be sorted.
+    private var sorted: ArraySlice<Item>?
+    /// Whether to sort from the first listed job on, and not only from the first one with dependencies.
+    var sortsListings = false
 
     /// `skipsBad`: a file of no known format is a list of bad lines, not an error.
     init(_ path: String, encoding: TextDecoder.Encoding, skipsBad: Bool) throws(CommandFailure) {
@@ -35,9 +39,45 @@ struct JobFileReader: ~Copyable {
     var table: JobTable? { if case .table(let table, _) = format { table } else { nil } }
 
     /// Whether the rest of the file, from any job's line on, is a file of jobs too.
-    var hasLinePerJob: Bool { if case .json(let splitter) = format { splitter.hasLinePerJob && file.isPlain } else { false } }
+    var hasLinePerJob: Bool {
+        if case .json(let splitter) = format { splitter.hasLinePerJob && file.isPlain && sorted == nil } else { false }
+    }
 
+    /// A listing has its jobs by priority, so a job may come before one that it waits for. The rest of such a file is read at
+    /// once, and is returned in an order in which it can be posted.
     mutating func next() async throws(CommandFailure) -> Item? {
+        if sorted != nil { return sorted?.popFirst() }
+        guard let first = try await nextInFile() else { return nil }
+        guard case .success(let filed) = first.job, filed.position != nil,
+            sortsListings || !filed.job.after.isEmpty || filed.job.afterGroup != nil
+        else { return first }
+        var rest = [first]
+        while let item = try await nextInFile() { rest.append(item) }
+        sorted = Self.inPostingOrder(rest)[...]
+        return sorted?.popFirst()
+    }
+
+    /// Board by board. What is not from a listing comes last, in its order.
+    private static func inPostingOrder(_ items: [Item]) -> [Item] {
+        var (boards, others) = ([String: [(position: UInt64, item: Item, job: NewJob)]](), [Item]())
+        for item in items {
+            if case .success(let filed) = item.job, let position = filed.position {
+                boards[filed.board ?? "", default: []].append((position, item, filed.job))
+            } else {
+                others.append(item)
+            }
+        }
+        var ordered: [Item] = []
+        for name in boards.keys.sorted() {
+            let listed = boards[name, default: []].sorted { $0.position < $1.position }
+            ordered += PostingOrder.of(listed.map(\.job)).map { listed[$0].item }
+        }
+        ordered += others
+        for offset in ordered.indices { ordered[offset].index = items[offset].index }
+        return ordered
+    }
+
+    private mutating func nextInFile() async throws(CommandFailure) -> Item? {
         while records.isEmpty, !isAtEnd {
             let piece = try await file.nextPiece()
             isAtEnd = piece == nil

@@ -21,7 +21,7 @@ struct PostingTally {
 
     static func name(of path: String) -> String { path == "-" ? "standard input" : path }
 
-    private static func count(_ number: Int, _ noun: String) -> String {
+    static func count(_ number: Int, _ noun: String) -> String {
         "\(Figures.grouped(number)) \(noun)\(number == 1 ? "" : "s")"
     }
 

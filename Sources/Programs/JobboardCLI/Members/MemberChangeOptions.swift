@@ -128,7 +128,7 @@ struct MemberChangeOptions: ParsableArguments {
         let client: JobboardClient
 
         mutating func serving() async -> [NodeStatus] {
-            let reports = await ClusterStatus.ask(addresses, through: client, timeout: .seconds(1))
+            let reports = await ClusterStatus.survey(addresses, through: client, timeout: .seconds(1))
             addresses = reports.map(\.address)
             return ClusterStatus.serving(reports)
         }

@@ -22,7 +22,7 @@ struct DiskCheck: Check {
         let reports = ClusterStatus.ofMembers(reports)
         let answers = reports.compactMap(\.status)
         guard let least = answers.map(\.headroom).min() else { return CheckResult(.unknown, "no node answered") }
-        var parts = reports.map { "\($0.name): \($0.trouble?.rawValue ?? $0.status?.headroom.description ?? "")" }
+        var parts = reports.map { "\($0.name): \($0.troubleText ?? $0.status?.headroom.description ?? "")" }
         if answers.contains(where: \.clusterHeadroom.isShort) { parts.append("posts are refused") }
         return CheckResult(
             least.isShort ? .critical : least == .low || answers.count < reports.count ? .warning : .ok,

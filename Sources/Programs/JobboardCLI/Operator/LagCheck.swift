@@ -28,8 +28,12 @@ struct LagCheck: Check {
         let reports = ClusterStatus.ofMembers(reports)
         let serving = ClusterStatus.serving(reports)
         let commit = serving.map(\.commit).max() ?? 0
-        let lag = serving.map { commit - min(commit, $0.applied) }.max() ?? 0
-        var absent = reports.compactMap { report in
+        let hidden = ClusterStatus.hidden(reports)
+        let stored = ClusterStatus.bestInformed(serving)?.members.filter { hidden.contains($0.node) }.map(\.durable) ?? []
+        let lag = commit - min(commit, (serving.map(\.applied) + stored).min() ?? commit)
+        let count = serving.count + hidden.count
+        let remark = hidden.isEmpty ? "" : "; \(hidden.asNodes): \(ClusterStatus.hiddenText)"
+        var absent = reports.filter { !$0.isHidden }.compactMap { report in
             let idle = report.status.flatMap { status in
                 status.role == .repairing
                     ? "repairing" : status.generation != serving.first?.generation ? "other generation" : nil
@@ -38,10 +42,10 @@ struct LagCheck: Check {
         }
         absent += ClusterStatus.unlisted(reports).map { "; \($0)" }
         return CheckResult(
-            absent.isEmpty ? .ok : .warning, "\(serving.count) of \(reports.count) nodes serve, lag \(lag)" + absent.joined(),
+            absent.isEmpty ? .ok : .warning, "\(count) of \(reports.count) nodes serve, lag \(lag)" + remark + absent.joined(),
             [
                 .init(name: "lag", value: lag, warning: warning, critical: critical),
-                .init(name: "serving", value: UInt64(serving.count)),
+                .init(name: "serving", value: UInt64(count)),
             ])
     }
 }

@@ -22,9 +22,9 @@ struct UpgradeProgress {
         return formats.count == reports.count ? true : nil
     }
 
-    /// Why the format can't be raised to `wanted` now; nil if it can.
+    /// Why the format can't be raised to `wanted` now; nil if it can. The leader checks the nodes that only it reaches.
     func obstacle(to wanted: UInt16) -> CommandFailure? {
-        let absent = reports.filter { $0.status == nil || $0.status?.role == .repairing }
+        let absent = reports.filter { $0.status == nil && !$0.isHidden || $0.status?.role == .repairing }
         let old = reports.filter { $0.status.map { $0.formats.newest < wanted } ?? false }
         if !old.isEmpty {
             return CommandFailure(
@@ -52,7 +52,7 @@ struct UpgradeProgress {
         for report in reports {
             let cells = (report.status?.formats).map { [Self.version($0), Self.offers($0), "format \($0.folder)"] }
             table.add(
-                [report.node.map { "\($0)" } ?? "-", report.address] + (cells ?? [report.trouble?.rawValue ?? "-", "-", "-"]))
+                [report.node.map { "\($0)" } ?? "-", report.address] + (cells ?? [report.troubleText ?? "-", "-", "-"]))
         }
         let target = max(wanted, newest)
         let next =

@@ -1,0 +1,11 @@
+extension NewJob {
+    /// A post of this job as it is now, without its expiry, which a post can give only as a duration.
+    package init(repeating job: Job) {
+        self.init(id: job.id, name: job.name, details: job.details, priority: job.priority)
+        guard let values = job.rare?.values else { return }
+        (book, key, keyUntil, notBefore) = (values.book, values.key, job.keyUntil ?? .ended, values.notBefore)
+        (leaseMilliseconds, failureLimit, lostClaimLimit) = (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims)
+        (tags, traceparent) = (values.tags, values.traceparent)
+        (group, after, afterGroup, afterFailed) = (job.group, job.after, job.afterGroup, job.afterFailed)
+    }
+}

@@ -1,0 +1,99 @@
+/// Sets the times in the parts of a machine back, from a log time that was too far ahead to the right one.
+///
+/// The state does not record when the clock went wrong. A job or pause that last changed before the right time has deadlines
+/// from a right clock, and keeps them. Any other deadline keeps the time that it had left, and what has happened after the right
+/// time has happened at that time. So the order of two times never reverses, and no lease gets shorter.
+struct TimeRewind {
+    let wrong: JobTimestamp
+    let right: JobTimestamp
+
+    private var lead: Int64 { wrong.milliseconds - right.milliseconds }
+
+    func moved(_ time: JobTimestamp) -> JobTimestamp { time > wrong ? time.adding(milliseconds: -lead) : min(time, right) }
+
+    func moved(milliseconds: Int64) -> Int64 { moved(JobTimestamp(milliseconds: milliseconds)).milliseconds }
+
+    private func moved(_ end: ClaimEnd) -> ClaimEnd { if case .lease(let time) = end { .lease(until: moved(time)) } else { end } }
+
+    func moved(_ board: SavedBoard) -> SavedBoard {
+        var board = board
+        board.lastClaim = board.lastClaim.map { moved($0) }
+        guard var policy = board.policy else { return board }
+        policy.pauses = policy.pauses.map { pause in
+            BoardPause(
+                name: pause.name, flow: pause.flow, reason: pause.reason, since: moved(pause.since),
+                until: pause.since <= right ? pause.until : pause.until.map { moved($0) }, position: pause.position)
+        }
+        policy.memoryEnd = policy.memoryEnd.map { moved(milliseconds: $0) }
+        policy.sweep = policy.sweep.map { TrashSweep(due: moved(milliseconds: $0.due)) }
+        board.policy = policy
+        return board
+    }
+
+    func moved(_ saved: SavedJob) -> SavedJob {
+        let old = saved.job
+        var job = Job(
+            id: old.id, board: old.board, name: old.name, details: old.details, priority: old.priority,
+            createdOn: moved(old.createdOn), position: old.position, state: old.state, lastModified: moved(old.lastModified),
+            owner: old.owner, fence: old.fence, claims: old.claimCount, failures: old.failureCount, rare: old.rare)
+        job.claimEnd = old.claimEnd.map { moved($0) }
+        if old.rare != nil {
+            let keepsStart = old.notBefore == nil || old.lastModified <= right || Self.wasPostedWithTime(saved)
+            job.changeRare { values in
+                if !keepsStart { values.notBefore = values.notBefore.map { moved($0) } }
+                if old.createdOn > right || !saved.expiryArmed { values.expiresOn = values.expiresOn.map { moved($0) } }
+                if case .time(let end)? = values.keyEnd { values.keyEnd = .time(moved(end)) }
+            }
+        }
+        var saved = saved
+        saved.job = job
+        return saved
+    }
+
+    /// Whether the poster gave the job's `notBefore` as a time and not as a delay. Only the hash of the post still tells.
+    private static func wasPostedWithTime(_ saved: SavedJob) -> Bool {
+        let job = saved.job
+        var post = NewJob(repeating: job)
+        post.expiresAfterMilliseconds = job.expiresOn.map { UInt64(clamping: $0.milliseconds &- job.createdOn.milliseconds) }
+        return job.claimCount == 0 && post.content(on: job.board) == saved.content
+    }
+
+    func moved(_ part: SavedFlow) -> SavedFlow {
+        switch part {
+        case .group(let board, let name, let serial, let passes, var pace):
+            for rate in 0..<GroupPace.mostRates {
+                pace.paidAt[rate] = moved(milliseconds: pace.paidAt[rate] / 1000) * 1000 + pace.paidAt[rate] % 1000
+            }
+            pace.due = pace.due.map { moved(milliseconds: $0) }
+            return .group(board: board, name: name, serial: serial, passes: passes, pace)
+        case .schedule(let board, var status):
+            if status.due > right { (status.due, status.isPlanned) = (right.adding(milliseconds: 1), false) }
+            status.lastRun = status.lastRun.map { moved($0) }
+            return .schedule(board: board, status)
+        case .clock, .ending: return part
+        }
+    }
+
+    func moved(_ old: BulkOperation) -> BulkOperation {
+        var new = BulkOperation(id: old.id, old.request, startedOn: moved(old.startedOn), expected: old.expected)
+        (new.state, new.endedOn, new.resumesOn) = (old.state, old.endedOn.map { moved($0) }, moved(old.resumesOn))
+        (new.examined, new.changed, new.skipped, new.cursor) = (old.examined, old.changed, old.skipped, old.cursor)
+        return new
+    }
+
+    func moved(_ key: SavedKey) -> SavedKey {
+        func claim(_ old: RetainedOutcome.Claimed) -> RetainedOutcome.Claimed {
+            RetainedOutcome.Claimed(id: old.id, position: old.position, fence: old.fence, end: moved(old.end))
+        }
+        var key = key
+        key.applied = moved(key.applied)
+        switch key.outcome {
+        case .claimed(let first, let others): key.outcome = .claimed(claim(first), others.map(claim))
+        case .changed(var job, let followUps):
+            job.end = job.end.map { moved($0) }
+            key.outcome = .changed(job, followUps)
+        case .posted, .done, .bulk, .refused: break
+        }
+        return key
+    }
+}

@@ -1,0 +1,96 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// Reads one board of a cluster, and writes it to another. It can be repeated after an interruption.
+struct BoardCopy {
+    /// Well below the limits of a post.
+    private static let (batchJobs, batchBytes) = (500, 1 << 20)
+
+    let board: String
+    let plan: CopyPlan
+    /// Nil if only some jobs are copied.
+    let setup: BoardSetup?
+    /// Copies that an interrupted run has posted, and has not trashed yet.
+    private let unfinished: [CopyPlan.Step]
+
+    /// `filter`: nil for the whole board.
+    init(board: String, filter: JobFilter?, from source: JobboardClient, to target: JobboardClient) async throws {
+        self.board = board
+        let setup = try await BoardSetup(of: board, in: source)
+        self.setup = filter == nil ? setup : nil
+        var (jobs, selected, known) = ([JobID: Job](), Set<JobID>(), [JobID: Job]())
+        for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs[job.id] = job }
+        if let filter { for try await job in source.jobs(matching: filter, board: board) { selected.insert(job.id) } }
+        for try await var job in target.jobs(states: .all, board: board) {
+            job.details = []
+            known[job.id] = job
+        }
+        plan = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
+        unfinished = CopyPlan.unfinished(source: jobs, target: known)
+    }
+
+    /// Returns the number of jobs that were left out because another job has their key.
+    func write(to target: JobboardClient) async throws -> Int {
+        try await setup?.applyBeforeJobs(to: target)
+        for job in plan.replaced {
+            try await trash(job.id, because: nil, in: target)
+            try await target.purge(job.id, board: board)
+        }
+        var (rest, size, conflicts) = (plan.steps[...], Self.batchJobs, Set<JobID>())
+        while !rest.isEmpty {
+            var bytes = 0
+            let batch = rest.prefix(size).prefix { step in
+                defer { bytes += step.job.textBytes }
+                return bytes < Self.batchBytes
+            }
+            do throws(JobboardError) {
+                let answers = try await target.post(batch.map(\.job), board: board)
+                for (step, answer) in zip(batch, answers) where answer.job.id != step.job.id { conflicts.insert(step.job.id) }
+            } catch {
+                // Jobs for the trash count towards a quota until they are there, so fewer at a time may fit.
+                guard error.code == .quotaExceeded, batch.count > 1 else { throw error }
+                size = batch.count / 2
+                continue
+            }
+            let done = batch.filter { $0.isTrashed && !$0.isAwaited && !conflicts.contains($0.job.id) }
+            try await withThrowingDiscardingTaskGroup { group in
+                for step in done { group.addTask { try await trash(step.job.id, because: step.reason, in: target) } }
+            }
+            rest = rest.dropFirst(batch.count)
+        }
+        try await finishDependencies(of: plan.steps.filter { !conflicts.contains($0.job.id) }, in: target)
+        try await setup?.applyAfterJobs(to: target)
+        return conflicts.count
+    }
+
+    /// Dependants go to the trash before their dependencies, so that each keeps its own reason.
+    private func finishDependencies(of steps: [CopyPlan.Step], in target: JobboardClient) async throws(JobboardError) {
+        for step in (unfinished + steps.filter { $0.isTrashed && $0.isAwaited }).reversed() {
+            try await trash(step.job.id, because: step.reason, in: target)
+        }
+        for step in steps where step.outlivesTrash {
+            guard try await target.job(step.job.id, board: board).state == .trashed else { continue }
+            try await target.restore(step.job.id, board: board)
+            guard let start = step.job.notBefore else { continue }
+            var changes = JobChanges()
+            changes.notBefore = start
+            try await target.set(step.job.id, changes, board: board)
+        }
+    }
+
+    private func trash(_ id: JobID, because reason: String?, in target: JobboardClient) async throws(JobboardError) {
+        try await target.trashUnlessGone(id, because: reason, board: board)
+    }
+}
+
+extension JobboardClient {
+    /// Trashes an unclaimed job. A dependency that is in the trash may have taken it there already.
+    func trashUnlessGone(_ id: JobID, because reason: String?, board: String) async throws(JobboardError) {
+        do {
+            try await trash(id, worker: TrashCommand.noOwner, reason: reason, board: board)
+        } catch {
+            guard error.code == .notClaimed else { throw error }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import BoardRules
+
+/// Decides which jobs of a board to post to another cluster, and how. It does no I/O.
+struct CopyPlan {
+    /// What a job had that its copy lacks.
+    enum Loss: String, CaseIterable {
+        case claim = "claimed before, now unclaimed"
+        case key = "copied without a key that was released or about to be"
+        case failures = "copied without the count of failures and lost claims, and without the last progress"
+        case schedule = "copied without the name of the schedule, whose --overlap no longer sees them"
+        case dependency = "copied without a dependency that is not there, and left in the trash"
+    }
+
+    struct Step {
+        var job: NewJob
+        /// Whether the copy goes to the trash, and the reason there.
+        var isTrashed: Bool
+        var reason: String?
+        /// Whether other steps depend on it, or on its group.
+        var isAwaited = false
+        /// Whether it belongs on the board although something that it waits for, even indirectly, is in the trash.
+        var outlivesTrash = false
+        var losses: [Loss] = []
+    }
+
+    static let missingDependency = "a dependency was not copied"
+    /// Keeps workers away from a job between its post and its trashing. A restore removes the delay.
+    private static let delayOfTrashed = Duration.seconds(86_400)
+
+    /// In the order of their posts.
+    private(set) var steps: [Step] = []
+    /// Jobs of the target that a purge has cut off from their dependencies. Only a new post can link them again, so they are
+    /// purged first. The youngest comes first.
+    private(set) var replaced: [Job] = []
+    /// The number of selected jobs that the target already has.
+    private(set) var present = 0
+
+    /// - Parameters:
+    ///   - source: the jobs on the source's board and in its trash.
+    ///   - selected: those to copy; nil for all. The dependants of trashed ones come along, since they can't run without them.
+    ///   - target: all jobs that the target's board knows.
+    init(source: [Job], selected: Set<JobID>?, target: [JobID: Job], now: JobTimestamp) {
+        let source = source.sorted { $0.position < $1.position }
+        let wanted = selected.map { Self.withDependants($0, in: source) }
+        let jobs = source.filter { wanted?.contains($0.id) ?? true }
+        var (posted, postedGroups) = (Set<JobID>(), Set<String?>())
+        for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
+            let job = jobs[offset]
+            if let old = target[job.id] {
+                let lostGroup = job.afterGroup != nil && old.afterGroup == nil && postedGroups.contains(job.afterGroup)
+                let isCutOff = old.state == .trashed && (lostGroup || job.after.contains(where: posted.contains))
+                guard isCutOff || old.state == .unclaimed && old.after.contains(where: posted.contains) else {
+                    present += 1
+                    continue
+                }
+                replaced.append(old)
+            }
+            let step = Self.step(job, now: now) { posted.contains($0) || target[$0] != nil }
+            posted.insert(job.id)
+            postedGroups.insert(job.group)
+            steps.append(step)
+        }
+        replaced.reverse()
+        markDependencies(trashed: target.values.filter { $0.state == .trashed && !posted.contains($0.id) })
+    }
+
+    /// `inTarget`: the jobs that stay in the target's trash.
+    private mutating func markDependencies(trashed inTarget: [Job]) {
+        let awaited = Set(steps.flatMap(\.job.after))
+        let awaitedGroups = Set(steps.compactMap(\.job.afterGroup))
+        var trashed = Set(inTarget.map(\.id))
+        var trashedGroups = Set(inTarget.compactMap(\.group) + steps.filter(\.isTrashed).compactMap(\.job.group))
+        for (offset, step) in steps.enumerated() {
+            let job = step.job
+            steps[offset].isAwaited = awaited.contains(job.id) || job.group.map(awaitedGroups.contains) == true
+            let isAffected = job.after.contains(where: trashed.contains) || job.afterGroup.map(trashedGroups.contains) == true
+            steps[offset].outlivesTrash = isAffected && !step.isTrashed && job.afterFailed == .trash
+            guard step.isTrashed || steps[offset].outlivesTrash else { continue }
+            trashed.insert(job.id)
+            if let group = job.group { trashedGroups.insert(group) }
+        }
+    }
+
+    /// The copies of trashed jobs that an interrupted run has left on the board, oldest first. Their delay tells them from jobs
+    /// that were restored since.
+    static func unfinished(source: [JobID: Job], target: [JobID: Job]) -> [Step] {
+        let delay = Int64(delayOfTrashed.clampedMilliseconds)
+        return target.values.filter { $0.state == .unclaimed && $0.notBefore == $0.createdOn.adding(milliseconds: delay) }
+            .sorted { $0.position < $1.position }
+            .compactMap { copy in
+                guard let job = source[copy.id], job.state == .trashed, job.createdOn != copy.createdOn else { return nil }
+                return Step(job: NewJob(repeating: job), isTrashed: true, reason: job.lastFailure)
+            }
+    }
+
+    private static func withDependants(_ selected: Set<JobID>, in source: [Job]) -> Set<JobID> {
+        var (afterJob, afterGroup) = ([JobID: [Int]](), [String: [Int]]())
+        for (offset, job) in source.enumerated() where job.afterFailed != .run {
+            for id in job.after { afterJob[id, default: []].append(offset) }
+            if let group = job.afterGroup { afterGroup[group, default: []].append(offset) }
+        }
+        var wanted = selected
+        var blocked = source.indices.filter { source[$0].state == .trashed && selected.contains(source[$0].id) }
+        while let offset = blocked.popLast() {
+            let job = source[offset]
+            let ofGroup = job.group.flatMap { afterGroup.removeValue(forKey: $0) } ?? []
+            let dependants = (afterJob.removeValue(forKey: job.id) ?? []) + ofGroup
+            wanted.formUnion(dependants.map { source[$0].id })
+            blocked += dependants
+        }
+        return wanted
+    }
+
+    private static func step(_ job: Job, now: JobTimestamp, isKnown: (JobID) -> Bool) -> Step {
+        var step = Step(job: NewJob(repeating: job), isTrashed: job.state == .trashed, reason: job.lastFailure)
+        if !job.after.allSatisfy(isKnown) {
+            step.job.after = job.after.filter(isKnown)
+            if step.job.after.isEmpty, job.afterGroup == nil { step.job.afterFailed = .trash }
+            if !step.isTrashed { (step.isTrashed, step.reason) = (true, missingDependency) }
+            step.losses.append(.dependency)
+        }
+        if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
+        guard !step.isTrashed else {
+            (step.job.notBefore, step.job.delay) = (nil, delayOfTrashed)
+            return step
+        }
+        // A job that was claimed in time has outlived its expiry.
+        if let end = job.expiresOn, end > now { step.job.expiresAfter = .milliseconds(end.milliseconds - now.milliseconds) }
+        if job.state == .claimed { step.losses.append(.claim) }
+        if job.failures + job.lostClaims > 0 || (job.progress ?? job.lastProgress) != nil { step.losses.append(.failures) }
+        if job.schedule != nil { step.losses.append(.schedule) }
+        return step
+    }
+}
+
+extension NewJob {
+    /// Removes the key of a copy if the original has released it, since it may belong to another job by now. A board also refuses
+    /// a key whose time is over. `isOver`: the original has left the board. Returns whether there was such a key.
+    mutating func dropReleasedKey(isOver: Bool, wasClaimed: Bool, now: JobTimestamp) -> Bool {
+        let isReleased =
+            if case .time(let end) = keyUntil {
+                end.milliseconds < now.milliseconds + 5000
+            } else {
+                isOver || keyUntil == .claimed && wasClaimed
+            }
+        guard key != nil, isReleased else { return false }
+        (key, keyUntil) = (nil, .ended)
+        return true
+    }
+}

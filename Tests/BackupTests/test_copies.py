@@ -1,0 +1,61 @@
+"""Rehearses the runbooks that copy jobs: undoing a purge, and moving jobs."""
+
+import pytest
+from Harness import flows
+from Harness.backups import Board
+
+pytestmark = pytest.mark.long
+
+
+def copy(source, target, *options):
+    return target.ask("board", "copy", *options, "--from-config", source.folder / "cluster.json", "--yes")[0]
+
+
+def test_a_copied_board_behaves_like_the_original():
+    with Board() as old, Board() as new:
+        old.start().fill()
+        flows.fill(old)
+        old.succeed("post", "brief", "--board", "mail", "--expires-after", "1h")
+        new.start().succeed("board", "copy", "--all-boards", "--from-nodes", old.addresses, "--dry-run")
+        assert new.jobs() == []
+        assert copy(old, new, "--all-boards")["jobs"] == 51
+        assert copy(old, new, "--all-boards")["jobs"] == 0
+        assert flows.state(new) == flows.state(old)
+        assert all(job["expires_on"] for job in new.ask("list", "name=brief", "--board", "mail"))
+        flows.check(new)
+
+
+@pytest.mark.parametrize("options", [["--keep-state"], []])
+def test_a_listing_can_be_posted_whatever_its_order(options):
+    with Board() as old, Board() as new:
+        flows.fill(old.start())
+        listed = old.succeed("list", "--state", "unclaimed,trashed", "-o", "jsonl", *flows.BOARD).stdout
+        for _ in range(2):
+            new.start().succeed("post", "--from", "-", *options, stdin=listed)
+        copies, originals = flows.jobs(new), flows.jobs(old)
+        for name in ["deploy", "report", "patient", *(["broken", "doomed"] if options else [])]:
+            assert copies[name] == originals[name]
+
+
+@pytest.mark.parametrize("purged", ["state=trashed", "name=broken state=trashed"])
+def test_undoing_a_purge_links_the_dependants_again(purged):
+    with Board() as board, Board() as spare:
+        flows.fill(board.start())
+        board.succeed("board", "set", "--max-jobs", 9, *flows.BOARD)
+        before = flows.state(board)
+        board.succeed("bulk", "purge", purged, "--yes", "--wait", *flows.BOARD)
+        assert flows.jobs(board)["patient"]["state"] == "TRASHED"
+        board.succeed("backup", "now.backup", "--full-log")
+        spare.restore(board.folder / "now.backup", "--until", board.ask("bulk", "list")[0]["id"] - 1)
+        copy(spare.start(), board, purged, *flows.BOARD)
+        assert flows.state(board) == before
+        flows.check(board)
+
+
+def test_a_taken_key_and_a_mistyped_board_are_reported():
+    with Board() as old, Board() as new:
+        old.start().succeed("post", "a", "--key", "k")
+        new.start().succeed("post", "b", "--key", "k")
+        command = ("board", "copy", "--from-nodes", old.addresses, "--yes")
+        new.refuse(4, "another job has the key", *command)
+        new.refuse(3, "no board", *command, "--board", "typo")

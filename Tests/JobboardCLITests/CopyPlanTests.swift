@@ -1,0 +1,61 @@
+import BoardRules
+import Testing
+
+@testable import JobboardCLI
+
+@Suite struct CopyPlanTests {
+    private static let now = JobTimestamp(milliseconds: 1_000_000)
+
+    private static func id(_ number: UInt64) -> JobID { JobID(high: 0, low: number) }
+
+    private static func job(
+        _ number: UInt64, _ state: JobState = .unclaimed, group: String? = nil, after: [UInt64] = [], afterGroup: String? = nil
+    ) -> Job {
+        var job = Job(
+            id: id(number), board: "b", name: "n", details: [], priority: .normal, createdOn: now, position: number, state: state,
+            lastModified: now)
+        var flow = JobFlow.Values()
+        (flow.group, flow.after, flow.afterGroup) = (group, after.map { .init(id: id($0)) }, afterGroup)
+        job.changeRare { $0.flow = JobFlow(flow) }
+        return job
+    }
+
+    private static func plan(_ source: [Job], selected: [UInt64]? = nil, target: [Job] = []) -> CopyPlan {
+        CopyPlan(
+            source: source, selected: selected.map { Set($0.map(id)) },
+            target: Dictionary(uniqueKeysWithValues: target.map { ($0.id, $0) }), now: now)
+    }
+
+    @Test func `a job that waits for a group comes after that group's first job, however young`() {
+        let jobs = [Self.job(4, group: "g"), Self.job(3, group: "g"), Self.job(2, after: [1]), Self.job(1, afterGroup: "g")]
+        #expect(Self.plan(jobs).steps.map(\.job.id.low) == [3, 1, 2, 4])
+    }
+
+    @Test func `a cycle through a group is posted in its posting order`() {
+        let jobs = [Self.job(1, afterGroup: "g"), Self.job(2, group: "g", after: [1]), Self.job(3, afterGroup: "g")]
+        #expect(Self.plan(jobs).steps.map(\.job.id.low) == [1, 2, 3])
+    }
+
+    @Test func `a job whose dependency is nowhere goes to the trash instead of running`() {
+        let steps = Self.plan([Self.job(1), Self.job(2, after: [1])], selected: [2]).steps
+        #expect(steps.map(\.reason) == [CopyPlan.missingDependency] && steps[0].isTrashed && steps[0].job.after.isEmpty)
+    }
+
+    @Test func `only dependants that a purge has cut off are replaced`() {
+        let source = [Self.job(1, .trashed)] + [2, 3, 4].map { Self.job($0, .trashed, after: [1]) } + [Self.job(5, .trashed)]
+        let plan = Self.plan(source, selected: [1], target: [Self.job(2, .trashed), Self.job(3), Self.job(4, .complete)])
+        #expect(plan.steps.map(\.job.id.low) == [1, 2] && plan.replaced.map(\.id.low) == [2] && plan.present == 2)
+    }
+
+    @Test func `a copy for the trash can't be claimed, and is found again after an interruption`() throws {
+        let original = Self.job(1, .trashed)
+        let delay = try #require(Self.plan([original]).steps[0].job.delayMilliseconds)
+        let later = Self.now.adding(milliseconds: 5)
+        var copy = Job(
+            id: original.id, board: "b", name: "n", details: [], priority: .normal, createdOn: later, position: 9,
+            lastModified: later)
+        #expect(CopyPlan.unfinished(source: [original.id: original], target: [copy.id: copy]).isEmpty)
+        copy.changeRare { $0.notBefore = later.adding(milliseconds: Int64(delay)) }
+        #expect(CopyPlan.unfinished(source: [original.id: original], target: [copy.id: copy]).count == 1)
+    }
+}
