@@ -16,6 +16,7 @@ from taskflow import exceptions
 from taskflow.jobs import base
 from taskflow_jobboard import _claims, _notifications
 from taskflow_jobboard._errors import translated
+from taskflow_jobboard._outages import outlasting
 from taskflow_jobboard.job import JobboardJob
 
 LOG = logging.getLogger(__name__)
@@ -154,7 +155,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
 
     def iterjobs(self, only_unclaimed: bool = False, ensure_fresh: bool = False) -> base.JobBoardIterator:
         def fetch(ensure_fresh: bool) -> list[JobboardJob]:
-            return self._fetch_jobs(ensure_fresh=ensure_fresh, only_unclaimed=iterator.only_unclaimed)
+            return outlasting(lambda: self._fetch_jobs(ensure_fresh=ensure_fresh, only_unclaimed=iterator.only_unclaimed)) or []
 
         iterator = base.JobBoardIterator(self, LOG, fetch, only_unclaimed=only_unclaimed, ensure_fresh=ensure_fresh)
         return iterator
@@ -202,12 +203,15 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         _check_who(who)
         if expiry is not None and expiry <= 0:
             raise ValueError(f"Provided expiry (when converted to milliseconds) must be greater than zero instead of {expiry}")
+        if outlasting(lambda: self._claim(job, who, expiry)) is None:
+            raise exceptions.UnclaimableJob(f"Can't claim job {job.uuid}: the conductor was stopped during an outage")
+
+    def _claim(self, job: base.Job, who: str, expiry: float | None) -> jobboard.Job:
         session = self._open_session()
         with translated(f"claim job {job.uuid}"):
-            if expiry is None:
-                self._remember(job, session.claim(job.uuid, who=who), session)
-            else:
-                self._remember(job, self._client.claim(job.uuid, who=who, lease=expiry), None)
+            claimed = session.claim(job.uuid, who=who) if expiry is None else self._client.claim(job.uuid, who=who, lease=expiry)
+        self._remember(job, claimed, session if expiry is None else None)
+        return claimed
 
     def claim_next(self, who: str, wait: float | None = 0) -> JobboardJob | None:
         """Claims the first claimable job. Waits for one at the server for up to `wait` seconds; None waits forever."""
@@ -235,8 +239,12 @@ class JobboardJobBoard(base.NotifyingJobBoard):
 
     def register_entity(self, entity: Any) -> None:
         details = json.loads(jsonutils.dumps(entity.metadata))
-        with translated(f"register {entity.kind} '{entity.name}'"):
-            self._open_session().register(entity.kind, entity.name, details, board=self._client.board)
+
+        def register() -> None:
+            with translated(f"register {entity.kind} '{entity.name}'"):
+                self._open_session().register(entity.kind, entity.name, details, board=self._client.board)
+
+        outlasting(register)
 
     # Ending claims
 
