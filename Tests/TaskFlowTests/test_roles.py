@@ -77,3 +77,13 @@ def test_connecting_checks_the_token(nodes, open_board):
     with pytest.raises(exceptions.JobFailure) as raised:
         open_board(token="jbt_wrong", **conf)
     assert isinstance(raised.value.cause, errors.Unauthorized) and "jbt_" not in str(raised.value)
+
+
+def test_a_connected_board_follows_its_token_file(nodes, open_board, tmp_path):
+    file = tmp_path / "token"
+    file.write_text(Path(nodes.add_token(uuid.uuid4().hex, "read")).read_text())
+    board = open_board(hosts=nodes.urls, tls_ca=nodes.tls_ca, token_file=file)
+    with pytest.raises(exceptions.JobFailure):
+        board.post("job")
+    file.write_text(Path(nodes.token_file).read_text())
+    assert board.post("job").state == "UNCLAIMED"

@@ -7,7 +7,7 @@ import ssl
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import urllib3
@@ -23,9 +23,17 @@ _POOL_SIZE = 256
 _CONTEXT_CHECKS_HOST = not urllib3.__version__.startswith("1.")  # type: ignore[attr-defined]
 
 
+class _Pool(NamedTuple):
+    connections: urllib3.HTTPConnectionPool
+    #: The path of the node's URL.
+    prefix: str
+    #: Those that its connections trust.
+    authorities: str | None
+
+
 class Transport:
     def __init__(self) -> None:
-        self._pools: PerProcess[dict[str, tuple[urllib3.HTTPConnectionPool, str]]] = PerProcess(dict)
+        self._pools: PerProcess[dict[str, _Pool]] = PerProcess(dict)
 
     def run(self, call: Call[T], sleep: Callable[[float], object] | None = None) -> T:
         with closing(call):
@@ -53,17 +61,21 @@ class Transport:
     def close(self) -> None:
         pools = self._pools.get()
         for node in list(pools):
-            if entry := pools.pop(node, None):
-                entry[0].close()
+            if pool := pools.pop(node, None):
+                pool.connections.close()
 
     def _perform(self, step: Attempt | Pause, sleep: Callable[[float], object] | None) -> Reply | NoReply | None:
         if isinstance(step, Pause):
             (sleep or time.sleep)(step.seconds)
             return None
         pools = self._pools.get()
-        if (entry := pools.get(step.node)) is None:
-            entry = pools[step.node] = _pool(step), urlsplit(step.node).path
-        pool, prefix = entry
+        entry = old = pools.get(step.node)
+        if entry is None or entry.authorities != step.security.authorities:
+            entry = pools[step.node] = _pool(step.node, step.security.authorities)
+            if old is not None:
+                # Requests in flight keep their connections.
+                old.connections.close()
+        pool, prefix, _ = entry
         timeout = urllib3.Timeout(connect=step.connect_timeout, read=step.timeout)
         try:
             reply = pool.urlopen(
@@ -74,11 +86,11 @@ class Transport:
         return Reply(reply.status, reply.data, reply.headers.get("Date"))
 
 
-def _pool(step: Attempt) -> urllib3.HTTPConnectionPool:
+def _pool(node: str, authorities: str | None) -> _Pool:
     options: dict[str, Any] = {"maxsize": _POOL_SIZE}
-    if step.node.startswith("https://"):
-        options["ssl_context"] = tls_context(step.security.authorities, _CONTEXT_CHECKS_HOST)
-    return urllib3.connection_from_url(step.node, **options)
+    if node.startswith("https://"):
+        options["ssl_context"] = tls_context(authorities, _CONTEXT_CHECKS_HOST)
+    return _Pool(urllib3.connection_from_url(node, **options), urlsplit(node).path, authorities)
 
 
 def _no_reply(error: BaseException) -> NoReply:

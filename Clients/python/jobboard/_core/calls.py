@@ -143,6 +143,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     while True:
         node, began = nodes.current, time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
+        replacements = cluster.security.reload()
         reply = yield request.attempt(node, cluster.security, wait, max(min(limit, end - began), 0.01))
         try:
             return _answer(node, request, reply)
@@ -151,6 +152,11 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             request.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
             log.debug("a request to %s failed: %s", node, error)
         except JobboardError as error:
+            if isinstance(error, Unauthorized) and cluster.security.reload() != replacements:
+                # The token was replaced and revoked while the request was waiting, so the new one gets its turn.
+                request.was_repeated |= error.outcome != "not_applied"
+                end += min(time.monotonic() - began, wait)
+                continue
             # Access is denied before the key is looked up.
             if request.was_repeated and request.method != "GET" and (request.key is None or isinstance(error, DENIED)):
                 error.outcome = "unknown"

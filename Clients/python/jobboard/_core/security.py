@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import codecs
 import functools
+import logging
 import os
 import re
 import ssl
+import stat
+from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 from jobboard.errors import InvalidArgument
 
@@ -29,28 +33,56 @@ class Credentials:
     token_file: File | None = None
 
 
+class _WatchedFile:
+    """A file's latest valid content. `load` reads and checks a path."""
+
+    def __init__(self, path: str, load: Callable[[str], str]) -> None:
+        self._load = load
+        # One value, so that threads never pair a content with the stamp of another.
+        self._latest = _stamp(path), load(path)
+        # The process may change its folder. Links stay unresolved, since Kubernetes replaces a file by changing a link.
+        self._path = os.fspath(Path(path).absolute())
+        self._problem: str | None = None
+
+    @property
+    def content(self) -> str:
+        return self._latest[1]
+
+    def reload(self) -> None:
+        if (stamp := _stamp(self._path)) is None or stamp == self._latest[0]:
+            return
+        try:
+            self._latest, self._problem = (stamp, self._load(self._path)), None
+        except InvalidArgument as error:
+            if self._problem != str(error):
+                self._problem = str(error)
+                logging.getLogger("jobboard").warning("%s; still using its earlier content", error)
+
+
 class Security:
     """Credentials that have been read and checked."""
 
     def __init__(self, given: Credentials) -> None:
         if given.token is not None and given.token_file:
             raise InvalidArgument("pass either a token or a token file, not both")
-        #: As PEM; None for the system's.
-        self.authorities: str | None = None
+        self._ca_file: _WatchedFile | None = None
+        self._token_file: _WatchedFile | None = None
         self._token: str | None = None
+        self._replacements = 0
         #: What the token's worker names must start with; None until the cluster has said it.
         self.who_prefix: str | None = None
         if path := _path(given.tls_ca, CA_VARIABLE):
-            # Comments between the certificates may be in any language.
-            self.authorities = _read(path, "CA file").encode("ascii", "ignore").decode()
-            try:
-                tls_context(self.authorities)
-            except (ssl.SSLError, ValueError):
-                raise InvalidArgument(f"the CA file {path} has no valid PEM certificate") from None
+            self._ca_file = _WatchedFile(path, _load_authorities)
         if given.token is not None:
             self._token = _token(given.token, "a token must be")
         elif path := _path(given.token_file, TOKEN_VARIABLE):
-            self._token = _token(_read(path, "token file"), f"the token file {path} must contain")
+            self._token_file = _WatchedFile(path, _load_token)
+            self._token = self._token_file.content
+
+    @property
+    def authorities(self) -> str | None:
+        """As PEM; None for the system's."""
+        return None if self._ca_file is None else self._ca_file.content
 
     @property
     def has_token(self) -> bool:
@@ -62,6 +94,17 @@ class Security:
 
     def headers(self, others: dict[str, str]) -> dict[str, str]:
         return others if self._token is None else {**others, "Authorization": f"Bearer {self._token}"}
+
+    def reload(self) -> int:
+        """Reads the files again if they have changed. Returns how often the token has been replaced."""
+        if self._ca_file is not None:
+            self._ca_file.reload()
+        if self._token_file is not None:
+            self._token_file.reload()
+            if (token := self._token_file.content) != self._token:
+                self._token, self.who_prefix = token, None
+                self._replacements += 1
+        return self._replacements
 
 
 @functools.lru_cache(maxsize=16)
@@ -92,6 +135,29 @@ def _path(given: File | None, variable: str) -> str:
     if not isinstance(given, str | os.PathLike | None):
         raise InvalidArgument(f"expected the path of a file, not {type(given).__name__}")
     return os.environ.get(variable, "") if given is None else os.fspath(given)
+
+
+def _stamp(path: str) -> tuple[int, ...] | None:
+    """Changes when the file does. None if it is gone, or is something that can be read only once, such as a pipe."""
+    try:
+        status = os.stat(path)
+    except (OSError, ValueError):
+        return None
+    return (status.st_ino, status.st_size, status.st_mtime_ns, status.st_ctime_ns) if stat.S_ISREG(status.st_mode) else None
+
+
+def _load_authorities(path: str) -> str:
+    # Comments between the certificates may be in any language.
+    authorities = _read(path, "CA file").encode("ascii", "ignore").decode()
+    try:
+        tls_context(authorities)
+    except (ssl.SSLError, ValueError):
+        raise InvalidArgument(f"the CA file {path} has no valid PEM certificate") from None
+    return authorities
+
+
+def _load_token(path: str) -> str:
+    return _token(_read(path, "token file"), f"the token file {path} must contain")
 
 
 def _read(path: str, what: str) -> str:
