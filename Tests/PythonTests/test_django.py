@@ -52,7 +52,9 @@ def test_djangos_tests_of_its_immediate_backend(site):
     _, output = site.run("suite.py")
     # These demand that results and delays are not supported.
     expected = {"test_cannot_get_result", "test_cannot_refresh_result", "test_cannot_pass_run_after"}
-    assert "Ran 20 tests" in output and set(re.findall(r"^(?:FAIL|ERROR): (\w+)", output, re.MULTILINE)) == expected, output
+    # Django 6.0 has 19 tests.
+    assert re.search("Ran (19|20) tests", output), output
+    assert set(re.findall(r"^(?:FAIL|ERROR): (\w+)", output, re.MULTILINE)) == expected, output
 
 
 def test_the_worker_runs_only_tasks_and_results_can_be_read(site, direct):

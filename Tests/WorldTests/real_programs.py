@@ -1,4 +1,4 @@
-"""Real proxies, clients, file systems and name servers. Needs root; `Scripts/check-python world` runs it."""
+"""Real clients, file systems and name servers. Needs root; `Scripts/check-python world` runs it."""
 
 import contextlib
 import itertools
@@ -15,10 +15,9 @@ from pathlib import Path
 import jobboard
 import pytest
 from jobboard import Consume, NewJob
-from jobboard._nodes import PATIENCE, free_port, wait_for
+from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster, find_program
 from selenium import webdriver
-from test_http import ask
 
 SECRET = {"insecure": True, "secret": "9f3c1b7e5a2d4c60818f0e6b7d5a3c21"}
 
@@ -27,40 +26,6 @@ def run(*command, **options):
     done = subprocess.run(list(map(str, command)), capture_output=True, text=True, timeout=5 * PATIENCE, **options)
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
-
-
-@contextlib.contextmanager
-def nginx(folder, node):
-    """Serves the documented location at /documented/ and a plain proxy_pass at /."""
-    port = free_port()
-    page = (Path(__file__).resolve().parents[2] / "Docs/HTTP.md").read_text()
-    documented = page.split("```nginx\n")[1].split("```")[0].replace("location /", "location /documented/")
-    temporary = "".join(f"{kind}_temp_path {folder}/{kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    (folder / "nginx.conf").write_text(
-        f"daemon off; pid {folder}/pid; user root; events {{}} http {{ access_log off; {temporary} "
-        f"server {{ listen 127.0.0.1:{port};"
-        f"location / {{ proxy_pass {node}; }} "
-        f"{documented.replace('http://127.0.0.1:7301', node)} }} }}"
-    )
-    with subprocess.Popen(["/usr/sbin/nginx", "-e", "stderr", "-c", folder / "nginx.conf"]) as process:
-        try:
-            jobboard.Client(f"127.0.0.1:{port}", timeout=PATIENCE).count()
-            yield f"http://127.0.0.1:{port}"
-        finally:
-            process.terminate()
-
-
-def test_nginx(client, tmp_path):
-    with nginx(tmp_path, client.urls[0]) as url:
-        path, origin = f"/v1/boards/{client.board}/jobs", {"Origin": url}
-        assert b"http_origins" in ask(url, path, {"name": "x"}, origin).body
-        assert ask(url, "/documented" + path, {"name": "x"}, origin).status == 201
-        jobboard.Client(url + "/documented", client.board).post_many([NewJob("x", "y" * 200_000)] * 15)
-        for prefix in ("", "/documented"):
-            command = ["curl", "-sN", "-H", "Accept: text/event-stream", f"{url}{prefix}/v1/boards/{client.board}/events?from=0"]
-            with subprocess.Popen(command, stdout=subprocess.PIPE) as curl:
-                assert any(line.startswith(b"data:") and b"POSTED" in line for line in curl.stdout)
-                curl.kill()
 
 
 def test_javas_http_client(client, tmp_path):

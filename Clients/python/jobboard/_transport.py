@@ -15,7 +15,9 @@ from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, St
 from jobboard._core.forking import PerProcess
 from jobboard._core.security import tls_context, tls_reason
 from urllib3 import exceptions
-from urllib3.util.ssl_match_hostname import CertificateError
+
+# The module that defines it has moved within 1.26, but this one has always imported it.
+from urllib3.connection import CertificateError  # type: ignore[attr-defined]
 
 #: Idle connections that are kept per node. More can be in use.
 _POOL_SIZE = 256
