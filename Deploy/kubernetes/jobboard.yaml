@@ -90,7 +90,9 @@ spec:
   replicas: 3
   # A new cluster starts only when all its nodes are there.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # A replaced pod has a new address, which a peer may not learn until its DNS cache expires, commonly after 30 s. Stopping
+  # the next pod before then can lose the quorum.
+  minReadySeconds: 45
   selector:
     matchLabels: {app.kubernetes.io/name: jobboard}
   template:
@@ -138,6 +140,8 @@ spec:
             failureThreshold: 12
           readinessProbe:
             httpGet: {path: /readyz, port: http}
+            # The same wait for DNS as minReadySeconds, which evictions ignore.
+            initialDelaySeconds: 35
             timeoutSeconds: 3
             periodSeconds: 5
           # A node keeps jobs in up to 40 % of the memory limit.

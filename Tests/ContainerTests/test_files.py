@@ -106,6 +106,11 @@ class KubernetesTests(unittest.TestCase):
         self.assertEqual(self.pod["volumes"][1]["secret"]["defaultMode"], 0o440)
         self.assertIn("USER {runAsUser}:{fsGroup}".format(**self.pod["securityContext"]), DOCKERFILE)
 
+    def test_updates_and_evictions_wait_until_cached_addresses_have_expired(self):
+        dns_cache_seconds = 30
+        self.assertGreater(self.nodes["minReadySeconds"], dns_cache_seconds)
+        self.assertGreater(self.pod["containers"][0]["readinessProbe"]["initialDelaySeconds"], dns_cache_seconds)
+
     def test_the_cluster_is_secure(self):
         # Without this key, a node that listens on all addresses requires TLS and an access file.
         self.assertNotIn("insecure", self.cluster)
