@@ -59,6 +59,102 @@ tests:
             exp_annotations: {summary: "Cluster c has no majority: nothing can be posted, claimed or consumed."}
           - exp_labels: {cluster: d, severity: critical}
             exp_annotations: {summary: "Cluster d has no majority: nothing can be posted, claimed or consumed."}
+  # One of three voters answers in c, beside a gateway, and in d, beside a node of which only the HTTP port answers. Cluster e
+  # has two and a gateway that is down. Of f, only a gateway is scraped.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="jobboard", cluster="c", instance="c1"}', values: "1x10"}
+      - {series: 'up{job="jobboard", cluster="c", instance="c-gateway"}', values: "1x10"}
+      - {series: 'jobboard_build_info{cluster="c", instance="c1"}', values: "1x10"}
+      - {series: 'jobboard_build_info{cluster="c", instance="c-gateway"}', values: "1x10"}
+      - {series: 'jobboard_up{cluster="c", instance="c1"}', values: "1x10"}
+      - {series: 'jobboard_is_voter{cluster="c", instance="c1"}', values: "1x10"}
+      - {series: 'jobboard_voters{cluster="c", instance="c1"}', values: "3x10"}
+      - {series: 'up{job="jobboard", cluster="d", instance="d1"}', values: "1x10"}
+      - {series: 'up{job="jobboard", cluster="d", instance="d2"}', values: "1x10"}
+      - {series: 'jobboard_up{cluster="d", instance="d1"}', values: "1x10"}
+      - {series: 'jobboard_up{cluster="d", instance="d2"}', values: "0x10"}
+      - {series: 'jobboard_is_voter{cluster="d", instance="d1"}', values: "1x10"}
+      - {series: 'jobboard_voters{cluster="d", instance="d1"}', values: "3x10"}
+      - {series: 'up{job="jobboard", cluster="e", instance="e1"}', values: "1x10"}
+      - {series: 'up{job="jobboard", cluster="e", instance="e2"}', values: "1x10"}
+      - {series: 'up{job="jobboard", cluster="e", instance="e-gateway"}', values: "0x10"}
+      - {series: 'jobboard_is_voter{cluster="e", instance="e1"}', values: "1x10"}
+      - {series: 'jobboard_voters{cluster="e", instance="e1"}', values: "3x10"}
+      - {series: 'up{job="jobboard", cluster="f", instance="f-gateway"}', values: "1x10"}
+      - {series: 'jobboard_build_info{cluster="f", instance="f-gateway"}', values: "1x10"}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: JobboardQuorumLost
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Cluster c has no majority: nothing can be posted, claimed or consumed."}
+          - exp_labels: {cluster: d, severity: critical}
+            exp_annotations: {summary: "Cluster d has no majority: nothing can be posted, claimed or consumed."}
+      - eval_time: 5m
+        alertname: JobboardNodeDown
+        exp_alerts:
+          - exp_labels: {job: jobboard, cluster: d, instance: d2, severity: warning}
+            exp_annotations: {summary: "d2 does not answer."}
+          - exp_labels: {job: jobboard, cluster: e, instance: e-gateway, severity: warning}
+            exp_annotations: {summary: "e-gateway does not answer."}
+  # In c, two machines lead as node 1. In d, one scrape overlaps an election, and the leader of e is scraped twice.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_raft_is_leader{cluster="c", node="1", address="old"}', values: "1x10"}
+      - {series: 'jobboard_raft_is_leader{cluster="c", node="1", address="new"}', values: "1x10"}
+      - {series: 'jobboard_raft_is_leader{cluster="d", node="1", address="a"}', values: "1x4 0x5"}
+      - {series: 'jobboard_raft_is_leader{cluster="d", node="2", address="b"}', values: "0x3 1x6"}
+      - {series: 'jobboard_raft_is_leader{cluster="e", node="1", address="a", job="jobboard"}', values: "1x10"}
+      - {series: 'jobboard_raft_is_leader{cluster="e", node="1", address="a", job="textfile"}', values: "1x10"}
+    alert_rule_test:
+      - eval_time: 4m30s
+        alertname: JobboardTwoLeaders
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "2 nodes lead a cluster named c; a job may have two owners."}
+  # A full journal is normal, and so are a short peak and one burst of refusals.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_budget_used{cluster="c", node="1", budget="groups"}', values: "90x20"}
+      - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="groups"}', values: "100x20"}
+      - {series: 'jobboard_budget_used{cluster="c", node="1", budget="journal_bytes"}', values: "100x20"}
+      - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="journal_bytes"}', values: "100x20"}
+      - {series: 'jobboard_budget_used{cluster="c", node="1", budget="connections"}', values: "0x10 100x9"}
+      - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="connections"}', values: "100x20"}
+      - {series: 'jobboard_budget_refused_total{cluster="c", node="1", budget="connections"}', values: "0x12 500x7"}
+      - {series: 'jobboard_budget_refused_total{cluster="c", node="1", budget="parked_requests"}', values: "0+1x20"}
+    alert_rule_test:
+      - eval_time: 15m
+        alertname: JobboardBudgetNearlyUsed
+        exp_alerts:
+          - exp_labels: {cluster: c, budget: groups, severity: warning}
+            exp_annotations: {summary: "Budget groups of cluster c is 90% used."}
+      - eval_time: 15m
+        alertname: JobboardBudgetExceeded
+        exp_alerts:
+          - exp_labels: {cluster: c, budget: parked_requests, severity: warning}
+            exp_annotations: {summary: "Cluster c keeps refusing or dropping work because of budget parked_requests."}
+  # After 10 minutes all get certificates for 24 hours; node 1 had one for a year. Only node 1 and gateway g renew them, at 16 hours.
+  - interval: 5m
+    input_series:
+      - {series: 'jobboard_certificate_expiry_seconds{cluster="c", node="1", kind="node"}', values: "31536000x1 87000x189 144000x60"}
+      - {series: 'jobboard_certificate_expiry_seconds{cluster="c", node="2", kind="node"}', values: "29000x1 87000x250"}
+      - {series: 'jobboard_http_certificate_expiry_seconds{instance="g"}', values: "29000x1 87000x189 144000x60"}
+      - {series: 'jobboard_http_certificate_expiry_seconds{instance="h"}', values: "29000x1 87000x250"}
+    alert_rule_test:
+      - {eval_time: 15h, alertname: JobboardCertificateExpires, exp_alerts: []}
+      - {eval_time: 15h, alertname: JobboardGatewayCertificateExpires, exp_alerts: []}
+      - eval_time: 19h
+        alertname: JobboardCertificateExpires
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "2", kind: node, severity: warning}
+            exp_annotations: {summary: "The node certificate on node 2 has less than 30 days left."}
+      - eval_time: 19h
+        alertname: JobboardGatewayCertificateExpires
+        exp_alerts:
+          - exp_labels: {instance: h, severity: warning}
+            exp_annotations: {summary: "The certificate of gateway h has less than 30 days left."}
   - interval: 1m
     input_series:
       - {series: 'jobboard_raft_leader_changes_total{cluster="c", node="1", reason="silence"}', values: "0+1x30"}

@@ -2,17 +2,23 @@
 groups:
   - name: jobboard
     rules:
+      # Like "up", but without the standalone gateways that answer: they have jobboard_build_info and no jobboard_up. It is
+      # also 0 for a node of which only the HTTP port answers.
+      - record: jobboard:node:up
+        expr: >
+          up{job="jobboard"} * on (instance) group_left () max by (instance) (jobboard_up)
+          or (up{job="jobboard"} unless on (instance) jobboard_build_info)
       - alert: JobboardNodeDown
-        expr: up{job="jobboard"} == 0
+        expr: jobboard:node:up == 0
         for: 2m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} does not answer."}
       - alert: JobboardQuorumLost
         # Learners don't count. If no voter says how many there are, all targets do.
         expr: >
-          sum by (cluster) (up{job="jobboard"} unless on (instance) jobboard_is_voter == 0)
+          sum by (cluster) (jobboard:node:up unless on (instance) jobboard_is_voter == 0)
           < ((max by (cluster) (jobboard_voters and on (instance) jobboard_is_voter == 1)
-          or count by (cluster) (up{job="jobboard"})) + 1) / 2
+          or count by (cluster) (jobboard:node:up)) + 1) / 2
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Cluster {{ $labels.cluster }} has no majority: nothing can be posted, claimed or consumed."}
@@ -26,6 +32,12 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "Cluster {{ $labels.cluster }} has no leader."}
+      - alert: JobboardTwoLeaders
+        # After an election, the scrapes of two nodes can disagree for one interval. A node that is scraped twice counts once.
+        expr: count by (cluster) (count by (cluster, node, address) (jobboard_raft_is_leader == 1)) > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $value }} nodes lead a cluster named {{ $labels.cluster }}; a job may have two owners."}
       - alert: JobboardMajorityRepairing
         expr: avg by (cluster) (jobboard_repairing) > 0.5
         for: 2m
@@ -70,6 +82,19 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "The disk of node {{ $labels.node }} is nearly full."}
+      - alert: JobboardBudgetNearlyUsed
+        # Those left out are full in normal operation: they drop their oldest entries, or queue the rest.
+        expr: >
+          max by (cluster, budget) (jobboard_budget_used{budget!~"idempotency_.*|journal_bytes|journal_reads|no_op_answers|retained_bytes|http_catch_ups|http_histories"}
+          / (jobboard_budget_limit > 0)) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Budget {{ $labels.budget }} of cluster {{ $labels.cluster }} is {{ $value | humanizePercentage }} used."}
+      - alert: JobboardBudgetExceeded
+        expr: sum by (cluster, budget) (rate(jobboard_budget_refused_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Cluster {{ $labels.cluster }} keeps refusing or dropping work because of budget {{ $labels.budget }}."}
       - alert: JobboardCorruptBlocks
         expr: increase(jobboard_log_repaired_blocks_total[1h]) > 0
         labels: {severity: warning}
@@ -126,13 +151,29 @@ groups:
         for: 24h
         labels: {severity: warning}
         annotations: {summary: "Cluster {{ $labels.cluster }} has run different versions for a day."}
+      # These two have samples only just after a renewal, when the time that is left is about the certificate's whole life.
+      - record: jobboard:certificate:life_seconds
+        expr: >
+          max by (cluster, node, kind)
+          (jobboard_certificate_expiry_seconds - time() > 0 and changes(jobboard_certificate_expiry_seconds[10m]) > 0)
+      - record: jobboard:http_certificate:life_seconds
+        expr: >
+          max by (instance)
+          (jobboard_http_certificate_expiry_seconds - time() > 0 and changes(jobboard_http_certificate_expiry_seconds[10m]) > 0)
       - alert: JobboardCertificateExpires
-        expr: jobboard_certificate_expiry_seconds - time() < 30 * 86400
+        # The renewal of a short-lived certificate is only late in the last quarter of its life.
+        expr: >
+          jobboard_certificate_expiry_seconds - time() < 30 * 86400
+          unless jobboard_certificate_expiry_seconds - time()
+          > on (cluster, node, kind) group_left () last_over_time(jobboard:certificate:life_seconds[30d]) / 4
         labels: {severity: warning}
         annotations: {summary: "The {{ $labels.kind }} certificate on node {{ $labels.node }} has less than 30 days left."}
       # A node serves HTTPS with its own certificate, which the rule above covers. Only nodes have jobboard_up.
       - alert: JobboardGatewayCertificateExpires
-        expr: jobboard_http_certificate_expiry_seconds - time() < 30 * 86400 unless on (instance) jobboard_up
+        expr: >
+          jobboard_http_certificate_expiry_seconds - time() < 30 * 86400 unless on (instance) jobboard_up
+          unless jobboard_http_certificate_expiry_seconds - time()
+          > on (instance) group_left () last_over_time(jobboard:http_certificate:life_seconds[30d]) / 4
         labels: {severity: warning}
         annotations: {summary: "The certificate of gateway {{ $labels.instance }} has less than 30 days left."}
       - alert: JobboardAccessFilesDiffer
