@@ -24,6 +24,10 @@ class FileTests(unittest.TestCase):
     def test_wheel_metadata_is_valid(self):
         subprocess.run([sys.executable, "-m", "twine", "check", "--strict", dist("*.whl")], check=True, capture_output=True)
 
+    def test_the_program_needs_no_newer_libraries_than_rhel_9_has(self):
+        # auditwheel derives the tag from the versions of the program's symbols in glibc, libstdc++ and libgcc.
+        self.assertIn("manylinux_2_34_", dist("*.whl").name)
+
     def test_completions_complete(self):
         def script(name):
             return subprocess.check_output(["tar", "-xOzf", dist("*.tar.gz"), "--wildcards", f"*/{name}"], text=True)
