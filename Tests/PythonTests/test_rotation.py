@@ -11,6 +11,7 @@ from uuid import uuid4
 import jobboard
 import pytest
 from jobboard import errors
+from jobboard._core import calls
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
 from support import Proxy
@@ -51,12 +52,22 @@ def tokens(node, tmp_path):
     return Tokens(node, tmp_path)
 
 
-def test_a_claim_that_waits_with_the_old_token_continues_with_the_new(connect, node, admin, tokens):
+def test_a_claim_that_waits_with_the_old_token_continues_with_the_new(connect, node, admin, tokens, monkeypatch):
+    def attempt(request, *arguments, make=calls.Request.attempt):
+        if request.wait_until is not None:
+            waits.append(request)
+        return make(request, *arguments)
+
+    waits = []
+    monkeypatch.setattr(calls.Request, "attempt", attempt)
+    monkeypatch.setattr(calls, "WAIT_SLICE", 50)
     client = connect(node.urls, admin.board, timeout=PATIENCE, tls_ca=node.tls_ca, token_file=tokens.file)
     with client.session() as session, ThreadPoolExecutor(1) as thread:
         claims = thread.submit(session.claim_next, wait=PATIENCE)
         wait_for(lambda: admin.explain_claim().waiting_claims)
         tokens.replace_and_revoke()
+        # The node ends the first wait a moment later.
+        wait_for(lambda: len(waits) > 1 or claims.done())
         job = admin.post("x")
         assert [claim.uuid for claim in claims.result()] == [job.uuid]
 
