@@ -1,5 +1,5 @@
 import NIOSSL
-import Transport
+package import Transport
 
 /// The text of a file with certificates or a key.
 package struct PEMFile: Sendable {
@@ -22,9 +22,17 @@ package struct PEMFile: Sendable {
     }
 
     func key() throws -> NIOSSLPrivateKey {
-        guard !text.isEmpty, text.firstRange(of: "ENCRYPTED".utf8) == nil,
+        guard text.firstRange(of: "ENCRYPTED".utf8) == nil, !text.isEmpty,
             let key = try? NIOSSLPrivateKey(bytes: text, format: .pem)
-        else { throw TLSFailure("\(path): expected a private key in PEM format, without a passphrase") }
+        else { throw keyFailure }
         return key
+    }
+
+    /// Why no key could be read from the file.
+    package var keyFailure: TLSFailure {
+        guard text.firstRange(of: "PRIVATE KEY-----".utf8) != nil, text.firstRange(of: "ENCRYPTED".utf8) == nil else {
+            return TLSFailure("\(path): expected a private key in PEM format, without a passphrase")
+        }
+        return TLSFailure("\(path): the key is damaged, or not of the type RSA, P-256, P-384, P-521 or Ed25519")
     }
 }

@@ -9,15 +9,19 @@ extension TLSDialer {
         let contexts = try WatchedFiles {
             [try read()]
         } make: { contents in
-            try NIOSSLContext(configuration: .trusting(try PEMFile(path, contents[0]).certificates(), .fullVerification))
+            let trusted = try PEMFile(path, contents[0]).certificates()
+            let hasRoot = trusted.contains { CertificateFacts($0)?.isRoot ?? true }
+            return (context: try NIOSSLContext(configuration: .trusting(trusted, .fullVerification)), hasRoot: hasRoot)
         }
         self.init { channel, host in
             contexts.refresh()
             // Without a name, the address of the socket is verified.
             let name = (try? SocketAddress(ipAddress: host, port: 0)) == nil ? host : nil
-            let tls = try NIOSSLClientHandler(context: contexts.value, serverHostname: name)
-            try channel.pipeline.syncOperations.addHandlers(
-                tls, TLSLayer(tls, identity: nil, side: .dialling(host: host, node: nil)))
+            let (context, hasRoot) = contexts.value
+            let tls = try NIOSSLClientHandler(context: context, serverHostname: name)
+            let layer = TLSLayer(tls, identity: nil, side: .dialling(host: host, node: nil))
+            if !hasRoot { layer.distrust = CertificateChain.lacksRoot(path) }
+            try channel.pipeline.syncOperations.addHandlers(tls, layer)
         }
     }
 

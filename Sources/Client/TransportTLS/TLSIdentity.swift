@@ -22,6 +22,8 @@ package final class TLSIdentity: Sendable {
     package let certificateEnd: UInt64
     /// Of the authority that expires first; 0 for a gateway.
     package let authorityEnd: UInt64
+    /// Why some clients will refuse the certificate, although nodes accept it.
+    package let doubts: [String]
     let node: NodeName?
     private let authorities: Set<NIOSSLCertificate>
     private let contexts: [Use: NIOSSLContext]
@@ -55,10 +57,9 @@ package final class TLSIdentity: Sendable {
         authorities = Set(trusted)
         certificateEnd = UInt64(clamping: chain.map(\.notValidAfter).min() ?? 0)
         authorityEnd = UInt64(clamping: trusted.map(\.notValidAfter).min() ?? 0)
-        guard let node, !acceptsItself else { return }
-        throw TLSFailure(
-            "\(certificate.path): must be signed by a valid authority in \(node.authorities.path), and allow both server and "
-                + "client authentication")
+        let way = CertificateChain((certificate.path, chain), authorities: node.map { ($0.authorities.path, trusted) }, now: now)
+        doubts = way.doubts
+        if node != nil, !acceptsItself { throw TLSFailure(way.causeOfRefusal(now: now)) }
     }
 
     /// False if an authority that `earlier` trusted has been removed. Connections that were verified with it must then end.
@@ -113,6 +114,11 @@ extension TLSConfiguration {
         configuration.minimumTLSVersion = .tlsv13
         configuration.trustRoots = .certificates(authorities)
         configuration.certificateVerification = verification
+        // BoringSSL's default list, and the two that it leaves out. TLS 1.3 has PKCS #1 only in certificates.
+        configuration.verifySignatureAlgorithms = [
+            .ecdsaSecp256R1Sha256, .rsaPssRsaeSha256, .rsaPkcs1Sha256, .ecdsaSecp384R1Sha384, .rsaPssRsaeSha384, .rsaPkcs1Sha384,
+            .rsaPssRsaeSha512, .rsaPkcs1Sha512, .rsaPkcs1Sha1, .ecdsaSecp521R1Sha512, .ed25519,
+        ]
         // A fail-over must not wait for a dead node to confirm the end of a connection.
         configuration.shutdownTimeout = .zero
         return configuration

@@ -24,6 +24,8 @@ final class TLSLayer: ChannelDuplexHandler {
     private(set) var isSecured = false
     /// Data has been decrypted since `TLSDetector` last reset this.
     var hasDelivered = false
+    /// What to say if the other end's certificate can't be verified.
+    var distrust = "its TLS certificate has expired or is not signed by a trusted authority"
 
     init(_ tls: NIOSSLHandler, identity: TLSIdentity?, side: Side) {
         (self.tls, self.identity, self.side) = (tls, identity, side)
@@ -79,7 +81,7 @@ final class TLSLayer: ChannelDuplexHandler {
         // NIOSSL has the names of BoringSSL's reason codes only in its description.
         let description = "\(error)"
         let causes = [
-            ("CERTIFICATE_VERIFY_FAILED", "its TLS certificate has expired or is not signed by a trusted authority"),
+            ("CERTIFICATE_VERIFY_FAILED", distrust),
             ("PEER_DID_NOT_RETURN_A_CERTIFICATE", "it showed no TLS certificate"),
             ("UNSUPPORTED_PROTOCOL", "it does not support TLS 1.3"), ("PROTOCOL_VERSION", "it does not support TLS 1.3"),
             ("ALERT_UNKNOWN_CA", "it does not trust our TLS authority"), ("CERTIFICATE", "it rejected our TLS certificate"),

@@ -49,8 +49,10 @@ package struct CertificateAuthority: Sendable {
 
     /// An existing authority. `certificates` may contain others too, as during a change of authority.
     package init(certificates: (path: String, text: String), key: (path: String, text: String)) throws {
-        guard let parsed = try? Certificate.PrivateKey(pemEncoded: key.text) else {
-            throw TLSFailure("\(key.path): expected a private key in PEM format, without a passphrase")
+        // `openssl ecparam -genkey` writes the curve's parameters first.
+        let documents = (try? PEMDocument.parseMultiple(pemString: key.text)) ?? []
+        guard let parsed = documents.compactMap({ try? Certificate.PrivateKey(pemDocument: $0) }).first else {
+            throw PEMFile(key.path, Array(key.text.utf8)).keyFailure
         }
         let all = ((try? PEMDocument.parseMultiple(pemString: certificates.text)) ?? []).compactMap {
             try? Certificate(pemDocument: $0)

@@ -53,6 +53,7 @@ package final class SecurityFiles: Sendable {
 
     /// Looks at the files every second, until the task is cancelled.
     package func watch(_ logger: Logger) async {
+        logDoubts(logger)
         while (try? await Task.sleep(for: .seconds(1))) != nil { await reload(logger, isAsked: false) }
     }
 
@@ -67,7 +68,10 @@ package final class SecurityFiles: Sendable {
                     if !identity.trustsAll(of: before) { $0.removals += 1 }
                     $0.isStale = tls.hasFailed || tokens?.hasFailed == true
                 }
-                if tls == .reloaded { logger.notice("reloaded the certificates") }
+                if tls == .reloaded {
+                    logger.notice("reloaded the certificates")
+                    logDoubts(logger)
+                }
                 if case .failed(let reason, let isNew) = tls, isNew || isAsked {
                     logger.error("can't reload the certificates: keeping the old ones", metadata: [LogKey.reason: "\(reason)"])
                 }
@@ -77,5 +81,9 @@ package final class SecurityFiles: Sendable {
                 }
             }
         }
+    }
+
+    private func logDoubts(_ logger: Logger) {
+        for doubt in identity.doubts { logger.warning("check the certificates", metadata: [LogKey.reason: "\(doubt)"]) }
     }
 }

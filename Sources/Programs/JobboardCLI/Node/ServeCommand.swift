@@ -10,6 +10,7 @@ import NIOConcurrencyHelpers
 import NodeServer
 import NodeStorage
 import ServiceLifecycle
+import TransportTLS
 import UnixSignals
 
 /// `jobboard serve`.
@@ -219,6 +220,7 @@ struct ServeCommand: AsyncParsableCommand {
             Console.note("jobboard: warning: \(weakness)")
         }
         let check = try FileCheck(configuration: configuration, node: node)
+        for doubt in check.security?.files.identity.doubts ?? [] { Console.note("jobboard: warning: \(doubt)") }
         try Console.write("\(config): valid for node \(node) of cluster \"\(configuration.cluster)\"\n")
         let address = own.localAddress(port: own.clientPort)
         var credentials = ClientCredentials()
