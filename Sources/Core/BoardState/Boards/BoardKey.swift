@@ -1,7 +1,14 @@
 /// A key of a job, which is unique among the jobs on one board.
 struct BoardKey: Hashable, Sendable {
+    /// First, so that `board` fits into its padding.
+    private let hashed: HashedText
     let board: Int32
-    let key: String
+
+    init(board: Int32, hashed: HashedText) { (self.board, self.hashed) = (board, hashed) }
+
+    init(board: Int32, key: String) { self.init(board: board, hashed: HashedText(key)) }
+
+    var key: String { hashed.text }
 }
 
 extension SplitDictionary<BoardKey, Int32> {

@@ -6,7 +6,8 @@ extension BoardMachine {
     // MARK: Queues
 
     func queueKey(of slot: Int32, in group: Int32) -> GroupQueue.Key {
-        GroupQueue.Key(group: group, priority: slots[slot].priority, name: slots[slot].name)
+        let name = HashedText(slots[slot].name, hash: groups.nameHash(ofJob: slot))
+        return GroupQueue.Key(hashedName: name, group: group, priority: slots[slot].priority)
     }
 
     /// Adds a job that has become ready to its queue, or removes one that no longer is.
@@ -111,7 +112,10 @@ extension BoardMachine {
             else { return nil }
             return name.map { $0 == slots[slot].name } ?? !paused.contains(slots[slot].name) ? slot : nil
         }
-        if let name { return groups.queue(.init(group: index, priority: priority, name: name))?.jobs?.first(priority)?.slot }
+        if let name {
+            let key = GroupQueue.Key(hashedName: HashedText(name), group: index, priority: priority)
+            return groups.queue(key)?.jobs?.first(priority)?.slot
+        }
         return groups[index].heads?.first(priority) { paused.isEmpty || !paused.contains(slots[$0.slot].name) }?.slot
     }
 
@@ -145,7 +149,7 @@ extension BoardMachine {
             let current = groups[turn.group].turn(priority, index: turn.group)
             guard let name, current != turn else { return job(of: turn, named: name, or: ungrouped) }
             // Passes only rise, so the first entry that is up to date is the right one.
-            groups.list(GroupQueue.Key(group: turn.group, priority: priority, name: name), as: current)
+            groups.list(GroupQueue.Key(hashedName: HashedText(name), group: turn.group, priority: priority), as: current)
         }
         return ungrouped
     }

@@ -26,7 +26,10 @@ extension BoardMachine {
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func move(_ slot: Int32, inGroup name: String, from old: JobState?, to new: JobState?) {
         let (board, position) = (slots[slot].board, slots[slot].position)
-        if old == nil { groups.assign(job: slot, to: groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)) }
+        if old == nil {
+            let group = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
+            groups.assign(job: slot, named: slots[slot].name, to: group)
+        }
         let index = groups.index(ofJob: slot)
         let entry = NamedEntry(position: position, slot: slot, priority: .normal)
         switch old {

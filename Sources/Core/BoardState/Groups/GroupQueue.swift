@@ -1,9 +1,11 @@
 /// The ready jobs of one group that have the same name and priority.
 struct GroupQueue: Sendable {
     struct Key: Hashable, Sendable {
+        let hashedName: HashedText
         let group: Int32
         let priority: JobPriority
-        let name: String
+
+        var name: String { hashedName.text }
     }
 
     var jobs: NamedJobs?

@@ -5,8 +5,9 @@ struct GroupTable: Sendable {
 
     private var records = Pages<Group>()
     private var free: [Int32] = []
-    /// The group of each job, by slot, to save a search by name. A page is empty until one of its slots gets a job with a group.
-    private var ofJobs: [[Int32]] = []
+    /// The group of each job and the hash of the job's name, by slot, to save searches and hashing. A page is empty until one of
+    /// its slots gets a job with a group.
+    private var ofJobs: [[(group: Int32, nameHash: UInt32)]] = []
     private(set) var indexes = SplitDictionary<GroupKey, Int32>()
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
@@ -48,13 +49,15 @@ struct GroupTable: Sendable {
     // MARK: Jobs
 
     /// The group of a job that has one, and is on a board or in the trash.
-    func index(ofJob slot: Int32) -> Int32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage] }
+    func index(ofJob slot: Int32) -> Int32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage].group }
 
-    mutating func assign(job slot: Int32, to index: Int32) {
+    func nameHash(ofJob slot: Int32) -> UInt32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage].nameHash }
+
+    mutating func assign(job slot: Int32, named name: String, to index: Int32) {
         let (page, offset) = Int(slot).quotientAndRemainder(dividingBy: Self.jobsPerPage)
         if page >= ofJobs.count { ofJobs += repeatElement([], count: page + 1 - ofJobs.count) }
-        if ofJobs[page].isEmpty { ofJobs[page] = Array(repeating: -1, count: Self.jobsPerPage) }
-        ofJobs[page][offset] = index
+        if ofJobs[page].isEmpty { ofJobs[page] = Array(repeating: (-1, 0), count: Self.jobsPerPage) }
+        ofJobs[page][offset] = (index, HashedText(name).hash)
     }
 
     // MARK: Queues
@@ -86,7 +89,7 @@ struct GroupTable: Sendable {
     mutating func list(_ key: GroupQueue.Key, as turn: GroupTurn?) {
         let old = queue(key)?.listing
         guard let board = (turn ?? old)?.board else { return }
-        Self.replace(old, by: turn, in: &byName[BoardKey(board: board, key: key.name)])
+        Self.replace(old, by: turn, in: &byName[BoardKey(board: board, hashed: key.hashedName)])
         changeQueue(key) { $0.listing = turn }
     }
 

@@ -193,7 +193,7 @@ extension BoardMachine {
             jobs.forEach { entry in
                 let job = slots[entry.slot]
                 isRight =
-                    isRight && (kind == .unpaused || job.name == name) && job.turn == entry.position
+                    isRight && (kind == .unpaused || job.name == name.text) && job.turn == entry.position
                     && job.priority == entry.priority
                 if let last, last >= entry { isRight = false }
                 last = entry

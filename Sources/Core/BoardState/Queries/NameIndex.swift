@@ -16,7 +16,7 @@ struct NameIndex: Sendable {
         }
     }
 
-    private(set) var names = SplitDictionary<String, NamedJobs>()
+    private(set) var names = SplitDictionary<HashedText, NamedJobs>()
     /// The last job that the walk has passed; nil once the index is complete.
     var walked: OrderKey?
     /// Jobs with a higher position are added when they become ready, independently of the walk.
@@ -49,13 +49,13 @@ struct NameIndex: Sendable {
     }
 
     /// The name under which a job is in the index; nil if it is left out.
-    private func key(_ name: String) -> String? {
-        guard let paused else { return name }
-        return paused.contains(name) ? nil : Self.unpausedName
+    private func key(_ name: String) -> HashedText? {
+        guard let paused else { return HashedText(name) }
+        return paused.contains(name) ? nil : HashedText(Self.unpausedName)
     }
 
     /// The first job in the index with this name and priority.
-    func first(_ name: String, _ priority: JobPriority) -> NamedEntry? { names[name]?.first(priority) }
+    func first(_ name: String, _ priority: JobPriority) -> NamedEntry? { names[HashedText(name)]?.first(priority) }
 
     /// Adds a job that became ready, unless the walk will reach it later.
     mutating func insert(_ entry: NamedEntry, of name: String, postedAt position: UInt64) {

@@ -125,7 +125,7 @@ extension BoardMachine {
         var steps: [PostStep] = []
         steps.reserveCapacity(jobs.count)
         var seenIDs = [JobID: Int](minimumCapacity: jobs.count > 1 ? jobs.count : 0)
-        var seenKeys: [String: Int] = [:]
+        var seenKeys: [HashedText: Int] = [:]
         for (index, job) in jobs.enumerated() {
             if let earlier = seenIDs[job.id] {
                 guard jobs[earlier] == job else { throw Self.otherContent(job, index, of: jobs.count) }
@@ -133,14 +133,15 @@ extension BoardMachine {
                 continue
             }
             var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
-            if step.isNew, let key = job.key, let earlier = seenKeys[key] {
+            let key = step.isNew ? job.key.map { HashedText($0) } : nil
+            if let key, let earlier = seenKeys[key] {
                 guard job.onConflict == .same || format >= .two && job.onConflict != .refuse else {
                     throw JobboardError(
                         .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
                 }
                 step = job.onConflict == .same ? .same(earlier) : .amend(earlier, jobs[earlier].id)
             }
-            if step.isNew, let key = job.key { seenKeys[key] = index }
+            if step.isNew, let key { seenKeys[key] = index }
             if jobs.count > 1 { seenIDs[job.id] = index }
             steps.append(step)
         }
