@@ -77,4 +77,11 @@ import Testing
     @Test func `half a surrogate pair is syntax`() {
         #expect(JSONSyntax.isValid(Array(#""\ude00""#.utf8)) && JSONSyntax.isValid(Array(#"{"a":"\ud83dx"}"#.utf8)))
     }
+
+    @Test func `brackets must match in the levels around a value of the greatest depth`() {
+        let value = String(repeating: "[", count: 128) + String(repeating: "]", count: 128)
+        func isValid(_ text: String) -> Bool { JSONSyntax.fault(in: Array(text.utf8), deepest: .max) == nil }
+        #expect(isValid(#"{"a":[{"b":\#(value),"c":1}],"d":1}"#) && !isValid(#"{"a":[{"b":\#(value)}]]"#))
+        #expect(!isValid(String(repeating: "[", count: 9) + value + String(repeating: "]", count: 9)))
+    }
 }

@@ -126,4 +126,18 @@ import Testing
         beyond.cursor = JobsQuery.Cursor(text: cursor.text.prefix(9) + "4" + String(repeating: "f", count: 16))
         #expect(try machine.jobs(beyond).jobs.isEmpty)
     }
+
+    @Test func `a listing of the newest meets each job once, although priorities change between its pages`() throws {
+        var fixture = BoardFixture()
+        fixture.post(newJob(1), newJob(2), newJob(3))
+        var query = JobsQuery(board: "default", limit: 1)
+        query.isNewestFirst = true
+        query.cursor = try fixture.machine.jobs(query).cursor
+        for (number, priority) in [(3, JobPriority.low), (1, .high)] as [(UInt64, JobPriority)] {
+            var changes = JobChanges()
+            changes.priority = priority
+            #expect(fixture.run(.set(board: "default", job: jobID(number), changes)).error == nil)
+        }
+        #expect(try Self.walk(fixture.machine, query).map(\.id.low) == [2, 1])
+    }
 }

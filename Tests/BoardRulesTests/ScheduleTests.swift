@@ -55,6 +55,61 @@ import WireFormat
         #expect(error?.message.hasPrefix(start) == true, "\(error?.message ?? "")")
     }
 
+    @Test(arguments: [
+        ("0 9 * * MON-FRI Europe/Oslo", "17, found a time zone"), ("0 0 9 * * 1 UTC", "13, found a time zone"),
+        ("CRON_TZ=Europe/Oslo 0 9 * * *", "1, found a time zone"), ("@daily Europe/Oslo", "8, found a time zone"),
+        ("0 0 12 * * ? 2027", "14, found a year"), ("0 0 12 * * ? *", "14, found a year"), ("0 12 * * ? *", "12, found a year"),
+        ("0 12 ? * MON *", "14, found a year"), ("0 9 * * 1 2027-2030", "11, found a year"),
+        ("cron(0 12 * * ? *)", "1, found EventBridge"), ("@every 5m", "1, found an interval"),
+        ("rate(5 minutes)", "1, found an interval"), ("H/15 * * * *", "1, random"), ("0~30 * * * *", "1, random"),
+        ("0 0 12 ? * 6#3", "12, Quartz"), ("0 0 15W * *", "5, Quartz"), ("0 0 * * FRIL", "9, Quartz"),
+        ("0 0 L-2 * *", "5, Quartz"),
+        ("*-*-* 02:00:00", "7, found a time of day"), ("0 2 * * * root backup", "11, found a command"),
+        ("@daily /bin/backup", "8, found a command"), ("0 2 * * * # nightly", "11, found a comment"),
+        ("'0 2 * * *'", "1, found a quote"), ("0 0 2 * * mnday", "11, day of week"), ("0 0 32 jul wed", "5, day of month"),
+        ("0 0 25 * * Mon/2", "5, hour"),
+    ])
+    func `another tool's expression is refused with its cause`(cron: String, cause: String) {
+        let error = #expect(throws: JobboardError.self) { try CronExpression(cron) }
+        #expect(error?.message.hasPrefix("cron, column " + cause) == true, "\(error?.message ?? "")")
+    }
+
+    @Test(
+        arguments: [
+            ("0 0 15 ? * 1", "Sunday in Quartz"), ("0 15 ? * 2-6", "Sunday in Quartz"), ("0 0 */2 * mon", "match both"),
+            ("0 0 13 * 5", "match either"), ("0 0 15 ? * MON-FRI", nil), ("0 0 15 ? * 0", nil), ("0 15 * * 1", nil),
+            ("0 0 15 1 * ?", nil), ("@weekly", nil),
+        ] as [(String, String?)])
+    func `an expression that other tools read differently gets a warning`(cron: String, words: String?) throws {
+        var planner = Self.planner()
+        let answer = try planner.answer(.times(.cron(cron), count: 1), on: "b", in: BoardMachine(), at: BoardMachine().now)
+        guard case .times(let times) = answer else { throw JobboardError(.internal, "no times") }
+        #expect(words.map { times.warning?.contains($0) == true } ?? (times.warning == nil), "\(times.warning ?? "")")
+    }
+
+    @Test(arguments: [(true, "tzdata-legacy"), (false, "install tzdata ")])
+    func `an unknown time zone names the package that is missing`(hasData: Bool, words: String) {
+        var planner = SchedulePlanner { hasData && $0 == "Etc/UTC" ? [] : nil }
+        let schedule = Schedule("s", .cron("@daily", timeZone: "Asia/Calcutta"), job: newJob(1))
+        #expect(planner.refusal(ofTimingIn: .flow(board: "b", .setSchedule(schedule)))?.message.contains(words) == true)
+    }
+
+    /// The run at 09:00 is planned for 09:00 UTC, and the zone then moves. `Etc/GMT+1` is an hour behind UTC.
+    @Test(arguments: [("Etc/GMT+1", [10, 34]), ("Etc/GMT-1", [9, 32]), ("Etc/UTC", [9, 33])] as [(String, [Int64])])
+    func `new time zone data neither repeats nor drops a planned run`(zone: String, hours: [Int64]) throws {
+        func planner(_ zone: String) -> SchedulePlanner {
+            SchedulePlanner { _ in
+                FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/" + zone).map(Array.init)
+            }
+        }
+        var board = BoardFixture()
+        board.flow(.setSchedule(Schedule("s", .cron("0 9 * * *", timeZone: "Moving"), job: newJob(1), catchUp: .all)))
+        board.wait(1)
+        #expect(try fire(&board, with: planner("Etc/UTC")).isEmpty)
+        board.wait(36 * 3_600_000)
+        #expect(try fire(&board, with: planner(zone)) == hours.map { $0 * 3600 })
+    }
+
     @Test func `a cut or damaged time zone file is refused or harmless`() throws {
         let file = Array(try #require(FileManager.default.contents(atPath: SchedulePlanner.timeZoneFolder + "/Europe/Berlin")))
         let cron = try CronExpression("30 2 * * *")
@@ -69,8 +124,8 @@ import WireFormat
     }
 
     /// Applies the steps that are due, each twice, as two leaders might. Returns the times of the new jobs in seconds.
-    private func fire(_ board: inout BoardFixture) throws -> [Int64] {
-        var (planner, events) = (Self.planner(), [JobEvent]())
+    private func fire(_ board: inout BoardFixture, with planner: SchedulePlanner = ScheduleTests.planner()) throws -> [Int64] {
+        var (planner, events) = (planner, [JobEvent]())
         while let status = try? board.machine.schedule("s", on: "default"), !status.isPaused, status.due <= board.machine.now {
             let step = try planner.step(of: status, on: "default", at: board.machine.now)
             let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .stepSchedule(step))

@@ -101,4 +101,21 @@ import WireFormat
         json.endArray()
         #expect(json.text == "[null,0,12,2.35]")
     }
+
+    @Test func `a change after which the board is gone is answered with the empty board`() async throws {
+        try await TestGateway.with { gateway in
+            #expect(try await gateway.post("/v1/boards/b/set", #"{"keep_complete":5}"#).status == 200)
+            let reset = try await gateway.post("/v1/boards/b/set", #"{"reset":true}"#)
+            #expect(try reset.status == 200 && reset.json()["board"] as? String == "b", "\(reset.text)")
+            #expect(try await gateway.get("/v1/boards/b").status == 404)
+        }
+        #expect(Problem(JobboardError(.unavailable, "m", outcome: .applied)).status == 504)
+    }
+
+    @Test func `setting a schedule warns about an expression that other tools read differently`() async throws {
+        try await TestGateway.with { gateway in
+            let set = try await gateway.post("/v1/boards/b/schedules/s/set", #"{"cron":"0 0 15 ? * 1","job":{"name":"a"}}"#)
+            #expect((try set.json()["warning"] as? String)?.contains("Quartz") == true, "\(set.text)")
+        }
+    }
 }

@@ -79,11 +79,14 @@ final class HTTPConnection: Sendable {
         return response
     }
 
+    func line() async throws -> Substring {
+        // The line's end is one character in Swift.
+        try await received.take(through: "\r\n").dropLast()
+    }
+
     /// Nil at the end.
     func chunk() async throws -> [UInt8]? {
-        // The line's end is one character in Swift.
-        let line = try await received.take(through: "\r\n").dropLast()
-        let chunk = try await received.take(Int(line, radix: 16) ?? 0)
+        let chunk = try await received.take(Int(line(), radix: 16) ?? 0)
         _ = try await received.take(2)
         return chunk.isEmpty ? nil : chunk
     }

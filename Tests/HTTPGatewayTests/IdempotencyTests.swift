@@ -14,7 +14,7 @@ import Testing
             #expect(first.status == 201 && first.headers["idempotency-replayed"] == nil)
             // Quotes and the layout of the body make no difference.
             let again = try await gateway.post(
-                Self.jobs, #"{ "details":{"order":4711}, "name":"invoice" }"#, key: "\"order-4711\"")
+                Self.jobs, #"{ "details": { "order": 4711 }, "name":"invoice" }"#, key: "\"order-4711\"")
             #expect(again.status == 201 && again.headers["idempotency-replayed"] == "true")
             #expect(again.text == first.text && again.headers["location"] == first.headers["location"])
             #expect(try await gateway.get("/v1/boards/b/count").text == #"{"count":1}"#)

@@ -71,4 +71,22 @@ import WireFormat
         }
         #expect(text.text.contains("jobboard_t_sum{} 20.032\n") && text.text.contains("jobboard_t_count{} 4\n"))
     }
+
+    @Test func `the gauges of a board that is gone are 0 for a while`() {
+        let recent = RecentHour()
+        var board = BoardsPage.Board(name: "b")
+        board.trashed = 1
+        recent.add([], [board], nil, nil)
+        // A node that does not answer says nothing about its boards.
+        recent.add([], nil, nil, nil)
+        #expect(recent.boards.isEmpty)
+        for _ in 1...VanishedBoards.samples {
+            recent.add([], [], nil, nil)
+            #expect(recent.boards == [BoardsPage.Board(name: "b")])
+        }
+        recent.add([], [], nil, nil)
+        #expect(recent.boards.isEmpty)
+        for boards in [[board], [], [board]] { recent.add([], boards, nil, nil) }
+        #expect(recent.boards == [board])
+    }
 }

@@ -123,4 +123,31 @@ import WireFormat
         let head = HeadHandler.normalized(HTTPRequestHead(version: .http1_1, method: .GET, uri: uri, headers: ["Host": "b"]))
         #expect(head.uri == path && head.headers["Host"] == [host])
     }
+
+    @Test(arguments: ["text/event-stream", "application/x-ndjson"])
+    func `nothing follows the head of the answer to a HEAD of a stream`(type: String) async throws {
+        try await TestGateway.with { gateway in
+            let connection = try await HTTPConnection.open(gateway.port)
+            try await connection.write(
+                gateway.request("HEAD", "/v1/events", headers: ["Accept": type]) + gateway.request("GET", "/v1/boards/b/count"))
+            #expect(try await connection.response(to: "HEAD").headers["content-type"]?.hasPrefix(type) == true)
+            #expect(try await connection.line() == "HTTP/1.1 200 OK")
+        }
+    }
+
+    @Test func `details and results may be nested 128 deep wherever they stand in a body`() async throws {
+        let id = "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
+        let deep = String(repeating: "[", count: 128) + String(repeating: "]", count: 128)
+        try await TestGateway.with { gateway in
+            #expect(
+                try await gateway.post("/v1/boards/b/jobs", #"[{"name":"a","uuid":"\#(id)","details":\#(deep)}]"#).status == 201)
+            #expect(try await gateway.post("/v1/boards/b/claim", #"{"who":"w"}"#).text.contains(deep))
+            let ending = #""action":"consume","result":\#(deep),"post":[{"name":"b","details":\#(deep)}]"#
+            let finished = try await gateway.post(
+                "/v1/finish", #"{"who":"w","jobs":[{"board":"b","uuid":"\#(id)","fence":1,\#(ending)}]}"#)
+            #expect(finished.text.contains("COMPLETE"), "\(finished.text)")
+            let deeper = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a","details":[\#(deep)]}"#)
+            #expect(deeper.status == 400 && deeper.text.contains("at most 128 deep"), "\(deeper.text)")
+        }
+    }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import Jobboard
 import Testing
 
 @testable import JobboardCLI
@@ -68,5 +69,14 @@ import Testing
 
     @Test func `a message of several lines becomes one`() {
         #expect(CommandFailure(JobboardError(.internal, "a\nb\r\nc")).line == "internal: a b c")
+    }
+
+    @Test(arguments: ["unavailable", "forbidden"])
+    func `a read that fails after a write is not reported as a refusal`(code: String) async throws {
+        let error = await #expect(throws: JobboardError.self) {
+            try await JobboardError.reading { () -> Int in throw JobboardError(.init(rawValue: code), "m") }
+        }
+        let failure = CommandFailure(try #require(error))
+        #expect(error?.outcome == .applied && failure.status == .failed && failure.message.hasPrefix("the change was made"))
     }
 }

@@ -23,6 +23,8 @@ ROLES = {
     "deleteGroupPolicy restoreJobWithDependants setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
+# These name no board, and are confined to those of the caller.
+OWN_BOARDS = {"listBulk", "getBulk", "cancelBulk", "listEntities"}
 UUID = "0192f0c1-0000-7000-8000-000000000001"
 PATH = {
     "board": "matrix",
@@ -80,7 +82,7 @@ def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster
             assert refusal(None) is None, operation
         elif operation != "logIn":
             assert refusal(None) == refusal("jbt_wrong") == 401, operation
-            assert refusal(elsewhere) == (None if operation in NO_BOARD else 403), operation
+            assert refusal(elsewhere) == (None if operation in NO_BOARD | OWN_BOARDS else 403), operation
             for role, token in tokens.items():
                 assert refusal(token) == (None if role in [*allowed[operation], "admin"] else 403), (operation, role)
 
@@ -113,6 +115,55 @@ def test_a_replayed_answer_does_not_show_a_later_result(cluster):
     assert cluster.ask(f"{path}/consume", cluster.admin, {"who": "boss", "result": "private"}).status == 200
     for replay in (cluster.ask(*posting, headers=key), cluster.ask(*claiming, headers=key)):
         assert replay.headers["Idempotency-Replayed"] and "private" not in replay.text
+
+
+def test_a_replayed_post_does_not_show_the_details_that_replaced_its_own(cluster):
+    token, path, key = cluster.known_token("repeater", "--roles", "post"), "/v1/boards/again/jobs", {"Idempotency-Key": "k"}
+    job = {"name": "a", "key": "k", "details": "own"}
+    assert [cluster.ask(path, token, job, headers=key).json["details"] for _ in range(2)] == ["own", "own"]
+    cluster.ask(path, cluster.admin, job | {"details": "private", "on_conflict": "replace"})
+    replay = cluster.ask(path, token, job, headers=key)
+    assert replay.headers["Idempotency-Replayed"] and replay.json["details"] is None
+    options = ["--key", "k", "--details", '"own"', "--idempotency-key", "k", "--board", "again", *cluster.acting("repeater")]
+    output = cluster.output("post", "a", *options)
+    assert replay.json["uuid"] in output and "private" not in output
+
+
+def test_a_boards_admin_follows_and_cancels_only_its_own_bulk_operations(cluster):
+    token, acting = cluster.known_token("sweeper", "--roles", "admin", "--boards", "swept"), cluster.acting("sweeper")
+
+    def start(board):
+        cluster.ask(f"/v1/boards/{board}/jobs", cluster.admin, [{"name": "a"}] * 300)
+        return cluster.ask(f"/v1/boards/{board}/bulk", cluster.admin, {"action": "trash", "filter": "", "rate": 1}).json["id"]
+
+    own, other = start("swept"), start("unswept")
+    assert [operation["id"] for operation in cluster.ask("/v1/bulk", token).json["operations"]] == [own]
+    assert cluster.output("bulk", "list", "-o", "id", *acting).split() == [str(own)]
+    assert cluster.ask(f"/v1/bulk/{other}", token).status == cluster.ask(f"/v1/bulk/{other}/cancel", token, {}).status == 404
+    cluster.output("bulk", "cancel", other, *acting, status=3)
+    assert cluster.ask(f"/v1/bulk/{other}", cluster.admin).json["state"] == "RUNNING"
+    assert cluster.ask(f"/v1/bulk/{own}/cancel", token, {}).json["state"] == "CANCELLED"
+    assert "DONE" in cluster.output("bulk", "trash", "name=a", "--board", "swept", "--yes", "--wait", *acting)
+    cluster.output("bulk", "cancel", other, *cluster.acting("admin"))
+
+
+def test_keeping_states_is_refused_before_anything_is_posted(cluster):
+    cluster.known_token("mover", "--roles", "post")
+    (cluster.folder / "moved.jsonl").write_text('{"name": "a", "state": "TRASHED"}')
+    cluster.output("post", "--from", "moved.jsonl", "--keep-state", "--board", "moved", *cluster.acting("mover"), status=6)
+    assert cluster.ask("/v1/boards/moved/count", cluster.admin).json["count"] == 0
+
+
+def test_a_reader_of_one_board_sees_only_its_workers(cluster):
+    token = cluster.known_token("team", "--roles", "read", "--boards", "ours")
+    session = cluster.ask("/v1/sessions", cluster.admin, {"who": "w", "ttl_ms": 600_000}).json["token"]
+    for name, board in {"ours": {"board": "ours"}, "theirs": {"board": "theirs"}, "anyones": {}}.items():
+        assert cluster.ask(f"/v1/entities/worker/{name}", cluster.admin, {"session": session} | board, method="PUT").status == 200
+    for query, options in (("", []), ("?board=ours", ["--board", "ours"])):
+        assert [entity["name"] for entity in cluster.ask(f"/v1/entities{query}", token).json["entities"]] == ["ours"]
+        assert cluster.output("entities", "-o", "id", *options, *cluster.acting("team")).split() == ["ours"]
+    assert "anyones" in cluster.ask("/v1/entities?board=ours", cluster.admin).text
+    cluster.ask(f"/v1/sessions/{session}", cluster.admin, method="DELETE")
 
 
 def test_strangers_get_no_facts_in_headers(cluster):
@@ -246,6 +297,20 @@ def test_administrative_requests_are_logged_and_tokens_are_not(cluster):
     wait_for(lambda: re.search("administrative request.*audited.*principal=admin", "".join(map(cluster.log, (1, 2, 3)))))
     assert "jbt_" not in "".join(map(cluster.log, (1, 2, 3))) + (cluster.folder / "access.json").read_text()
     assert cluster.admin not in cluster.output("status", "--tls-ca", "pki/ca.pem", "--token-file", cluster.admin, status=2)
+
+
+def test_the_log_has_the_verb_and_the_name_of_each_change(cluster):
+    verbs = ("pause", "resume", "run", "delete")
+    changes = [
+        ("schedules/nightly/set", {"cron": "@yearly", "job": {"name": "a"}}, "set schedules", "schedule=nightly"),
+        *((f"schedules/nightly/{verb}", {}, f"{verb} schedules", "schedule=nightly") for verb in verbs),
+        *((f"groups/{verb}", {"pattern": "g"}, f"{verb} group policies", "group=g") for verb in ("set", "delete")),
+        ("pause", {"name": "a"}, "pause boards", "job.name=a"),
+    ]
+    for path, body, action, name in changes:
+        cluster.ask(f"/v1/boards/verbs/{path}", cluster.admin, body)
+        line = f'action="{action}" board=verbs .*{name}'
+        wait_for(lambda line=line: re.search(line, "".join(map(cluster.log, (1, 2, 3)))), line)
 
 
 @pytest.mark.parametrize(

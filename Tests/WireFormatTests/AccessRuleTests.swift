@@ -12,8 +12,8 @@ import WireFormat
         (.work, false, "claim claimNext extend abandon consume trash register"),
         ([.read, .work], false, "job explainClaim waitForClaimable"),
         (.read, false, "owner jobs count boards board sessions entities status digest history explain watch waitForEnd"),
-        (.read, false, "bulkOperations bulkPreview"),
-        ([], false, "restore purge set release pause resume configure startBulk cancelBulk stepBulk expireSession"),
+        (.read, false, "bulkPreview"), (.read, true, "bulkOperations"), ([], true, "cancelBulk"),
+        ([], false, "restore purge set release pause resume configure startBulk stepBulk expireSession"),
         ([], false, "transferLeadership raiseFormat changeMembers backup"),
     ].reduce(into: [:]) { all, row in for kind in row.2.split(separator: " ") { all[String(kind)] = (row.0, row.1) } }
 
@@ -40,6 +40,7 @@ import WireFormat
                 if case .trash(let claim, _) = call.command, claim.fence == nil { roles = [] }
                 if case .register(let entity, _) = call.command { elsewhere = entity.board == nil }
             }
+            if case .read(.entities(let board, _, _), _) = request { elsewhere = board == nil }
             for role in [AccessRoles.read, .post, .work, .admin] {
                 let (isAllowed, rule) = (role == .admin || roles.contains(role), request.accessRule)
                 var grant = Grant(principal: "p", roles: role)
@@ -61,6 +62,26 @@ import WireFormat
             if let board = facts.board { #expect(rule.scope == .board(board)) }
             if facts.who != nil { #expect(grant.refusal(of: rule) != nil, "\(call.command)") }
         }
+    }
+
+    /// A request that is repeated within its session gets a plain outcome.
+    @Test func `a poster gets back only what it has sent, whether or not the answer is marked as replayed`() {
+        let (sent, time) = (NewJob(name: "a", details: [0x31]), JobTimestamp(milliseconds: 1))
+        let own = Job(
+            id: sent.id, board: "b", name: "a", details: [0x31], priority: .normal, createdOn: time, position: 1,
+            lastModified: time)
+        var (replaced, omitted) = (own, own)
+        (replaced.details, replaced.owner, replaced.fence) = ([0x32], "other", 7)
+        replaced.changeRare { ($0.tags, $0.traceparent) = (["other"], "other") }
+        (omitted.details, omitted.isPartial) = ([], true)
+        let grant = Grant(principal: "p", roles: .post)
+        for answer in [Response.outcome, Response.replayed] {
+            let response = answer(.posted([own, replaced, own], duplicates: [false, false, true]))
+            let expected = answer(.posted([own, omitted, omitted], duplicates: [false, false, true]))
+            #expect(grant.redacted(response, posted: [sent, sent, sent]) == expected)
+        }
+        #expect(
+            grant.redacted(.outcome(.posted([own], duplicates: [false]))) == .outcome(.posted([omitted], duplicates: [false])))
     }
 
     @Test func `a caller travels in the envelope, and a receiver that can't check it refuses the request`() throws {

@@ -51,6 +51,24 @@ import WireFormat
         #expect(try key(.post(board: "c", jobs: [Self.job])).content != first.content)
     }
 
+    @Test func `white space between the tokens of JSON values makes no difference, and in their strings it does`() throws {
+        func commands(_ text: String) -> [Command] {
+            let (json, claim) = (Array(text.utf8), ClaimCredential(board: "b", job: Self.job.id, who: "w"))
+            let job = NewJob(id: Self.job.id, name: "a", details: json)
+            return [
+                .post(board: "b", jobs: [job]), .extend(claim, leaseMilliseconds: nil, progress: json),
+                .consume(claim, result: json, followUps: [job]),
+                .flow(board: "b", .setSchedule(Schedule("s", .every(.seconds(1)), job: job))),
+            ]
+        }
+        let compact = try commands(#"["\" \\",12]"#).map { try key($0) }
+        #expect(try commands("[ " + #""\" \\" ,"# + "\n\t12 ]").map { try key($0) } == compact)
+        #expect(commands(#"["\" \\",12]"#).map { IdempotencyKey("order-4711", for: $0, keepsSpaces: true) } == compact)
+        for other in [#"["\"\\",12]"#, #"["\" \\",1 2]"#] {
+            #expect(try zip(commands(other), compact).allSatisfy { try key($0) != $1 }, "\(other)")
+        }
+    }
+
     @Test func `each kind of command has its own names`() throws {
         var dice = Dice(seed: 1)
         let names = try dice.commands().map { try key($0).name }

@@ -18,6 +18,18 @@ TEXTS = {
 }
 
 
+def test_details_may_be_nested_128_deep_in_every_form(shell):
+    deep = "[" * 128 + "]" * 128
+    job = f'{{"name": "a", "details": {deep}}}'
+    for text in (job, f"[{job}]", f"name,details\na,{deep}"):
+        shell("post", "--from", "-", stdin=text.encode())
+    uuid = shell("post", "a", "--details", deep, "-o", "id").strip()
+    shell("claim", uuid, "--who", "w")
+    shell("consume", uuid, "--who", "w", "--result", deep, "--post", job)
+    assert shell("list").count(deep) == 4
+    assert "128" in shell("post", "--from", "-", stdin=job.replace(deep, f"[{deep}]").encode(), status=2)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("kind", TEXTS)
 def test_every_form_of_a_job_file_gives_the_same_jobs(shell, client, kind):

@@ -3,7 +3,8 @@ public import BoardRules
 /// The jobs of a listing, by priority and then posting order.
 ///
 /// The jobs are fetched page by page while you iterate. So the listing is no snapshot: a job that changes in the meantime may
-/// appear in its old or its new state.
+/// appear in its old or its new state. If its priority changes, it may appear twice or not at all, unless the query has
+/// `isNewestFirst`.
 public struct JobSequence: AsyncSequence, Sendable {
     typealias Fetch = @Sendable (JobsQuery) async throws(JobboardError) -> JobsPage
 

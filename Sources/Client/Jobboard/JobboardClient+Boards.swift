@@ -67,4 +67,14 @@ extension JobboardClient {
     private func carryOut(_ command: Command, timeout: Duration?) async throws(JobboardError) {
         guard case .done = try await outcome(of: command, timeout: timeout) else { throw Self.unexpectedResponse }
     }
+
+    /// The status of a board, or an empty one: a board without jobs goes away with its last pause or setting.
+    package func boardStatusOrEmpty(_ board: String? = nil) async throws(JobboardError) -> BoardStatus {
+        do {
+            return try await boardStatus(board)
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return BoardStatus(summary: BoardsPage.Board(name: board ?? self.board), pauses: [], settings: BoardSettings())
+        }
+    }
 }

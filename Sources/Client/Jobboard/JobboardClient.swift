@@ -121,7 +121,13 @@ public final class JobboardClient: Sendable {
             if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
             key = IdempotencyKey(idempotencyKey, for: command)
         }
-        let reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
+        var reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
+        // A client or gateway of an earlier version may have made the first request.
+        if case .response(.outcome(.refused(let error))) = reply, error.code == .idempotencyKeyReused, let idempotencyKey,
+            let spaced = work.keyedCommand.flatMap({ IdempotencyKey(idempotencyKey, for: $0, keepsSpaces: true) }), spaced != key
+        {
+            reply = await outbox.ask(work, key: spaced, for: caller, timeout: timeout)
+        }
         if case .response(.replayed) = reply { onReplay?() }
         return reply
     }

@@ -91,6 +91,9 @@ package struct Engine: Sendable {
         case .tick: tick()
         case .connectionOpened(let connection): connections.opened(connection)
         case .request(let client, let request): take(request, from: client)
+        case .confinedRequest(let client, let request, let boards):
+            guard let refusal = refusal(of: request, outside: boards) else { return take(request, from: client) }
+            effects.append(.reply(client, .failed(refusal)))
         case .connectionClosed(let connection): forget(connection)
         case .connectionBlocked(let connection): connections.block(connection)
         case .connectionWritable(let connection): unblock(connection)

@@ -11,6 +11,8 @@ package enum EngineInput: Sendable {
     /// Time passed; nothing else.
     case tick
     case request(ClientReference, Request)
+    /// A write that names no board, from a caller that may touch only these.
+    indirect case confinedRequest(ClientReference, Request, boards: [String])
     /// Comes before the first request of a connection.
     case connectionOpened(UInt64)
     case connectionClosed(UInt64)

@@ -31,5 +31,7 @@ package enum ExitStatus: Int32 {
         case .unauthorized, .forbidden: self = .notAllowed
         default: self = .failed
         }
+        // These two tell scripts that nothing was done.
+        if error.outcome == .applied, self == .unavailable || self == .notAllowed { self = .failed }
     }
 }

@@ -3,6 +3,8 @@
 package enum JSONSyntax {
     /// The maximum nesting depth of arrays and objects (RFC 8259, section 9, permits a limit).
     package static let maxDepth = 128
+    /// The same for a request or a file that has such values inside.
+    package static let maxEnclosingDepth = maxDepth + 8
 
     /// Whether the bytes are exactly one JSON value in valid UTF-8, with optional white space around it.
     package static func isValid(_ bytes: [UInt8]) -> Bool {
@@ -23,10 +25,21 @@ package enum JSONSyntax {
     /// Nil if the text is valid. `deepest`: how deep it may nest.
     package static func fault(in bytes: [UInt8], deepest: Int = maxDepth) -> Fault? {
         bytes.withUnsafeBytes { buffer in
-            var scanner = JSONScanner(bytes: buffer, deepest: min(deepest, maxDepth))
+            var scanner = JSONScanner(bytes: buffer, deepest: min(deepest, maxEnclosingDepth))
             guard !scanner.document() else { return nil }
-            let what = scanner.expected.map { "expected \($0)" } ?? "nested deeper than \(scanner.deepest)"
+            let what = scanner.expected.map { "expected \($0)" } ?? "nested deeper than \(min(scanner.deepest, maxDepth))"
             return Fault(what, at: scanner.slot)
+        }
+    }
+
+    /// The text without the white space between its tokens. An invalid text stays as it is.
+    package static func compacted(_ text: [UInt8]) -> [UInt8] {
+        guard text.contains(where: { $0 <= 0x20 }), isValid(text) else { return text }
+        var (isInString, isEscaped) = (false, false)
+        return text.filter { byte in
+            if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
+            isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+            return isInString || byte > 0x20
         }
     }
 }
@@ -37,6 +50,8 @@ private struct JSONScanner {
     var slot = 0
     /// One bit for each open bracket, the innermost in the lowest: 1 for an object, 0 for an array.
     var brackets: UInt128 = 0
+    /// The bits that were shifted out of `brackets`.
+    var outerBrackets: UInt8 = 0
     var depth = 0
     var deepest = JSONSyntax.maxDepth
     /// After a failure: what should be at `slot`; nil if the text nests too deep.
@@ -104,6 +119,7 @@ private struct JSONScanner {
     private mutating func open() -> Bool {
         guard depth < deepest else { return false }
         depth += 1
+        outerBrackets = outerBrackets << 1 | UInt8(truncatingIfNeeded: brackets >> 127)
         brackets = brackets << 1 | (byte == UInt8(ascii: "{") ? 1 : 0)
         slot += 1
         skipSpace()
@@ -112,7 +128,8 @@ private struct JSONScanner {
 
     private mutating func close() {
         depth -= 1
-        brackets >>= 1
+        brackets = brackets >> 1 | UInt128(outerBrackets & 1) << 127
+        outerBrackets >>= 1
         slot += 1
     }
 

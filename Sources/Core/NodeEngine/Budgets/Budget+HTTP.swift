@@ -45,7 +45,7 @@ extension Budget {
             whenExceeded: "The request is refused with 414."),
         Budget(
             "http_json_depth", per: .request, gateway.jsonDepth, .count,
-            meaning: "The nesting depth of a JSON body.",
+            meaning: "The nesting depth of a JSON body. Details, results and progress may have 128 levels of their own.",
             whenExceeded: "The request is refused."),
         Budget(
             "http_json_values", per: .request, gateway.jsonValues, .count,

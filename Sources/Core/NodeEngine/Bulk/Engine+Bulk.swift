@@ -25,6 +25,21 @@ extension Engine {
         drive(.propose(kind: .commands, payload: CommandCodec.encode([step]), commandCount: 1))
     }
 
+    /// Why a caller that is limited to `boards` can't cancel an operation. Other nodes than the leader only redirect, and the
+    /// leader logs no cancellation of an operation that its state lacks.
+    func refusal(of request: Request, outside boards: [String]) -> JobboardError? {
+        guard replica.isLeader, case .write(let call, let sending) = request, case .cancelBulk(let id) = call.command else {
+            return nil
+        }
+        guard replica.isTermStartCommitted else {
+            // The write would wait for a state that may have more operations.
+            let outcome: JobboardError.Outcome = sending.isRepeated ? .unknown : .notApplied
+            return JobboardError(.unavailable, "the new leader is still catching up; try again shortly", outcome: outcome)
+        }
+        let isOthers = state.machine.bulkOperations.contains { $0.id == id && !boards.contains($0.request.board) }
+        return isOthers ? BulkOperation.forgotten(id) : nil
+    }
+
     func preview(_ want: BulkRequest, from cursor: BulkPreview.Cursor?) -> Response {
         do {
             return .bulkPreview(

@@ -31,14 +31,12 @@ extension CronExpression {
         let text = Self.macros[Spelling.trimmed(given).lowercased()] ?? given
         let parts = text.split(whereSeparator: \.isWhitespace)
         func failure(_ part: Substring, _ message: String) -> JobboardError {
+            let (part, message) = Self.foreignSyntax(in: parts) ?? (part, message)
             let column = text.distance(from: text.startIndex, to: part.startIndex) + 1
             return JobboardError(.invalidArgument, "cron, column \(column), \(message)")
         }
         if parts.count == 1, parts[0].first == "@" {
             throw failure(parts[0], "macro: expected @hourly, @daily, @weekly, @monthly or @yearly; for an interval, use every")
-        }
-        if parts.count > 5, parts[5].first == "/" {
-            throw failure(parts[5], "found a command; give only the times of a crontab line")
         }
         guard parts.count == 5 || parts.count == 6 else {
             let form = "minute hour day-of-month month day-of-week, with an optional second first"
@@ -95,6 +93,11 @@ extension CronExpression {
         }
         let names = field.words.first.map { ", or a name such as \($0.prefix(3))" } ?? ""
         throw JobboardError(.invalidArgument, "must be from \(field.range.lowerBound) to \(field.range.upperBound)\(names)")
+    }
+
+    /// Whether the text is one or more weekdays.
+    static func isDayOfWeek(_ part: Substring) -> Bool {
+        part.split(separator: ",", omittingEmptySubsequences: false).allSatisfy { (try? values(of: $0, in: dayOfWeek)) != nil }
     }
 
     private static func number(_ text: Substring) -> Int? { text.allSatisfy { $0.isASCII && $0.isNumber } ? Int(text) : nil }

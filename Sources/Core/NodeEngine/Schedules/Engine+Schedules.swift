@@ -4,7 +4,11 @@ import WireFormat
 
 /// Schedules: the leader computes which runs are due, and proposes them.
 extension Engine {
-    private var planner: SchedulePlanner { leader.schedules.planner ?? SchedulePlanner(timeZoneFile: settings.timeZoneFile) }
+    /// The leader's planner is renewed only when a schedule is due, so its time zones may be too old for a question.
+    private var planner: SchedulePlanner {
+        let isFresh = turn.now.monotonic < leader.schedules.since + ScheduleSteps.refreshAfter
+        return (isFresh ? leader.schedules.planner : nil) ?? SchedulePlanner(timeZoneFile: settings.timeZoneFile)
+    }
 
     /// Called once a turn. While disks or memory are short, runs wait like other posts, and are then late.
     mutating func proposeScheduleSteps() {

@@ -26,6 +26,15 @@ package struct SchedulePlanner: Sendable {
                 }
             return min(never, found.map(JobTimestamp.init) ?? never)
         }
+
+        /// When a schedule runs next. A time that was planned with other time zone data moves with the clock. The log's rules
+        /// allow no run before the planned time, so one that would move earlier stays, or it would be lost.
+        func next(of status: ScheduleStatus) -> JobTimestamp {
+            let later = first(from: status.due)
+            guard status.isPlanned, later != status.due else { return later }
+            let distance = min(later.milliseconds - status.due.milliseconds, 86_400_000)
+            return first(from: status.due.adding(milliseconds: 1 - distance)) < status.due ? status.due : later
+        }
     }
 
     private let timeZoneFile: @Sendable (String) -> [UInt8]?
@@ -46,9 +55,11 @@ package struct SchedulePlanner: Sendable {
                 throw JobboardError(.invalidArgument, "tz must be the name of a time zone, such as Europe/Berlin or UTC")
             }
             guard let zone = zones[name] ?? timeZoneFile(name).flatMap(TimeZoneRules.init) else {
-                throw JobboardError(
-                    .invalidArgument,
-                    "tz: unknown time zone '\(name)'; check its spelling and case, and that the nodes have tzdata")
+                let advice =
+                    timeZoneFile("Etc/UTC") == nil
+                    ? "install tzdata on all nodes"
+                    : "check its spelling and case; old names such as Asia/Calcutta may need tzdata-legacy on all nodes"
+                throw JobboardError(.invalidArgument, "tz: unknown time zone '\(name)'; \(advice)")
             }
             zones[name] = zone
             return .cron(cron, zone)
@@ -71,7 +82,7 @@ package struct SchedulePlanner: Sendable {
         -> ScheduleStep
     {
         let calendar = try calendar(status.schedule.timing)
-        var next = status.isPlanned ? status.due : calendar.first(from: status.due)
+        var next = calendar.next(of: status)
         var times: [JobTimestamp] = []
         while next <= now, next < Self.never, times.count < Self.timesPerStep {
             times.append(next)
@@ -113,31 +124,32 @@ package struct SchedulePlanner: Sendable {
             return .schedules(SchedulesPage(schedules: [completed(try machine.schedule(name, on: board))], cursor: nil))
         case .times(let timing, let count):
             try machine.check(timing)
-            return .times(Self.times(of: try calendar(timing), after: now, count: bounded(count)))
+            return .times(Self.times(of: timing, try calendar(timing), after: now, count: bounded(count)))
         }
     }
 
-    /// Adds the next time if no leader has logged it yet, or why there is none.
+    /// Adds the next time, which no leader may have logged yet, or why there is none.
     private mutating func completed(_ status: ScheduleStatus) -> ScheduleStatus {
         var status = status
         do {
             let calendar = try calendar(status.schedule.timing)
-            if !status.isPlanned { (status.due, status.isPlanned) = (calendar.first(from: status.due), true) }
+            (status.due, status.isPlanned) = (calendar.next(of: status), true)
         } catch {
             status.problem = error.message
         }
         return status
     }
 
-    private static func times(of calendar: Calendar, after now: JobTimestamp, count: Int) -> ScheduleTimes {
+    private static func times(
+        of timing: Schedule.Timing, _ calendar: Calendar, after now: JobTimestamp, count: Int
+    ) -> ScheduleTimes {
         let all = sequence(first: now) { calendar.first(from: $0.adding(milliseconds: 1)) }
         let times = Array(all.dropFirst().prefix(count).prefix { $0 < never })
-        guard case .cron(let cron, let zone) = calendar else {
+        guard case .cron(_, let zone) = calendar, case .cron(let text, _) = timing else {
             return ScheduleTimes(times: times, offsets: times.map { _ in 0 }, warning: nil)
         }
         return ScheduleTimes(
             times: times, offsets: times.map { Int(zone.period(at: $0.milliseconds / 1000).offset) },
-            warning: cron.takesEitherDay ? "day of month and day of week are both set, so it runs on days that match either" : nil
-        )
+            warning: CronExpression.warning(about: text))
     }
 }

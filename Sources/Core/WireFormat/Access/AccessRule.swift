@@ -6,6 +6,8 @@ package struct AccessRule: Sendable {
         case board(String)
         /// Any board may be involved.
         case cluster
+        /// The request names no board, and the node confines it to those of the caller.
+        case callersBoards
         /// Only the caller's own connection and sessions are involved.
         case own
     }
@@ -53,11 +55,11 @@ extension Query {
         case .jobs(let query): AccessRule("list jobs", .read, .board(query.board))
         case .history(let query): AccessRule("read histories", .read, .board(query.board))
         case .bulkPreview(let want, _): AccessRule("preview bulk operations", .read, .board(want.board))
-        case .entities(let board, _, _): AccessRule("list workers", .read, .init(board))
+        case .entities(let board, _, _): AccessRule("list workers", .read, board.map { .board($0) } ?? .callersBoards)
         case .flow(let board, _): AccessRule("read groups and schedules", .read, .board(board))
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
-        case .bulkOperations: AccessRule("list bulk operations", .read, .cluster)
+        case .bulkOperations: AccessRule("list bulk operations", .read, .callersBoards)
         case .backup: AccessRule("take backups", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }
@@ -89,10 +91,24 @@ extension Command {
         case .resume(let board, _, _): AccessRule("resume boards", .admin, .board(board))
         case .configure(let board, _, _): AccessRule("configure boards", .admin, .board(board))
         case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
-        case .cancelBulk: AccessRule("cancel bulk operations", .admin, .cluster)
-        case .flow(let board, .revive): AccessRule("restore jobs", .admin, .board(board))
-        case .flow(let board, _): AccessRule("change groups and schedules", .admin, .board(board))
+        case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
+        case .flow(let board, let command): AccessRule(command.action, .admin, .board(board))
         case .stepBulk, .stepSchedule, .expireSession: AccessRule("send internal commands", .admin, .cluster)
+        }
+    }
+}
+
+extension FlowCommand {
+    fileprivate var action: StaticString {
+        switch self {
+        case .setGroup: "set group policies"
+        case .deleteGroup: "delete group policies"
+        case .setSchedule: "set schedules"
+        case .deleteSchedule: "delete schedules"
+        case .pauseSchedule(_, isPaused: true): "pause schedules"
+        case .pauseSchedule(_, isPaused: false): "resume schedules"
+        case .runSchedule: "run schedules"
+        case .revive: "restore jobs with their dependants"
         }
     }
 }

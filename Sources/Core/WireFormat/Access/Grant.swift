@@ -31,33 +31,54 @@ package struct Grant: Sendable, Equatable {
                 let allowed = boards.prefix(5).joined(separator: ", ") + (boards.count > 5 ? " and others" : "")
                 return forbidden("\(rule.action) on board \(board), only on \(allowed)")
             case .cluster: return forbidden("\(rule.action) across the cluster: it is limited to certain boards")
-            case .board, .own: break
+            case .board, .callersBoards, .own: break
             }
         }
         guard let who = rule.who, !owns(who) else { return nil }
         return forbidden("\(rule.action) as this worker: its name must start with \"\(whoPrefix ?? "")\"")
     }
 
-    /// The answer without what only `read` may see.
-    package func redacted(_ response: Response) -> Response {
-        guard !mayRead else { return response }
+    /// Whether `redacted` can change an answer.
+    package var isRestricted: Bool { !mayRead || boards != nil }
+
+    /// The answer without what only `read` may see, and without what belongs to other boards.
+    /// - Parameter posted: the jobs of the request, if it was a post.
+    package func redacted(_ response: Response, posted: [NewJob] = []) -> Response {
+        guard !mayRead else { return boards.map { Self.confined(response, to: $0) } ?? response }
         switch response {
         case .job(let job) where job.state != .claimed || !owns(job.owner ?? ""):
             return .failed(forbidden("read jobs that it does not hold: that needs the role read"))
-        case .outcome(let outcome): return .outcome(Self.redacted(outcome))
-        case .replayed(let outcome): return .replayed(Self.redacted(outcome))
+        case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted))
+        case .replayed(let outcome): return .replayed(Self.redacted(outcome, posted))
         default: return response
         }
     }
 
-    /// The answer to a repeated request has the job's present fields, which others may have set since.
-    private static func redacted(_ outcome: Outcome) -> Outcome {
+    private static func confined(_ response: Response, to boards: [String]) -> Response {
+        switch response {
+        case .bulkOperations(let all, let position):
+            return .bulkOperations(all.filter { boards.contains($0.request.board) }, position: position)
+        case .entities(var page):
+            // A worker that is registered for any board may belong to anyone.
+            let own = Set(boards)
+            page.entities.removeAll { !($0.content.board.map(own.contains) ?? false) }
+            return .entities(page)
+        default: return response
+        }
+    }
+
+    /// The answer to a repeated request has the job's present fields, which others may have set since. A request that is
+    /// repeated within its session is not marked as replayed, so every outcome is treated as a repeated one.
+    private static func redacted(_ outcome: Outcome, _ posted: [NewJob]) -> Outcome {
         switch outcome {
         case .posted(let jobs, let duplicates):
-            .posted(zip(jobs, duplicates).map { forPoster($0, isDuplicate: $1) }, duplicates: duplicates)
-        case .claimed(let jobs): .claimed(jobs.map(withoutResult))
-        case .changed(let job): job.state == .complete ? outcome : .changed(withoutResult(job))
-        case .sessionOpened, .sessionClosed, .done, .bulk, .refused: outcome
+            let visible = jobs.indices.map { forPoster(jobs[$0], sent: duplicates[$0] || $0 >= posted.count ? nil : posted[$0]) }
+            return .posted(visible, duplicates: duplicates)
+        case .claimed(let jobs):
+            // A new claim has no progress, so any is a later one's.
+            return .claimed(jobs.map { withoutResult($0.progress == nil ? $0 : changing($0) { $0.progress = nil }) })
+        case .changed(let job): return job.state == .complete ? outcome : .changed(withoutResult(job))
+        case .sessionOpened, .sessionClosed, .done, .bulk, .refused: return outcome
         }
     }
 
@@ -65,12 +86,16 @@ package struct Grant: Sendable, Equatable {
         job.result == nil ? job : changing(job) { ($0.result, $0.followUps) = (nil, nil) }
     }
 
-    private static func forPoster(_ original: Job, isDuplicate: Bool) -> Job {
+    /// A poster gets back only the texts that it has just sent. `sent`: nil if the job may be another's.
+    private static func forPoster(_ original: Job, sent: NewJob?) -> Job {
         var job = changing(original) { rare in
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
-            if isDuplicate { (rare.tags, rare.flow) = ([], nil) }
+            if rare.tags != sent?.tags { rare.tags = [] }
+            if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
+            if sent == nil { (rare.book, rare.flow) = (nil, nil) }
         }
-        if isDuplicate { (job.details, job.owner, job.fence, job.claimEnd, job.isPartial) = ([], nil, nil, nil, true) }
+        (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
+        if job.details != sent?.details { (job.details, job.isPartial) = ([], true) }
         return job
     }
 

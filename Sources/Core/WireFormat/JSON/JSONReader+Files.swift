@@ -4,9 +4,11 @@ import BoardRules
 extension JSONReader {
     /// Like `read`, but an error names the line and column, and the usual mistake if it is one.
     /// - Parameter origin: where the text starts, if it is a part of a file. The caller names that line, so errors leave it out.
-    package static func readFile(_ text: [UInt8], origin: (line: Int, column: Int)? = nil) throws(WireError) -> JSONValue {
+    package static func readFile(
+        _ text: [UInt8], origin: (line: Int, column: Int)? = nil, deepest: Int = maximumDepth
+    ) throws(WireError) -> JSONValue {
         do {
-            return try parse(text)
+            return try parse(text, deepest: deepest)
         } catch {
             let (offset, start) = (min(error.offset, text.count), origin ?? (line: 1, column: 1))
             let lines = text[..<offset].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)

@@ -24,7 +24,7 @@ package struct JSONReader {
 
     /// Reads the whole text as one value.
     /// - Parameters:
-    ///   - deepest: how deep it may nest, at most `maximumDepth`.
+    ///   - deepest: how deep it may nest, at most `JSONSyntax.maxEnclosingDepth`.
     ///   - most: how many values it may have. A value takes up to 40 times as much memory as its text.
     ///   - opaque: names of members whose values are wanted as text only. What is inside of them is checked, but neither kept nor
     ///     counted.

@@ -44,7 +44,7 @@ extension JSONWriter {
         endObject()
     }
 
-    package mutating func write(_ status: ScheduleStatus) {
+    package mutating func write(_ status: ScheduleStatus, warning: String? = nil) {
         let schedule = status.schedule
         var (cron, zone, every): (String?, String?, UInt64?)
         switch schedule.timing {
@@ -69,6 +69,7 @@ extension JSONWriter {
         field("skipped", status.skipped)
         field("live", count: status.live)
         field("problem", status.problem)
+        if let warning { field("warning", warning) }
         endObject()
     }
 

@@ -10,7 +10,7 @@ package enum NewJobJSON {
     package static func read(_ text: [UInt8], otherwise id: JobID? = nil) throws(JobboardError) -> NewJob {
         let value: JSONValue
         do {
-            value = try JSONReader.read(text)
+            value = try JSONReader.read(text, deepest: JSONSyntax.maxDepth + 1)
         } catch {
             throw invalid("invalid JSON: \(error.message)")
         }

@@ -1,3 +1,5 @@
+import BoardRules
+
 /// The limits of the HTTP interface. They are in this module because the gateway, which enforces them, and the engine's table of
 /// budgets, which documents them, don't depend on each other.
 package struct GatewayLimits: Sendable {
@@ -17,7 +19,7 @@ package struct GatewayLimits: Sendable {
     package var headerBytes = 16 << 10
     package var headerFields = 100
     package var addressBytes = 8 << 10
-    package var jsonDepth = 64
+    package var jsonDepth = JSONSyntax.maxEnclosingDepth
     /// Values in a body, not counting those inside details, results and progress. The largest post has half as many.
     package var jsonValues = 1 << 18
     /// How long a request may take to arrive.

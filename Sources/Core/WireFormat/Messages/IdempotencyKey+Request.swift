@@ -13,13 +13,16 @@ extension IdempotencyKey {
     }
 
     /// The key of a request.
-    /// - Parameter text: what the caller calls the request.
+    /// - Parameters:
+    ///   - text: what the caller calls the request.
+    ///   - keepsSpaces: white space in the request's JSON values counts, as it does for earlier versions.
     /// - Returns: nil if there is a `refusal` of the text.
     ///
     /// The digests cover the encoding of the command, so a new command needs nothing here.
-    package convenience init?(_ text: String, for command: Command) {
+    package convenience init?(_ text: String, for command: Command, keepsSpaces: Bool = false) {
         guard Self.refusal(of: text) == nil else { return nil }
-        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command.normalized)
+        let command = keepsSpaces ? command.normalized : command.normalized.compacted
+        let call = SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: command)
         let content = CommandCodec.encode([call])
         // The first byte is the command's tag.
         self.init(name: Name(text: ContentDigest(of: content.prefix(1) + Array(text.utf8))), content: ContentDigest(of: content))
@@ -41,6 +44,29 @@ extension Command {
             return .consume(credential, result: result, followUps: followUps.map(\.normalized))
         default: return self
         }
+    }
+
+    /// The command without white space in its JSON values.
+    fileprivate var compacted: Command {
+        switch self {
+        case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.compacted))
+        case .extend(let credential, let lease, let progress):
+            return .extend(credential, leaseMilliseconds: lease, progress: progress.map(JSONSyntax.compacted))
+        case .consume(let credential, let result, let followUps):
+            return .consume(credential, result: result.map(JSONSyntax.compacted), followUps: followUps.map(\.compacted))
+        case .flow(let board, .setSchedule(var schedule)):
+            schedule.job = schedule.job.compacted
+            return .flow(board: board, .setSchedule(schedule))
+        default: return self
+        }
+    }
+}
+
+extension NewJob {
+    fileprivate var compacted: NewJob {
+        var job = self
+        job.details = JSONSyntax.compacted(details)
+        return job
     }
 }
 

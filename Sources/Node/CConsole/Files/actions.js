@@ -237,7 +237,6 @@ function BulkForm({ action, boards, filter, changed, close }) {
     commandLine(['bulk', action.bulk.action, counted], { ...(isChange && action.options(null, form)), ...rest(form), board })).join(' &&\n');
   const send = async (form) => {
     for (const board of affected) await post(`${boardPath(board)}/bulk`, { ...body(form), ...rest(form), filter: counted });
-    if (caller.boards) note('Started. Its progress is visible only with access to all boards.');
     changed();
   };
   if (preview.error) return html`<${Problem} error=${preview.error} /><div class="buttons"><button onClick=${close}>Close</button></div>`;
@@ -259,7 +258,7 @@ const shownAfterwards = 60000;
 
 /** The operations on all matching jobs that run on a board or on all, or have just ended; `ended` is told which. */
 export function Operations({ board, ended }) {
-  const answer = useData(!caller.boards && address('v1/bulk', { board, fresh: false }), 2);
+  const answer = useData(address('v1/bulk', { board, fresh: false }), 2);
   const operations = (answer.data?.operations ?? []).filter((one) => !one.ended_on || now() - Date.parse(one.ended_on) < shownAfterwards);
   const over = operations.filter((one) => one.ended_on).map((one) => one.id).join();
   useEffect(() => ended(over), [over]);

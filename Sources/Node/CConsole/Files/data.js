@@ -261,7 +261,7 @@ export function stateLink(board, state, filter = '') {
 export const boardPath = (board) => `v1/boards/${encodeURIComponent(board)}`;
 
 /** Calls `read` for each board of a limited caller, a few at a time. */
-export async function readOwnBoards(read) {
+async function readOwnBoards(read) {
   const all = [];
   while (all.length < caller.boards.length) all.push(...await Promise.all(caller.boards.slice(all.length, all.length + 6).map(read)));
   return all;

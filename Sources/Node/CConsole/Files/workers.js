@@ -1,5 +1,5 @@
 // Who works here: workers that have announced themselves, idle ones too, and all who hold claims.
-import { address, boardLink, boardPath, caller, get, getBoards, now, readOwnBoards, useData } from './data.js';
+import { boardLink, boardPath, caller, get, getBoards, now, useData } from './data.js';
 import { count, html, plural } from './format.js';
 import { Age, Empty, JobName, Loaded, Table } from './ui.js';
 
@@ -8,15 +8,9 @@ const mostBoards = 20, mostClaims = 1000, shownJobs = 3;
 
 const unique = (values) => [...new Set(values.filter(Boolean))].sort();
 
-/** Workers that are registered for any board are in each board's list, and count once. */
-async function readOwnEntities(signal) {
-  const pages = await readOwnBoards((board) => get(address('v1/entities?limit=1000&fresh=false', { board }), signal));
-  return { entities: pages.flatMap((page, index) => page.entities.filter((entity) => entity.board || !index)) };
-}
-
 async function readWorkers(_, signal) {
-  const [{ boards }, { entities }, { sessions = [] } = {}] = await Promise.all([getBoards(signal), ...(caller.boards
-    ? [readOwnEntities(signal)] : ['entities', 'sessions'].map((name) => get(`v1/${name}?limit=1000&fresh=false`, signal)))]);
+  const [{ boards }, { entities }, { sessions = [] } = {}] = await Promise.all([getBoards(signal),
+    ...(caller.boards ? ['entities'] : ['entities', 'sessions']).map((name) => get(`v1/${name}?limit=1000&fresh=false`, signal))]);
   const busy = boards.filter((board) => board.claimed).sort((one, other) => other.claimed - one.claimed);
   const pages = await Promise.all(busy.slice(0, mostBoards).map(({ board }) =>
     get(`${boardPath(board)}/jobs?state=CLAIMED&limit=${mostClaims}&fresh=false`, signal)));

@@ -33,7 +33,7 @@ struct Problem: Error, Sendable, Equatable {
 
     var status: Int {
         if let specialStatus { return specialStatus }
-        if code == "unavailable" { return outcome == "unknown" ? 504 : 503 }
+        if code == "unavailable" { return outcome == "not_applied" ? 503 : 504 }
         return ErrorCode.find(code)?.status ?? 500
     }
 

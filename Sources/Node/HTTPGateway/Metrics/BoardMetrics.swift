@@ -3,15 +3,14 @@ import BoardRules
 /// The counters of boards as Prometheus text: a line for each of the busiest, and one for all others.
 enum BoardMetrics {
     /// A line for each of any number of boards would be more than Prometheus can bear.
-    private static let most = 200
+    static let most = 200
     /// A board of this name is counted with the others.
     private static let others = "_other"
 
     /// - Parameter now: for the ages, in milliseconds since 1970.
     static func add(
-        _ boards: [BoardsPage.Board], _ labels: [(String, String)], now: JobTimestamp, to text: inout MetricsText
+        _ rows: [BoardsPage.Board], _ labels: [(String, String)], now: JobTimestamp, to text: inout MetricsText
     ) {
-        let rows = rows(boards)
         text.head("board_jobs", "gauge", "Jobs by board and state.")
         for board in rows {
             let own = labels + [("board", board.name)]

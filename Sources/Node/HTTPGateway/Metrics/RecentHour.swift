@@ -27,12 +27,13 @@ final class RecentHour: Sendable {
     private struct State {
         var samples: Deque<[Double?]> = []
         var boards: [BoardsPage.Board] = []
+        var vanished = VanishedBoards()
         var commitP99: Double?
     }
 
     private let state = NIOLockedValueBox(State())
 
-    /// The boards as they stood at the last sample.
+    /// The rows of `BoardMetrics` at the last sample.
     var boards: [BoardsPage.Board] { state.withLockedValue { $0.boards } }
 
     /// Of the last seconds, in milliseconds; nil while nothing is committed.
@@ -96,8 +97,11 @@ final class RecentHour: Sendable {
             commitP99.map { Double($0) / 1000 },
             status.map { Double($0.syncP99Microseconds) / 1000 },
         ]
+        let rows = BoardMetrics.rows(boards ?? [])
         state.withLockedValue { state in
-            state.boards = boards ?? []
+            state.boards = rows
+            // Only a complete list shows that a board is gone.
+            if let boards, boards.count < Self.mostBoards { state.boards += state.vanished.sample(rows, of: boards) }
             state.commitP99 = commitP99.map { Double($0) / 1000 }
             state.samples.append([Double(now.milliseconds)] + rates + gauges)
             if state.samples.count > Self.kept { state.samples.removeFirst() }

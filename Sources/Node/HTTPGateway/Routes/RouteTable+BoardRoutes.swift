@@ -87,7 +87,7 @@ extension RouteTable {
     ]
 
     private static func status(of board: String, _ services: Services) async throws -> RouteResponse {
-        let status = try await services.client.leading.boardStatus(board)
+        let status = try await JobboardError.reading { try await services.client.leading.boardStatusOrEmpty(board) }
         return .json { $0.write(status) }
     }
 

@@ -57,7 +57,7 @@ extension RouteTable {
     ]
 
     private static func policies(of flow: FlowControl) async throws -> RouteResponse {
-        let rules = try await flow.groups(limit: 1).rules
+        let rules = try await JobboardError.reading { try await flow.groups(limit: 1).rules }
         return .json { json in
             json.beginObject()
             json.array("policies", rules) { $0.write($1) }

@@ -26,7 +26,10 @@ extension RouteTable {
                 Parameter("owner", Schemas.name), Parameter("name", Schemas.name), Parameter("tag", Schemas.tag),
                 Parameter("key", Schemas.name), Parameter("priority", Schemas.priority, isList: true),
                 Parameter("uuid_prefix", Schemas.shortID, "Only jobs whose uuid starts with these 8 digits."),
-                Parameter("order", .word(["priority", "newest"]), "newest: the most recently posted job first."),
+                Parameter(
+                    "order", .word(["priority", "newest"]),
+                    "newest: the most recently posted job first. Otherwise a job whose priority changes between two pages may "
+                        + "appear twice or not at all."),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
                 Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),

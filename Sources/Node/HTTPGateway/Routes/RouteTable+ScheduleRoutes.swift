@@ -79,7 +79,7 @@ extension RouteTable {
         },
     ]
 
-    /// A route that changes a schedule and answers with it.
+    /// A route that changes a schedule and answers with it. Only the route with a body sets a timing, and warns about it.
     private static func change(
         _ verb: String, _ summary: String, body: Schema? = nil, refusals: [String] = changingSchedule,
         _ change: @escaping @Sendable (FlowControl, RouteRequest) async throws -> Void
@@ -91,8 +91,9 @@ extension RouteTable {
         ) { request, services in
             let flow = services.flow(changing: request)
             try await change(flow, request)
-            let status = try await flow.schedule(request.path("schedule"))
-            return .json { $0.write(status) }
+            let status = try await JobboardError.reading { try await flow.schedule(request.path("schedule")) }
+            let warning = body == nil ? nil : try? await flow.times(of: status.schedule.timing, count: 1).warning
+            return .json { $0.write(status, warning: warning) }
         }
     }
 }

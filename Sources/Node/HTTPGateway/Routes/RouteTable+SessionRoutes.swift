@@ -126,7 +126,9 @@ extension RouteTable {
             guard page.entities.count >= most else { throw error }
             throw Problem.tooLarge("a session can register at most \(most) entities", limit: most)
         }
-        let page = try await services.client.own.entities(board: nil, after: number - 1, limit: 1, consistency: .linearizable)
+        let page = try await JobboardError.reading {
+            try await services.client.own.entities(board: nil, after: number - 1, limit: 1, consistency: .linearizable)
+        }
         let listed = page.entities.first {
             $0.session == number && $0.content.kind == entity.kind && $0.content.name == entity.name
         }

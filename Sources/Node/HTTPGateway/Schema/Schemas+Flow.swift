@@ -67,6 +67,7 @@ extension Schemas {
                 .required("skipped", anyNumber, "Runs left out since an earlier one had not ended."),
                 .required("live", anyNumber, "Its unclaimed and claimed jobs."),
                 .required("problem", .nullable(anyText), "Why the node can't compute its times."),
+                .optional("warning", anyText, "Only from setSchedule: the expression may not mean what its author thinks."),
             ]))
     static let schedulesPage = Schema.object([.required("schedules", .array(schedule, count: 0...(.max))), pageCursor])
     static let deletedSchedule = Schema.object([.required("schedule", scheduleName)])

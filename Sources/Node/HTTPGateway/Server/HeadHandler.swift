@@ -1,3 +1,4 @@
+import DequeModule
 import NIOCore
 import NIOHTTP1
 
@@ -11,15 +12,22 @@ final class HeadHandler: ChannelDuplexHandler {
 
     /// The request, which is the connection's last, is of HTTP/1.0.
     private var isOld = false
+    /// For each request that is not answered yet, whether it is a HEAD.
+    private var areHeads = Deque<Bool>()
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard case .head(let head) = unwrapInboundIn(data) else { return context.fireChannelRead(data) }
         isOld = head.version == .http1_0
+        areHeads.append(head.method == .HEAD)
         context.fireChannelRead(wrapInboundOut(.head(Self.normalized(head))))
     }
 
     /// HTTP/1.0 has no chunks, and NIO uses none in a response of that version. It has no informational responses either.
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+        // NIO does not know the method, and would end the answer to a HEAD of a stream with a last chunk.
+        if case .end = unwrapOutboundIn(data), areHeads.popFirst() == true {
+            return context.write(wrapOutboundOut(.body(.byteBuffer(ByteBuffer()))), promise: promise)
+        }
         guard isOld, case .head(var head) = unwrapOutboundIn(data) else { return context.write(data, promise: promise) }
         guard head.status.code >= 200 else { return promise?.succeed() ?? () }
         head.version = .http1_0

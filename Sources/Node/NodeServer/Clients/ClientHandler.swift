@@ -147,7 +147,11 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         if let response = access?.answer(&decoded.request, number, for: caller) { return answer(response, number) }
         requests.began(decoded.request, number)
         accepted.requests = requests.count
-        node.receive(.request(ClientReference(connection: connection, request: number), decoded.request))
+        let client = ClientReference(connection: connection, request: number)
+        if let boards = access?.boards(confining: decoded.request, for: caller) {
+            return node.receive(.confinedRequest(client, decoded.request, boards: boards))
+        }
+        node.receive(.request(client, decoded.request))
     }
 
     private func greet(_ hello: ClientHello) throws(WireError) {

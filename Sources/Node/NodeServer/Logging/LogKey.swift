@@ -46,5 +46,8 @@ enum LogKey {
     static let board = "board"
     static let job = "job"
     static let schedule = "schedule"
+    static let group = "group"
+    static let jobName = "job.name"
+    static let dryRun = "dry_run"
     static let bulk = "bulk"
 }

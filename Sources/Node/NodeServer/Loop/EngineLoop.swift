@@ -340,7 +340,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
 extension EngineInput {
     fileprivate var isFromSocket: Bool {
         switch self {
-        case .request, .peer: true
+        case .request, .confinedRequest, .peer: true
         default: false
         }
     }

@@ -135,7 +135,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
                 defer { messages.giveBack() }
                 try $0.receive(transfer, from: peer, now: EngineLoop.now().monotonic, send: $1)
             }
-        case .request(let client, let request): answer(request, client)
+        case .request(let client, let request), .confinedRequest(let client, let request, _): answer(request, client)
         default: break
         }
     }

@@ -16,8 +16,9 @@ final class ClientAccess {
     private var own = Result<Principal, JobboardError>.failure(JobboardError(.unauthorized, "the access rules have changed"))
     /// Those for whom this connection, a gateway's, has made requests. Only valid tokens get in, so it is bounded.
     private var forwarded: [Caller: Principal] = [:]
-    /// A gateway's open requests for callers without `read`, by their numbers.
-    private var restricted: [UInt64: Principal] = [:]
+    /// The open requests whose answers can't be redacted by `own` alone, by their numbers: a gateway's for restricted callers,
+    /// and posts without `read`.
+    private var restricted: [UInt64: (principal: Principal, posted: [NewJob])] = [:]
     private var isCountedAsPlain = false
 
     private static let everyone = Principal(.unrestricted, salt: nil)
@@ -101,12 +102,26 @@ final class ClientAccess {
             return Self.refusing(request, error)
         }
         if rule.roles == .admin { audit(request, rule, principal) }
-        if forwarding != nil, !principal.grant.mayRead { restricted[number] = principal }
+        if !principal.grant.mayRead, case .write(let call, _) = request, case .post(_, let jobs) = call.command {
+            restricted[number] = (principal, jobs)
+        } else if forwarding != nil, principal.grant.isRestricted {
+            restricted[number] = (principal, [])
+        }
         if case .write(var call, let sending) = request, let key = call.key {
             call.key = principal.salted(key)
             request = .write(call, sending)
         }
         return nil
+    }
+
+    /// The boards within which the engine must keep an allowed write, whose board only the state knows; nil for no limit.
+    func boards(confining request: Request, for forwarding: Caller?) -> [String]? {
+        guard case .write(let call, _) = request, case .cancelBulk = call.command else { return nil }
+        do {
+            return try principal(for: forwarding).grant.boards
+        } catch {
+            return []
+        }
     }
 
     /// What the client gets to see of the engine's answer.
@@ -116,10 +131,11 @@ final class ClientAccess {
             status.budgets.append(door.reading)
             return .status(status)
         }
-        // The client chooses the numbers, so they can only take more away, and only from a client that may read anyway.
+        // The client chooses the numbers. With a wrong one it gets no more than its own grant allows, and texts that it has sent.
         switch own {
         case .success(let principal):
-            return (restricted.isEmpty ? principal : restricted.removeValue(forKey: number) ?? principal).grant.redacted(response)
+            let open = restricted.isEmpty ? nil : restricted.removeValue(forKey: number)
+            return (open?.principal ?? principal).grant.redacted(response, posted: open?.posted ?? [])
         case .failure(var error):
             error.outcome = .unknown
             return .failed(error)
@@ -169,16 +185,13 @@ final class ClientAccess {
         if case .read(.backup(let step), _) = request {
             guard case .start = step else { return }
         }
+        // No node accepts this copy; the client will send another to the leader.
+        if case .write(_, let sending) = request, sending.term == 0 { return }
         var metadata: Logger.Metadata = [
             LogKey.principal: "\(principal.name)", LogKey.action: "\(rule.action)", LogKey.address: "\(address?.text ?? "?")",
         ]
         if case .board(let board) = rule.scope { metadata[LogKey.board] = "\(board)" }
-        if case .write(let call, let sending) = request {
-            // No node accepts this copy; the client will send another to the leader.
-            guard sending.term != 0 else { return }
-            metadata[LogKey.job] = call.command.facts.job.map { "\($0)" }
-            if case .startBulk(let want) = call.command { metadata[LogKey.bulk] = "\(want.action.name) \(want.filter)" }
-        }
+        for case (let key, let value?) in request.auditedSubject { metadata[key] = "\(value)" }
         door.logger.notice("administrative request", metadata: metadata)
     }
 }

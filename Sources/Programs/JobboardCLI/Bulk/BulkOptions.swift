@@ -79,8 +79,10 @@ struct BulkOptions: ParsableArguments {
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {
         var bar = ProgressBar()
         defer { bar.clear() }
-        return try await client.finishedBulk(operation.id) { now in
-            bar.draw(done: UInt64(now.examined), of: UInt64(now.expected), "\(Figures.grouped(now.changed)) jobs changed")
+        return try await JobboardError.reading(after: "bulk operation \(operation.id) was started") {
+            try await client.finishedBulk(operation.id) { now in
+                bar.draw(done: UInt64(now.examined), of: UInt64(now.expected), "\(Figures.grouped(now.changed)) jobs changed")
+            }
         }
     }
 }

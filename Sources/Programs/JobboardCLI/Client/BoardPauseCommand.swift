@@ -49,7 +49,7 @@ struct BoardPauseCommand: AsyncParsableCommand {
         let flow: BoardFlow = posts ? claims ? [.posts, .claims] : .posts : .claims
         let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
             try await client.pause(flow, name: name, reason: reason, until: until, for: length)
-            return try await client.boardStatusOrEmpty()
+            return try await JobboardError.reading { try await client.boardStatusOrEmpty() }
         }
         try BoardPrinter.print(status, output.format)
     }

@@ -36,7 +36,7 @@ struct BoardResumeCommand: AsyncParsableCommand {
         let flow: BoardFlow = posts == claims ? [.posts, .claims] : posts ? .posts : .claims
         let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
             try await client.resume(flow, name: name)
-            return try await client.boardStatusOrEmpty()
+            return try await JobboardError.reading { try await client.boardStatusOrEmpty() }
         }
         try BoardPrinter.print(status, output.format)
         let names = status.pauses.compactMap(\.name)

@@ -101,7 +101,7 @@ struct BoardSetCommand: AsyncParsableCommand {
             let deed = deletion(on: before) ?? (confirmation.dryRun ? "change the settings of board \(before.name)" : nil)
             if let deed, try !confirmation.allows(deed) { return before }
             try await client.configure(settings, resets: reset)
-            return try await client.boardStatusOrEmpty()
+            return try await JobboardError.reading { try await client.boardStatusOrEmpty() }
         }
         try BoardPrinter.print(status, output.format)
     }

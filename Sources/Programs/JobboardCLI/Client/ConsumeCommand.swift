@@ -59,7 +59,7 @@ struct ConsumeCommand: AsyncParsableCommand, JobCommand {
     }
 
     private static func newJob(_ argument: String) throws -> NewJob {
-        let json = try JSONArgument.read(argument, option: "--post")
+        let json = try JSONArgument.read(argument, option: "--post", deepest: JSONReader.maximumDepth + 1)
         do {
             return try NewJobJSON.read(json)
         } catch {

@@ -10,7 +10,8 @@ struct ListCommand: AsyncParsableCommand {
         abstract: "List jobs by priority, then in posting order.",
         discussion: """
             Lists unclaimed and claimed jobs unless you specify a state. The list is read page by page, so a job that changes in \
-            the meantime may appear in its old or new state. See Docs/Filters.md for the filter syntax.
+            the meantime may appear in its old or new state. If its priority changes, it may appear twice or not at all; with \
+            --newest, each job appears once. See Docs/Filters.md for the filter syntax.
 
             Examples:
               jobboard list --state claimed --owner worker-7

@@ -77,7 +77,8 @@ struct GroupSetCommand: AsyncParsableCommand {
         try await options.withFlow { flow in
             guard try options.allows("set the policy for groups '\(pattern)'") else { return }
             try await flow.setPolicy(policy, for: pattern, resets: reset)
-            try GroupPrinter.print(try await flow.groups(limit: 1).rule(pattern), options.format)
+            let rule = try await JobboardError.reading { try await flow.groups(limit: 1).rule(pattern) }
+            try GroupPrinter.print(rule, options.format)
         }
     }
 }

@@ -84,7 +84,7 @@ struct ScheduleCommand: AsyncParsableCommand {
         func run() async throws {
             try await options.change(name.schedule, "pause") { flow, name in
                 try await flow.pauseSchedule(name)
-                try SchedulePrinter.print(try await flow.schedule(name), options.format)
+                try await options.showChanged(name, in: flow)
             }
         }
     }
@@ -99,7 +99,7 @@ struct ScheduleCommand: AsyncParsableCommand {
         func run() async throws {
             try await options.change(name.schedule, "resume") { flow, name in
                 try await flow.resumeSchedule(name)
-                try SchedulePrinter.print(try await flow.schedule(name), options.format)
+                try await options.showChanged(name, in: flow)
             }
         }
     }
@@ -141,5 +141,9 @@ extension FlowChangeOptions {
             if confirmation.dryRun || destroys && !confirmation.yes { _ = try await flow.schedule(name) }
             if try allows("\(verb) schedule \(name)", destroys: destroys) { try await change(flow, name) }
         }
+    }
+
+    func showChanged(_ name: String, in flow: FlowControl) async throws {
+        try SchedulePrinter.print(try await JobboardError.reading { try await flow.schedule(name) }, format)
     }
 }

@@ -69,7 +69,7 @@ struct ScheduleSetCommand: AsyncParsableCommand {
             }
             try await flow.set(schedule)
             if let warning = times.warning { Console.note(warning) }
-            try SchedulePrinter.print(try await flow.schedule(schedule.name), options.format)
+            try await options.showChanged(schedule.name, in: flow)
         }
     }
 }

@@ -106,7 +106,7 @@ struct JSONSplitter {
         let lines = record.text.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated()
             .filter { $0.element.contains { $0 > 0x20 } }
         guard lines.allSatisfy({ $0.element.first { $0 > 0x20 } == UInt8(ascii: "{") }),
-            (try? JSONReader.read(record.text)) == nil
+            (try? JSONReader.read(record.text, deepest: .max)) == nil
         else { return [record] }
         return lines.map { FileRecord(line: record.line + $0.offset, text: Array($0.element)) }
     }

@@ -136,7 +136,7 @@ struct JobFileReader: ~Copyable {
         let text = try table?.json(record) ?? record.text
         let value: JSONValue
         do {
-            value = try JSONReader.readFile(text, origin: (record.line, record.column))
+            value = try JSONReader.readFile(text, origin: (record.line, record.column), deepest: JSONSyntax.maxEnclosingDepth)
         } catch {
             throw JobboardError(.invalidArgument, "invalid JSON: \(error.message)")
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import Jobboard
 
 /// `jobboard check backlog`.
 struct BacklogCheck: Check {

@@ -9,7 +9,9 @@ enum JSONArgument {
     private static let longest = 16 << 20
 
     /// Reads and validates the JSON, so that a typing error is reported before anything is sent.
-    static func read(_ argument: String, option: String) throws(CommandFailure) -> [UInt8] {
+    static func read(
+        _ argument: String, option: String, deepest: Int = JSONReader.maximumDepth
+    ) throws(CommandFailure) -> [UInt8] {
         let isFile = argument == "-" || argument.hasPrefix("@")
         let bytes: [UInt8]
         do throws(ConfigurationError) {
@@ -20,7 +22,7 @@ enum JSONArgument {
         }
         do {
             // Only the value: a line feed at the end of a file is not part of it.
-            return Array(bytes[try JSONReader.readFile(bytes).range])
+            return Array(bytes[try JSONReader.readFile(bytes, deepest: deepest).range])
         } catch {
             throw .usage("\(option): not JSON: \(error.message)\(isFile ? "" : advice(for: argument))")
         }
