@@ -12,6 +12,7 @@ import WireFormat
         var status = NodeStatus(cluster: "a \"b\" \\", node: 2, role: .leader, term: 7)
         status.syncP99Microseconds = 1500
         status.claimed = 3
+        status.clocks = ClockStatus(offsets: [.init(node: 1, milliseconds: -1500)], logTimeAhead: 0)
         status.leaderChanges.add(LeaderChange(at: 0, term: 7, leader: 2, reason: .slowDisk))
         status.commitTimes.add(microseconds: 700)
         status.repair.repairedBlocks = 4
@@ -28,6 +29,7 @@ import WireFormat
         #"jobboard_log_sync_p99_seconds{address="h:2",cluster="a \"b\" \\",node="2"} 0.0015"#,
         #"jobboard_log_repaired_blocks_total{address="h:2",cluster="a \"b\" \\",node="2"} 4"#,
         #"jobboard_peer_reachable{address="h:2",cluster="a \"b\" \\",node="2",peer="1"} 0"#,
+        #"jobboard_peer_clock_offset_seconds{address="h:2",cluster="a \"b\" \\",node="2",peer="1"} -1.5"#,
         #"jobboard_budget_used{address="h:2",cluster="a \"b\" \\",node="2",budget="parked_requests"} 5"#,
         #"jobboard_budget_refused_total{address="h:2",cluster="a \"b\" \\",node="2",budget="parked_requests"} 2"#,
         #"jobboard_raft_leader_changes_total{address="h:2",cluster="a \"b\" \\",node="2",reason="slow_disk"} 1"#,
