@@ -1,3 +1,5 @@
+package import WireFormat
+
 extension JobboardClient {
     /// The cluster that a client connects to, with timeouts and limits.
     public struct Configuration: Sendable {
@@ -24,6 +26,10 @@ extension JobboardClient {
         package var learnsNodes = true
         /// The address of a leader that is reached through the given nodes.
         package var relaysTo: String?
+        /// The only history to use, whenever it returns one: for a gateway, its own node's.
+        package var homeHistory: (@Sendable () -> ClusterHistory?)?
+        /// Gets the address of a node of another cluster, in place of the logger.
+        package var onOtherCluster: (@Sendable (String) -> Void)?
 
         /// A configuration with default timeouts, pauses and limits.
         public init(endpoints: [Endpoint], board: String = "default") {

@@ -13,6 +13,9 @@ package import WireFormat
 /// `unavailable` only if there is no answer within its timeout; the error's `outcome` then says whether the call may have taken
 /// effect.
 ///
+/// If its addresses lead to several clusters, it stays with one and logs a warning. It moves to another only if that one has
+/// replaced its own, by a restore or at the same addresses.
+///
 /// Any number of tasks can use one client at the same time. Their calls share one connection and are sent in batches.
 ///
 /// If the task that makes a call is cancelled, the call ends at once with the error `cancelled`. A write that was already sent
@@ -57,7 +60,7 @@ public final class JobboardClient: Sendable {
             throw JobboardError(.invalidArgument, "a token is sent only over TLS, which is not configured")
         }
         let logger = logger ?? Logger(label: "jobboard.client", factory: { _ in SwiftLogNoOpLogHandler() })
-        self.init(configuration, over: .sockets(on: eventLoopGroup, logger: logger))
+        self.init(configuration, over: .sockets(on: eventLoopGroup, ClusterGuard(configuration, logger: logger), logger: logger))
     }
 
     package init(_ configuration: Configuration, over transport: ClientTransport) {
@@ -112,6 +115,12 @@ public final class JobboardClient: Sendable {
         for stop in open { stop() }
         await withCheckedContinuation { outbox.file(.close($0)) }
     }
+
+    /// A history and its text, which gateways put in each response.
+    package typealias KnownHistory = (history: ClusterHistory, text: String)
+
+    /// The cluster that this client stays with; nil until a node has named its history.
+    package var knownHistory: KnownHistory? { transport.history() }
 
     /// Makes a call and waits until it ends or the task is cancelled.
     func ask(_ work: Work, timeout: Duration?) async -> Reply {

@@ -9,4 +9,6 @@ package enum MembersInLog: Sendable, Equatable {
     case unknown
 
     package init(_ logged: LoggedConfigurations) { self = logged.latest.index == 0 ? .founders : .logged(logged) }
+
+    package var logged: LoggedConfigurations? { if case .logged(let logged) = self { logged } else { nil } }
 }

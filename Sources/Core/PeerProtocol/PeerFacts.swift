@@ -26,6 +26,10 @@ package struct PeerFacts: Sendable, Equatable {
     package var isReceiverRemoved = false
     /// The sender's data folder has format 2, so its founders are not just what its cluster file lists.
     package var knowsFounders = false
+    /// Nil if the sender has no log yet, or only checks its files.
+    package var standing: Standing?
+    /// The sender's cluster file does not list the receiver.
+    package var isReceiverUnlisted = false
 
     /// From the hello itself, not from an extension.
     package var formats = PeerHello.formats
@@ -69,6 +73,9 @@ package struct PeerFacts: Sendable, Equatable {
         case removed = 10
         /// Empty.
         case knowsFounders = 11
+        case standing = 12
+        /// Empty.
+        case unlisted = 13
     }
 
     package var extensions: [GreetingExtension] {
@@ -105,6 +112,8 @@ package struct PeerFacts: Sendable, Equatable {
         if isEmpty { all.append(GreetingExtension(type: Kind.emptyLog.rawValue, value: [])) }
         if isReceiverRemoved { all.append(GreetingExtension(type: Kind.removed.rawValue, value: [])) }
         if knowsFounders { all.append(GreetingExtension(type: Kind.knowsFounders.rawValue, value: [])) }
+        if let standing { all.append(Self.made(.standing, standing.write)) }
+        if isReceiverUnlisted { all.append(GreetingExtension(type: Kind.unlisted.rawValue, value: [])) }
         return all
     }
 
@@ -142,6 +151,8 @@ package struct PeerFacts: Sendable, Equatable {
         isEmpty = extensions.contains { $0.type == Kind.emptyLog.rawValue }
         isReceiverRemoved = extensions.contains { $0.type == Kind.removed.rawValue }
         knowsFounders = extensions.contains { $0.type == Kind.knowsFounders.rawValue }
+        isReceiverUnlisted = extensions.contains { $0.type == Kind.unlisted.rawValue }
+        standing = try Self.readIfThere(.standing, of: extensions) { reader throws(WireError) in try Standing(from: &reader) }
         generation = try Self.readIfThere(.generation, of: extensions) { reader throws(WireError) in try reader.u64() } ?? 0
         datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
             try reader.raw(Self.datagramKeyBytes)

@@ -5,8 +5,10 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case one = 1
     /// Allows board names that start with `_`, `.` or `-`, and complete jobs without an owner.
     case two = 2
+    /// Gives the cluster's history a mark, which tells it from other clusters of the same name.
+    case three = 3
 
-    package static let newest = DataFormat.two
+    package static let newest = DataFormat.three
 
     package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 

@@ -29,6 +29,6 @@ extension EventLog {
     }
 
     func raise(for entries: [Entry]) throws(EventLogError) {
-        for offset in entries.indices where entries[offset].kind == .configuration { try raise(to: entries[offset].kind.format) }
+        for offset in entries.indices where entries[offset].kind == .configuration { try raise(to: entries[offset].format) }
     }
 }

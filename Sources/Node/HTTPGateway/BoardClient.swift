@@ -24,14 +24,31 @@ struct BoardClient: Sendable {
         configuration.timeouts.call = settings.limits.answerTime
         configuration.limits.bufferedEvents = 256
         (configuration.tls, configuration.token) = (settings.security.nodes, settings.security.token)
-        own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
-        leading = own
-        configuration.followsLeader = false
+        var staying = configuration
+        staying.followsLeader = false
         if let node = settings.ownLocally ?? settings.own {
-            configuration.endpoints = try Self.endpoints([node])
-            configuration.learnsNodes = false
+            staying.endpoints = try Self.endpoints([node])
+            staying.learnsNodes = false
         }
-        near = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
+        let near = try JobboardClient(staying, logger: logger, eventLoopGroup: group)
+        // On its own, the gateway goes by the client that is never idle.
+        configuration.homeHistory = settings.ownHistory ?? { near.knownHistory?.history }
+        own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
+        (leading, self.near) = (own, near)
+    }
+
+    /// Throws unless the gateway belongs to the cluster that a caller has used so far.
+    func checkHistory(_ text: String) async throws(Problem) {
+        guard text != own.knownHistory?.text, let expected = ClusterHistory(text) else { return }
+        // A node names its history when the client connects.
+        if own.knownHistory == nil { _ = try? await own.status(timeout: Self.statusTimeout) }
+        guard let history = own.knownHistory?.history else {
+            throw Problem("unavailable", "this node does not know its cluster's history yet")
+        }
+        guard !expected.admits(history) else { return }
+        var problem = Problem("unavailable", "this node belongs to another cluster than the one in Jobboard-Cluster")
+        problem.reason = "other_cluster"
+        throw problem
     }
 
     private static func endpoints(_ addresses: [String]) throws(JobboardError) -> [JobboardClient.Endpoint] {

@@ -12,6 +12,8 @@ package struct GatewaySettings: Sendable {
     package var ownLocally: String?
     /// False while that node's ports are closed on purpose, such as while it reads its data folder.
     package var isOwnListening: @Sendable () -> Bool = { true }
+    /// That node's history; the gateway uses no other.
+    package var ownHistory: (@Sendable () -> ClusterHistory?)?
     /// The cluster's name; empty for any.
     package var cluster = ""
     /// Names under which clients may address it, beside IP addresses and localhost.

@@ -9,8 +9,7 @@ import TransportTLS
 
 /// Listening for clients and peers, and the links to the peers.
 extension NodeServer {
-    /// Connects the node to those that the cluster file lists now, and returns them. A node opens its peer port only when it
-    /// first has a peer.
+    /// Connects the node to those that the cluster file lists now, and returns them.
     @discardableResult
     func connect(_ node: EngineLoop, _ group: MultiThreadedEventLoopGroup) async throws -> [ClusterConfiguration.Node] {
         let file = configuration
@@ -20,10 +19,22 @@ extension NodeServer {
             node.receive(.addresses(file.clientAddressesByNode))
             return node.connections.ports.count
         }.get()
-        guard file.nodes.count > 1 else { return file.nodes }
+        guard file.nodes.count > 1 else {
+            if ports < 2, network.verifiesPeers { await listenForFormerPeers(node, group) }
+            return file.nodes
+        }
         if ports < 2 { try await listenForPeers(node, node.connections, group, context) }
         if ports < 3 { try await openDatagrams(node, group) }
         return file.nodes
+    }
+
+    /// A single node's file may be outdated, and only a peer can tell it so. It can serve without the port.
+    private func listenForFormerPeers(_ node: EngineLoop, _ group: MultiThreadedEventLoopGroup) async {
+        do {
+            try await listenForPeers(node, node.connections, group, context)
+        } catch {
+            logger.warning("other nodes may be unable to connect", metadata: [LogKey.reason: "\(error)"])
+        }
     }
 
     /// Keeps the node's links to peers whose address is the same, and stops its others.
@@ -31,6 +42,7 @@ extension NodeServer {
         if let reason = network.unreachable {
             logger.warning("other nodes may be unable to connect", metadata: [LogKey.reason: "\(reason)"])
         }
+        context.standing.list(nodes.map { NodeID($0.id) })
         var links: [NodeID: PeerLink] = [:]
         for peer in nodes where peer.id != own.id {
             let id = NodeID(peer.id)

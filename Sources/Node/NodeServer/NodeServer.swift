@@ -8,9 +8,10 @@ import NIOCore
 import NIOPosix
 import NodeEngine
 package import NodeStorage
+import PeerProtocol
 import ServiceLifecycle
 import Transport
-import WireFormat
+package import WireFormat
 
 /// One node of a cluster. It opens its data folder, repairs it if necessary, and serves until it is asked to stop or fails.
 package final class NodeServer: Service {
@@ -60,9 +61,17 @@ package final class NodeServer: Service {
     var configuration: ClusterConfiguration { file.configuration }
     var network: NodeNetwork { file.network }
 
+    /// Nil unless the node is a voter with a log.
+    package var history: ClusterHistory? { context.standing.own?.history(of: context.own) }
+
     /// Takes the nodes of the cluster file as it is now. Returns false if they are the same. Throws `ConfigurationError` if that
     /// needs a restart; nothing changes then.
     package func reloadNodes(from new: ClusterConfiguration) async throws -> Bool {
+        let voters = context.standing.own?.voters ?? []
+        let lacking = voters.filter { voter in !new.nodes.contains { $0.id == voter.rawValue } }
+        guard lacking.isEmpty || lacking.count * 2 < voters.count else {
+            throw ConfigurationError("it lacks \(lacking.asNodes), without which the voters have no majority")
+        }
         guard try await BlockingWork.run({ [self] in try file.replaceNodes(by: new, folder: dataFolder) }) else { return false }
         context.security?.trust(nodes: new.nodes)
         return true
@@ -78,7 +87,7 @@ package final class NodeServer: Service {
         repeat {
             guard let recovered = try await recover(&disk, descriptors, lacking: lacking) else { break }
             lacking = try await serve(recovered, descriptors)
-        } while lacking != nil
+        } while lacking != nil || context.standing.stop != nil
         logger.info("node stopped")
     }
 
@@ -159,7 +168,7 @@ package final class NodeServer: Service {
                 throw NodeError(.failed, "the disk is not responding, so this node can't reopen its data folder")
             }
             return opening
-        case .asked?, .nodesChanged?, nil: return nil
+        case .asked?, .nodesChanged?, .wrongSide?, nil: return nil
         }
     }
 
@@ -187,7 +196,9 @@ package final class NodeServer: Service {
             let found = try await BlockingWork.run { [self] () throws -> NodeRecovery.Found? in
                 try NodeOpening.lock(dataFolder, &disk)
                 guard let disk else { return nil }
+                try checkSide(of: disk)
                 entered(.reading)
+                if lacked != nil { try SetAside.save(disk, folder: dataFolder, version: context.version, logger: logger) }
                 return try NodeOpening.open(
                     configuration, node: NodeID(own.id), on: disk, folder: dataFolder, emptyLog: now, lacking: lacked,
                     logger: logger)
@@ -206,6 +217,7 @@ package final class NodeServer: Service {
                 context.openings.opened(recovery.log.history, met: recovery.log.metOpenings, origin: origin)
                 return RecoveredNode(recovery, repairs)
             case .damaged(let repair):
+                context.standing.own = repair.standing(cluster: configuration.cluster)
                 context.openings.opened(repair.openings.own, met: repair.openings.met, origin: repair.origin)
                 guard try await carryOut(repair, descriptors, nodes: configuration.nodes) else { return nil }
                 if repair.state.isDone { logger.info("\(repair.state.outcome)") }
@@ -215,6 +227,20 @@ package final class NodeServer: Service {
                 repairs.repairedSnapshots += repair.state.status.repairedSnapshots
             }
         }
+    }
+
+    /// Throws if the node has learned that it is on the wrong side, in this run or an earlier one.
+    private func checkSide(of disk: any Disk) throws(NodeError) {
+        var marker = context.standing.stop
+        do {
+            try marker?.set(on: disk)
+            marker = try StopMarker.find(on: disk)
+            context.standing.overrule(try StopMarker.overruledRivals(on: disk))
+        } catch {
+            // Without a marker, opening the log reports the error, or waits until it has passed.
+            if marker != nil { logger.error("can't record the stop in the data folder", metadata: [LogKey.reason: "\(error)"]) }
+        }
+        if let marker { throw NodeError(.usage, marker.text(node: own.id, folder: dataFolder)) }
     }
 
     /// Repairs the data folder, until that is done or the cluster file lists other nodes. Returns false if the node was asked to

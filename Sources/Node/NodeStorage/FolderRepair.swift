@@ -43,6 +43,14 @@ package final class FolderRepair {
 
     package var origin: FolderOrigin { FolderOrigin(membership: log.membership, format: log.format, isEmpty: log.isEmpty) }
 
+    /// It names no voters, since the configurations in force may be in the part of the log that is lost.
+    package func standing(cluster: String) -> Standing? {
+        guard let logged = state.log.members.logged else { return nil }
+        var standing = Standing(logged, cluster: cluster, generation: log.generation)
+        standing.voters = []
+        return standing
+    }
+
     /// Called when a peer belongs to this cluster, which has format 2. An empty log adopts a later generation, and once other
     /// founders than its cluster file lists. That is safe whatever the other peers have, since a node that has lost its log waits
     /// until each member answers as part of the same cluster. Throws disk errors.
@@ -73,7 +81,7 @@ package final class FolderRepair {
                 try perform(state.received(transfer, from: peer, isInLog: isInLog, now: now), now, send)
             case .logEnd(_, _, _, let members) where members != .founders:
                 // The log may come to end behind a configuration whose block it lacks.
-                try log.raise(to: .two)
+                try log.raise(to: max(.two, members.logged?.latest.format ?? .one))
                 fallthrough
             default: try perform(state.received(transfer, from: peer, now: now), now, send)
             }

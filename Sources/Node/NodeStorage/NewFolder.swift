@@ -17,6 +17,12 @@ package struct NewFolder {
     package init(_ state: consuming AppliedState, term: Term, origin: Digest, membership: Membership, settings: EngineSettings) {
         var configuration = Configuration(voters: membership.ids.map { NodeID($0) })
         (configuration.index, configuration.format) = (state.index, max(state.machine.format, settings.newestFormat))
+        if configuration.format >= .three {
+            // Without a mark, a restored cluster is known by its generation, and still recognises the cluster that it replaces.
+            configuration.mark = state.configuration?.mark ?? 0
+            configuration.began = state.configuration?.began ?? 0
+            if membership.generation == 0 { configuration.mark = origin.low | 1 }
+        }
         if configuration.format > .one { state.configure(configuration) }
         let draft = EntryDraft(
             kind: .snapshotMark, term: term, index: state.index, time: UInt64(state.machine.now.milliseconds), firstCommand: 0,

@@ -75,7 +75,7 @@ package struct NodeRecovery {
                 suffix, start.snapshot, log, node: node, voters: founders, settings: settings, journal: journal, seed: seed,
                 now: now)
             // A superblock that was rebuilt has forgotten the format.
-            try log.raise(to: recovery.entries.reduce(engine.state.machine.format) { max($0, $1.kind.format) })
+            try log.raise(to: engine.replica.configuration.format)
             return .whole(
                 NodeRecovery(
                     engine: engine, log: log, recovery: recovery, damagedSnapshots: start.damagedSnapshots,

@@ -102,7 +102,7 @@ package struct PeerLogEnds: Sendable {
     ) {
         guard nonce == self.nonce, peer != node else { return }
         known[peer] = LogEnd(term: term, last: last, members: members)
-        let logs = known.values.compactMap { if case .logged(let logged) = $0.members { logged } else { nil } }
+        let logs = known.values.compactMap(\.members.logged)
         let committed = logs.reduce(configurations[0]) { $1.committed.index > $0.index ? $1.committed : $0 }
         configurations = [committed] + logs.compactMap(\.pending).filter { $0.index > committed.index }
         peers = Set(configurations.flatMap(\.members)).subtracting([node]).sorted()

@@ -12,6 +12,9 @@ package struct ClientTransport: Sendable {
             _ machine: WatchStateMachine, _ configuration: JobboardClient.Configuration, _ ended: @escaping @Sendable () -> Void
         ) -> (events: JobEventSequence, stop: @Sendable () -> Void)
 
+    /// The cluster that the state machines stay with.
+    var history: @Sendable () -> JobboardClient.KnownHistory? = { nil }
+
     package init(
         startCalls: @escaping @Sendable (JobboardClient.Configuration, ConnectionFlag) -> Outbox,
         startWatch:
@@ -24,24 +27,26 @@ package struct ClientTransport: Sendable {
     }
 
     /// Over sockets. Each state machine runs on one event loop of the group.
-    static func sockets(on group: any EventLoopGroup, logger: Logger) -> ClientTransport {
-        ClientTransport { configuration, flag in
+    static func sockets(on group: any EventLoopGroup, _ clusterGuard: ClusterGuard, logger: Logger) -> ClientTransport {
+        var transport = ClientTransport { configuration, flag in
             let eventLoop = group.next()
+            let connector = NodeConnector(eventLoop: eventLoop, configuration: configuration, guardedBy: clusterGuard)
             let loop = NIOLoopBoundBox.makeBoxSendingValue(
                 ClientLoop(
                     nodes: configuration.endpoints.map(\.description),
                     configuration: configuration.machineConfiguration(),
-                    seed: .random(in: 0 ... .max),
-                    connector: NodeConnector(eventLoop: eventLoop, configuration: configuration), flag: flag, logger: logger),
+                    seed: .random(in: 0 ... .max), connector: connector, flag: flag, logger: logger),
                 eventLoop: eventLoop)
             return Outbox { outbox in
                 eventLoop.execute { loop.value.drain(outbox) }
             }
         } startWatch: { machine, configuration, ended in
-            let connector = NodeConnector(eventLoop: group.next(), configuration: configuration)
+            let connector = NodeConnector(eventLoop: group.next(), configuration: configuration, guardedBy: clusterGuard)
             let (events, stop) = WatchLoop.start(
                 machine, buffer: configuration.limits.bufferedEvents, connector: connector, logger: logger, ended: ended)
             return (events, stop)
         }
+        transport.history = { clusterGuard.current }
+        return transport
     }
 }

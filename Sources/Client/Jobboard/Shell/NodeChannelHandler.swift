@@ -9,6 +9,10 @@ final class NodeChannelHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
+    /// Decides whether the node that sent this hello may be used; passes the reason if not.
+    typealias Admission = (ClientHello, _ done: @escaping (JobboardError.Cause?) -> Void) -> Void
+
+    private let admit: Admission
     private let connection: UInt64
     private let hello: ClientHello
     /// Set to nil when the end of the connection is reported, so that it is reported only once.
@@ -16,7 +20,8 @@ final class NodeChannelHandler: ChannelInboundHandler {
     private var splitter = FrameSplitter()
     private var greeted = false
 
-    init(connection: UInt64, hello: ClientHello, owner: any NodeConversation) {
+    init(connection: UInt64, hello: ClientHello, owner: any NodeConversation, admit: @escaping Admission) {
+        self.admit = admit
         self.connection = connection
         self.owner = owner
         self.hello = hello
@@ -32,7 +37,7 @@ final class NodeChannelHandler: ChannelInboundHandler {
         var bytes = unwrapInboundIn(data)
         splitter.append(&bytes)
         do {
-            while owner != nil, let frame = try splitter.next(maximum: maximumFrame) { try handle(frame) }
+            while owner != nil, let frame = try splitter.next(maximum: maximumFrame) { try handle(frame, context) }
         } catch {
             let isHTTP = !greeted && splitter.holdsHTTP
             end(
@@ -78,7 +83,7 @@ final class NodeChannelHandler: ChannelInboundHandler {
 
     private var maximumFrame: Int { greeted ? Framing.maximumClientFrame : Framing.maximumHelloFrame }
 
-    private func handle(_ frame: ByteBuffer) throws {
+    private func handle(_ frame: ByteBuffer, _ context: ChannelHandlerContext) throws {
         if greeted {
             let (number, response) = try frame.withUnsafeReadableBytes(Self.response)
             owner?.received(response, number: number, on: connection)
@@ -86,7 +91,12 @@ final class NodeChannelHandler: ChannelInboundHandler {
             greeted = true
             let hello = try frame.withUnsafeReadableBytes { try ClientCodec.decodeHello($0) }
             _ = try ClientHello.formats.newestInCommon(with: hello.formats)
-            owner?.greeted(hello, on: connection)
+            // A node sends nothing more before our first request, so the decision may take its time.
+            admit(hello) { [self] refusal in
+                if let refusal { return end(context, because: refusal) }
+                owner?.greeted(hello, on: connection)
+                owner?.readEnded(on: connection)
+            }
         }
     }
 }

@@ -17,6 +17,8 @@ struct NodeConnector: Sendable {
     let eventLoop: any EventLoop
     let timeout: TimeAmount
     let cluster: String
+    /// Nil to use a node of any history.
+    var clusterGuard: ClusterGuard?
     private let tls: TLSDialer?
     private let token: JobboardToken?
 
@@ -29,7 +31,9 @@ struct NodeConnector: Sendable {
         private static let idle = TCP_KEEPIDLE
     #endif
 
-    init(eventLoop: any EventLoop, configuration: JobboardClient.Configuration) {
+    init(eventLoop: any EventLoop, configuration: JobboardClient.Configuration, guardedBy clusterGuard: ClusterGuard) {
+        // A client for one particular node wants that node, whatever it belongs to.
+        self.clusterGuard = configuration.followsLeader || configuration.learnsNodes ? clusterGuard : nil
         self.eventLoop = eventLoop
         timeout = .nanoseconds(max(1_000_000, configuration.timeouts.connect.clampedNanoseconds))
         cluster = configuration.cluster ?? ""
@@ -52,7 +56,10 @@ struct NodeConnector: Sendable {
             .channelInitializer { [tls] channel in
                 channel.eventLoop.makeCompletedFuture {
                     try tls?.secure(channel, address.host)
-                    let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value)
+                    let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value) { theirs, done in
+                        guard let clusterGuard else { return done(nil) }
+                        clusterGuard.admit(theirs, at: node, self, done: done)
+                    }
                     try channel.pipeline.syncOperations.addHandler(handler)
                 }
             }

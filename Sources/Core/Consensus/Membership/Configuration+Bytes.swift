@@ -15,6 +15,7 @@ extension Configuration {
             for node in list { put(node.rawValue, 8) }
         }
         for learner in learners { put(UInt64(learner.nonce), 4) }
+        if format >= .three { for number in [began, mark] { put(number, 8) } }
         put(UInt64(bytes.count + 2), 2)
         return bytes
     }
@@ -32,6 +33,7 @@ extension Configuration {
         index = take(8)
         (voters, oldVoters, wanted, leaving, removed) = (list(), list(), list(), list(), list())
         learners = list().map { Learner(id: $0, nonce: UInt32(take(4))) }
+        if format >= .three { (began, mark) = (take(8), take(8)) }
         guard isValid, self.bytes.elementsEqual(bytes) else { return nil }
     }
 }
@@ -43,4 +45,7 @@ extension Entry {
         let length = block.suffix(2).reversed().reduce(0) { $0 << 8 | Int($1) }
         return Configuration(bytes: block.suffix(length)).flatMap { $0.index == index && $0.format >= kind.format ? $0 : nil }
     }
+
+    /// The format that a version must know to store this entry.
+    package var format: DataFormat { configuration?.format ?? kind.format }
 }

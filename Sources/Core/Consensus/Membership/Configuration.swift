@@ -31,6 +31,10 @@ package struct Configuration: Sendable, Equatable {
     /// The entry that holds it; 0 for the cluster's founders.
     package var index: LogIndex = 0
     package var format = DataFormat.one
+    /// When the cluster got format 3, in Unix milliseconds, and a random number chosen then. Both stay, also in a restore; 0
+    /// means unknown. See `Docs/Design/Histories.md`.
+    package var began: UInt64 = 0
+    package var mark: UInt64 = 0
     package internal(set) var voters: [NodeID]
     /// Empty unless joint.
     package internal(set) var oldVoters: [NodeID] = []

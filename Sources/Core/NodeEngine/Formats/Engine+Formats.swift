@@ -44,6 +44,7 @@ extension Engine {
 
     private mutating func propose(_ format: DataFormat) {
         var next = replica.configuration
+        if next.format < .three, format >= .three { (next.began, next.mark) = (turn.now.wall, routes.gate.mark) }
         next.format = format
         drive(.reconfigure(next))
     }

@@ -7,4 +7,6 @@ struct FormatGate: Sendable {
     var offers: [NodeID: DataFormat] = [:]
     /// The node started with an empty log. Only then can it be the first leader of a new cluster.
     let startedEmpty: Bool
+    /// The random mark that the cluster gets if this node raises it to format 3.
+    var mark: UInt64 = 0
 }

@@ -110,6 +110,9 @@ package struct SnapshotDecoder: Sendable {
         return restorer
     }
 
+    /// Known after the first record.
+    package var configuration: Configuration? { last.configuration }
+
     private func check(_ found: UInt64) throws(BrokenInvariant) {
         guard found == fingerprint else { throw BrokenInvariant("the restored state differs from the saved state") }
     }

@@ -110,7 +110,8 @@ extension ByteWriter {
         let hasBackups = status.generation != 0 || status.lastBackup != 0
         let later =
             flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
-            | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4)
+            | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4) | flag(status.history != nil, 5)
+            | flag(!status.rivals.isEmpty, 6)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -120,6 +121,12 @@ extension ByteWriter {
         }
         if let membership = status.membership { self.membership(membership) }
         if let clocks = status.clocks { self.clocks(clocks) }
+        if let history = status.history { string(history.description) }
+        if later.has(6) { varint(UInt64(status.rivals.count)) }
+        for rival in status.rivals {
+            varint(rival.node)
+            u8(rival.isServing ? 1 : 0)
+        }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -243,6 +250,10 @@ extension ByteReader {
         }
         if later.has(3) { status.membership = try membership() }
         if later.has(4) { status.clocks = try clocks() }
+        if later.has(5) { status.history = ClusterHistory(try string()) }
+        for _ in 0..<(later.has(6) ? try count(minimumSize: 2, maximum: AnswerBounds.members) : 0) {
+            status.rivals.append(Rival(node: try varint(), isServing: try bool()))
+        }
         return status
     }
 

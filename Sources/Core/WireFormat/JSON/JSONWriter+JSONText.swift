@@ -134,6 +134,11 @@ extension JSONWriter {
         }
         if let clocks = status.clocks { write(clocks) }
         if status.generation != 0 { field("generation", status.generation) }
+        field("history", status.history?.description)
+        key("rivals")
+        beginArray()
+        for rival in status.rivals { number(rival.node) }
+        endArray()
         if status.lastBackup != 0 {
             key("last_backup")
             time(JobTimestamp(milliseconds: Int64(min(status.lastBackup, 1 << 40)) * 1000))

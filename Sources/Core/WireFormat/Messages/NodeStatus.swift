@@ -94,6 +94,10 @@ package struct NodeStatus: Sendable, Equatable {
     package var membership: MembershipStatus?
     /// Nil unless this node leads.
     package var clocks: ClockStatus?
+    /// Nil unless the node is a voter with a log.
+    package var history: ClusterHistory?
+    /// The nodes of other histories that this one has met in the last seconds.
+    package var rivals: [Rival] = []
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

@@ -99,7 +99,7 @@ struct SimulatedNode {
             try truth.recover(
                 node.recovery.hardState, after: node.engine.replica.log.base.index, node.engine.replica.log.summaries, node: id)
         }
-        if let format, node.recovery.entries.reduce(node.engine.state.machine.format, { max($0, $1.kind.format) }) > format {
+        if let format, node.engine.replica.configuration.format > format {
             throw Violation("the log of node \(id) has a newer format than its superblock")
         }
         engine = node.engine

@@ -95,6 +95,9 @@ package enum ClusterMetrics {
         .gauge("members_changing", "1 while a change of members is in progress.") {
             $0.membership?.phase ?? .stable == .stable ? 0 : 1
         },
+        .gauge("rival_nodes", "Nodes that this one refuses because they have its cluster's name but another history.") {
+            UInt64($0.rivals.count)
+        }.ofRepair,
         .gauge("last_backup_timestamp_seconds", "When the last backup was stored, in seconds since 1970; 0 for never.") {
             $0.lastBackup
         },

@@ -10,6 +10,7 @@ extension HTTPField.Name {
     static let lastEventID = Self("Last-Event-ID")!
     static let idempotencyKey = Self("Idempotency-Key")!
     static let node = Self("Jobboard-Node")!
+    static let cluster = Self("Jobboard-Cluster")!
     static let term = Self("Jobboard-Term")!
     static let leader = Self("Jobboard-Leader")!
     static let position = Self("Jobboard-Position")!

@@ -1,6 +1,7 @@
 import BoardRules
 import HTTPTypes
 import HummingbirdCore
+import Jobboard
 import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -86,6 +87,7 @@ final class Responder: Sendable {
             // Before the body is read, so that strangers can't make the gateway hold or parse one.
             let (caller, services) = try await admit(request.head, to: route, connection)
             if caller != nil { isKnown = true }
+            if isKnown, let history = request.headers[.cluster] { try await services.client.checkHistory(history) }
             let parsed = try await parser.parse(request, address, route, path, connection)
             if route.isWait(parsed) { timed(nil) }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
@@ -215,6 +217,7 @@ final class Responder: Sendable {
             add(.term, String(status.term))
             if let leader = status.leader { add(.leader, String(leader)) }
         }
+        if showsNode, let history = services.client.own.knownHistory { add(.cluster, history.text) }
         // The answer to a write has the position of its own event, which the node may not have heard of yet.
         if showsNode, request.method == .get, let position = services.tail.last { add(.position, String(position)) }
         if let read = response.read { add(.read, read.rawValue) }
@@ -256,7 +259,7 @@ final class Responder: Sendable {
                 (
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
-                        + "traceparent, tracestate"
+                        + "Jobboard-Cluster, traceparent, tracestate"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

@@ -166,15 +166,20 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         }
         handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
-        if let leader = hello.unreachable, leader == node.hello.leader, node.hello.term == 0, splitter.count == 0, let context,
+        let own = node.hello
+        if let expected = hello.history, own.history.map(expected.admits) != true {
+            return refuse("it was relayed by a node with another history")
+        }
+        if let leader = hello.unreachable, leader == own.leader, own.term == 0, splitter.count == 0, let context,
             node.connections.beginRelay(of: accepted)
         {
-            return RelayHandler.relay(context, accepted, in: node.connections, hello: hello, to: leader, tls: access?.relayDialer)
+            return RelayHandler.relay(
+                context, accepted, in: node.connections, hello: hello.naming(own.history), to: leader, tls: access?.relayDialer)
         }
-        output += ClientCodec.encode(node.hello)
+        output += ClientCodec.encode(own)
         flush()
         _ = try ClientHello.formats.newestInCommon(with: hello.formats)
-        if !hello.cluster.isEmpty, hello.cluster != node.hello.cluster { refuse("it expects cluster \"\(hello.cluster)\"") }
+        if !hello.cluster.isEmpty, hello.cluster != own.cluster { refuse("it expects cluster \"\(hello.cluster)\"") }
     }
 
     /// Answers a request that the engine does not get.

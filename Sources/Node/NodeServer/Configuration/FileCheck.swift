@@ -4,6 +4,7 @@ import Glibc
 import NIOConcurrencyHelpers
 package import NIOCore
 import NIOPosix
+import NodeStorage
 import PeerProtocol
 import Transport
 import WireFormat
@@ -28,6 +29,8 @@ package struct FileCheck: Sendable {
     private let own: ClusterConfiguration.Node
     private let context: PeerContext
     private let network: NodeNetwork
+    /// The voters of the newest configuration that the folder or a peer has.
+    private let newest = NIOLockedValueBox<(index: LogIndex, voters: [NodeID])>((0, []))
 
     /// Throws if the file itself is invalid for this node.
     package init(configuration: ClusterConfiguration, node: UInt64) throws(ConfigurationError) {
@@ -74,6 +77,9 @@ package struct FileCheck: Sendable {
                 guard owner == identity else {
                     return Finding(verdict: .wrong, line: "data folder \(path): belongs to \(owner), not to \(identity)")
                 }
+                if let marker = try StopMarker.find(on: disk) {
+                    return Finding(verdict: .wrong, line: marker.text(node: own.id, folder: path))
+                }
                 guard let membership, try !EventLog.admits(context.membership, on: disk) else {
                     return Finding(verdict: .right, line: "data folder \(path): belongs to \(identity)")
                 }
@@ -117,6 +123,20 @@ package struct FileCheck: Sendable {
         return findings
     }
 
+    /// Finds voters that the file lacks. To be called after `peers`.
+    package func voters(folder path: String) -> [Finding] {
+        if let disk = try? PosixDisk(path: path, access: .reader), let found = FolderMembers.configuration(on: disk) {
+            note(found.voters + found.oldVoters, at: found.index)
+        }
+        let lacking = Set(newest.withLockedValue { $0.voters }.map(\.rawValue)).subtracting(configuration.nodes.map(\.id))
+        guard !lacking.isEmpty else { return [] }
+        return [Finding(verdict: .wrong, line: "the cluster file lacks voting \(lacking.sorted().asNodes); use the current file")]
+    }
+
+    private func note(_ voters: [NodeID], at index: LogIndex) {
+        newest.withLockedValue { if index > $0.index, !voters.isEmpty { $0 = (index, voters) } }
+    }
+
     /// Whether the folder is empty, and a node in the file already belongs to a cluster that the file's nodes did not found.
     package func findsRunningCluster(folder path: String) async -> Bool {
         _ = folder(path)
@@ -127,12 +147,18 @@ package struct FileCheck: Sendable {
         return context.agreement.otherCluster != nil
     }
 
+    /// From format 2 on a peer names its cluster's founders, not the nodes in its file.
+    private static func match(_ facts: PeerFacts) -> String {
+        guard facts.knowsFounders else { return "lists the same nodes" }
+        return facts.formats.newest >= DataFormat.three.rawValue ? "lists this node" : "belongs to the same cluster"
+    }
+
     private func ask(_ peer: ClusterConfiguration.Node, within time: TimeAmount) async -> Finding {
         let name = "node \(peer.id) at \(peer.host):\(peer.peerPort)"
         let loop = MultiThreadedEventLoopGroup.singleton.next()
         let answer = loop.makePromise(of: String?.self)
         let (context, id) = (context.dialling, NodeID(peer.id))
-        let knowsFounders = NIOLockedValueBox(false)
+        let match = NIOLockedValueBox("")
         let late = loop.scheduleTask(in: time) { answer.fail(ChannelError.connectTimeout(time)) }
         ClientBootstrap(group: loop)
             .channelInitializer { channel in
@@ -141,7 +167,8 @@ package struct FileCheck: Sendable {
                     let handshake = DialingHandshake(context: context, peer: id, nonce: PeerContext.nonce(), isCheck: true)
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
-                            knowsFounders.withLockedValue { $0 = facts.knowsFounders }
+                            match.withLockedValue { $0 = Self.match(facts) }
+                            if let standing = facts.standing { note(standing.voters, at: standing.latest) }
                             guard case .lacks = context.openings.meeting(id, facts) else { return nil }
                             return
                                 "has seen a newer state of this data folder, so the folder is an old copy; a node started "
@@ -154,9 +181,7 @@ package struct FileCheck: Sendable {
         do {
             guard let refusal = try await answer.futureResult.get() else {
                 let proof = context.security?.settings.dials == true ? "accepts our certificate" : "has the same secret"
-                // Such a peer names its cluster's founders, not the nodes in its file.
-                let match = knowsFounders.withLockedValue { $0 } ? "lists this node" : "lists the same nodes"
-                return Finding(verdict: .right, line: "\(name): \(proof) and \(match)")
+                return Finding(verdict: .right, line: "\(name): \(proof) and \(match.withLockedValue { $0 })")
             }
             let note = configuration.secret?.invisiblePart.map { "; \($0)" } ?? ""
             return Finding(verdict: .wrong, line: "\(name): \(refusal)\(note)")

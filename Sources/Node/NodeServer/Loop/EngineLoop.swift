@@ -1,6 +1,5 @@
 import Consensus
 import BoardState
-import Glibc
 import Logging
 import NIOCore
 import NodeEngine
@@ -67,18 +66,6 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         for offer in peers.formats.offers { turns.add(offer) }
     }
 
-    /// The monotonic time includes the time in which the machine was suspended (CLOCK_BOOTTIME): leases and delays continue
-    /// meanwhile.
-    static func now() -> Moment {
-        Moment(monotonic: milliseconds(CLOCK_BOOTTIME), wall: milliseconds(CLOCK_REALTIME))
-    }
-
-    private static func milliseconds(_ clock: clockid_t) -> UInt64 {
-        var time = timespec()
-        clock_gettime(clock, &time)
-        return UInt64(max(0, time.tv_sec)) * 1000 + UInt64(time.tv_nsec) / 1_000_000
-    }
-
     /// Starts the timer that drives the engine, the links and the periodic checks.
     func start(observer: (any EventObserver)? = nil) {
         loop.preconditionInEventLoop()
@@ -98,12 +85,16 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             storage.journal?.flush()
             storage.tendBackups()
         }
-        if count % 10 == 1 { clients.announce(turns.engine.memberAddresses) }
+        if count % 10 == 1 {
+            clients.announce(turns.engine.memberAddresses)
+            updateStanding()
+        }
         if count % 100 == 0 {
             storage.snapshots.scrub()
             connections.sweep()
         }
         peers.tick()
+        if peers.standing.stop != nil, phase.insert(.isStopped).inserted { ended(.wrongSide) }
         if peers.agreement.isOwnRemoved, phase.insert(.isRemoved).inserted { leave() }
     }
 
@@ -158,6 +149,15 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     // MARK: Peers
 
     var links: [NodeID: PeerLink] { peers.links }
+
+    func updateStanding() {
+        peers.standing.own = Standing(turns.engine.replica, cluster: turns.engine.settings.cluster, generation: storage.generation)
+    }
+
+    private var history: ClusterHistory? {
+        updateStanding()
+        return peers.standing.own?.history(of: turns.engine.replica.id)
+    }
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
         loop.preconditionInEventLoop()
@@ -217,7 +217,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     var hello: ClientHello {
         ClientHello(
             cluster: turns.engine.settings.cluster, node: turns.engine.replica.id.rawValue, leader: turns.engine.leaderAddress,
-            term: turns.engine.ledTerm, members: turns.engine.memberAddresses)
+            term: turns.engine.ledTerm, members: turns.engine.memberAddresses
+        ).naming(history)
     }
 
     /// A snapshot was fetched, and its state may replace the node's. To free the old state of a million jobs takes a good part of
@@ -245,7 +246,10 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     func receive(_ input: EngineInput) {
         loop.preconditionInEventLoop()
         guard !phase.contains(.isStopped) else { return }
-        if input.isFromSocket { phase.insert(.hasReadSockets) }
+        switch input {
+        case .request, .confinedRequest, .peer: phase.insert(.hasReadSockets)
+        default: break
+        }
         turns.add(input)
         if turns.isFull, !phase.contains(.isInTurn) { return turn() }
         scheduleTurn()
@@ -328,20 +332,12 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     private func completed(_ status: NodeStatus) -> NodeStatus {
         var status = status
         peers.markReachable(in: &status)
+        (status.history, status.rivals) = (history, peers.standing.rivals)
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings
         if !peers.links.isEmpty { status.budgets.append(PeerLink.reading(peers.links.values, connections.budgets)) }
         storage.complete(&status)
         if let logs { status.budgets.append(logs.reading) }
         return status
-    }
-}
-
-extension EngineInput {
-    fileprivate var isFromSocket: Bool {
-        switch self {
-        case .request, .confinedRequest, .peer: true
-        default: false
-        }
     }
 }

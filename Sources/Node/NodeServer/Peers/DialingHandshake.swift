@@ -57,7 +57,7 @@ struct DialingHandshake {
                 throw WireError("its cluster secret differs, or its handshake was altered in transit")
             }
             state = .done
-            if let refusal = context.refusal(of: peer, facts, isCheck: isCheck) { throw WireError(refusal) }
+            if let refusal = context.refusal(of: peer, facts, isDialled: true, isCheck: isCheck) { throw WireError(refusal) }
             return .proved(StreamKeys(context.secret, own: .dialer, greetings), facts)
         case .done:
             throw WireError("it sent a handshake message after the handshake")
@@ -124,7 +124,7 @@ struct AcceptingHandshake {
             }
             state = .done
             let own = PeerCodec.encode(PeerProof(code: context.secret.proof(by: .acceptor, of: greetings)))
-            if let refusal = context.refusal(of: peer, facts) { return .refuse(sending: own, reason: refusal) }
+            if let refusal = context.refusal(of: peer, facts, isDialled: false) { return .refuse(sending: own, reason: refusal) }
             if facts.isCheck { return .checked(peer, sending: own) }
             return .proved(peer, sending: own, StreamKeys(context.secret, own: .acceptor, greetings), facts)
         case .done:

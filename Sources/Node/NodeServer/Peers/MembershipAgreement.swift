@@ -76,7 +76,10 @@ final class MembershipAgreement: Sendable {
             return "\(restored), but \(old) has older data (generation \(older.generation)); "
                 + "all nodes of one restore need the same --generation"
         }
-        return (isNewer ? "\(restored) without the majority" : "\(restored), but \(old) has older data")
-            + "; start node \(peer) with an empty data folder and a current version, and it fetches everything from the others"
+        guard !isNewer else {
+            return "\(restored) without the majority; stop the side that is not meant to serve, and keep its data folders"
+        }
+        return "\(restored), but \(old) has older data; move its folder away and start node \(peer) with an empty data folder "
+            + "and a current version, and it fetches everything from the others"
     }
 }

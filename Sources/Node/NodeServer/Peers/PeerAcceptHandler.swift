@@ -99,6 +99,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         switch state {
         case .greeting(var handshake):
             guard let body = try input.nextGreeting(), admits(body) else { return false }
+            node.updateStanding()
             let step = try body.withUnsafeReadableBytes { bytes throws(WireError) in try handshake.take(bytes) }
             state = .greeting(handshake)
             switch step {
@@ -113,7 +114,11 @@ final class PeerAcceptHandler: ChannelInboundHandler {
                 end()
             case .proved(let peer, let proof, let keys, let facts):
                 _ = accepted.greeted()
-                guard node.links[peer] != nil else { throw WireError("node \(peer) is not in this node's cluster file") }
+                guard node.links[peer] != nil else {
+                    // With our proof the peer can trust our hello, which tells it so. Earlier versions would open the stream.
+                    if facts.formats.newest >= DataFormat.three.rawValue { write(proof) }
+                    throw WireError("node \(peer) is not in this node's cluster file")
+                }
                 switch context.openings.meeting(peer, facts) {
                 case .isFine:
                     state = .meeting

@@ -18,6 +18,7 @@ struct PeerContext: Sendable {
     var epoch: UInt64
     let agreement = MembershipAgreement()
     let openings = KnownOpenings()
+    let standing: NodeStanding
     var budgets = Budgets()
     /// The program's, for the status and for backups.
     var version = ""
@@ -32,6 +33,7 @@ struct PeerContext: Sendable {
         self.membership = membership
         self.secret = secret
         self.epoch = epoch
+        standing = NodeStanding(of: own)
     }
 
     /// Reads the file that holds the secret, and chooses an epoch.
@@ -72,6 +74,7 @@ struct PeerContext: Sendable {
         (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
         facts.formats = openings.formats.own
         facts.knowsFounders = origin.format > .one || origin.generation > 0 || facts.formats.oldest > 1
+        facts.standing = standing.own
         return facts
     }
 
@@ -79,15 +82,25 @@ struct PeerContext: Sendable {
     func facts(for peer: NodeID) -> PeerFacts {
         var facts = openings.complete(facts, for: peer)
         facts.isReceiverRemoved = agreement.wasRemoved(peer)
+        facts.isReceiverUnlisted = !standing.lists(peer)
         if isInsideTLS { facts.datagramKey = datagramKey(for: peer) }
         return facts
     }
 
     /// Why a peer that has proved its identity is refused: it belongs to another cluster, or one of the two was removed.
-    func refusal(of peer: NodeID, _ theirs: PeerFacts, isCheck: Bool = false) -> String? {
+    func refusal(of peer: NodeID, _ theirs: PeerFacts, isDialled: Bool, isCheck: Bool = false) -> String? {
         var ours = facts
         ours.isCheck = isCheck
+        var encounter = Rivals.Encounter(isDialled: isDialled, knowsBetter: false)
+        // A removed node may remember a disk that was replaced since.
+        if case .lacks = openings.meeting(peer, theirs) { encounter.knowsBetter = !agreement.wasRemoved(peer) }
+        // Nothing that a rival says about removals or old copies concerns this cluster.
+        if standing.isRival(peer, theirs, ours: ours, encounter), theirs.membership == ours.membership {
+            return "node \(peer) has the same cluster name but another history: one of the two data folders was emptied, is an "
+                + "old copy, or belongs to another cluster"
+        }
         return agreement.refusal(of: peer, theirs, own: own, ours, listed: membership.members.count)
+            ?? (theirs.isReceiverUnlisted ? "its cluster file does not list this node; add it there and send SIGHUP" : nil)
     }
 
     /// How long a handshake may take.

@@ -34,6 +34,7 @@ final class PeerDialHandler: ChannelInboundHandler {
         self.peer = peer
         self.context = context
         self.node = node
+        node.updateStanding()
         state = .greeting(DialingHandshake(context: context, peer: peer, nonce: PeerContext.nonce()))
     }
 
@@ -82,6 +83,7 @@ final class PeerDialHandler: ChannelInboundHandler {
         switch state {
         case .greeting(var handshake):
             guard let body = try input.nextGreeting() else { return false }
+            node.updateStanding()
             let step = try body.withUnsafeReadableBytes { bytes throws(WireError) in try handshake.take(bytes) }
             switch step {
             case .send(let proof):

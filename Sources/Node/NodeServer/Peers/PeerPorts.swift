@@ -11,6 +11,7 @@ final class PeerPorts {
     var meetings: PeerMeetings
     let formats: KnownFormats
     let agreement: MembershipAgreement
+    let standing: NodeStanding
     /// The nodes that a committed configuration lists as removed.
     private var removed: Set<NodeID> = []
 
@@ -19,6 +20,7 @@ final class PeerPorts {
         meetings = PeerMeetings(context.openings)
         formats = context.openings.formats
         agreement = context.agreement
+        standing = context.standing
     }
 
     /// To be called whenever the state has another configuration, so that handshakes follow it.

@@ -6,6 +6,8 @@ import Transport
 struct NodeNetwork: Sendable {
     let clientAddress: SocketAddress
     let peerAddress: SocketAddress
+    /// False if anyone on the network could pass as a peer, which only a single node may allow.
+    let verifiesPeers: Bool
     /// The peers' addresses for datagrams, until a stream to them is open. Peers without an address of this node's family are
     /// left out.
     private(set) var datagramAddresses: [NodeID: SocketAddress] = [:]
@@ -39,8 +41,8 @@ struct NodeNetwork: Sendable {
                         + "\"access_file\", or set \"insecure\" to true")
             }
         }
-        // A single node has no peers to authenticate.
-        if !arePeersVerified, !areLoopback, configuration.nodes.count > 1 {
+        verifiesPeers = arePeersVerified || areLoopback
+        if !verifiesPeers, configuration.nodes.count > 1 {
             throw ConfigurationError(
                 "\"secret_file\" or \"secret\" is required when a node listens on a non-loopback address; create one with "
                     + "`jobboard secret new`"

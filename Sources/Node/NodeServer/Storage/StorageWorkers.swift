@@ -12,7 +12,7 @@ struct StorageWorkers {
     /// Nil if the node keeps no journal.
     let journal: JournalWorker?
     private let backups: BackupServer
-    private let generation: UInt64
+    let generation: UInt64
     /// The folder's format once the work so far is done.
     private var format: DataFormat
     /// The log is no longer needed up to here, except by a backup.
@@ -39,7 +39,7 @@ struct StorageWorkers {
         let queues = disk.queues
         switch effect {
         case .persist(let write):
-            for offset in write.entries.indices { format = max(format, write.entries[offset].kind.format) }
+            for offset in write.entries.indices { format = max(format, write.entries[offset].format) }
             work.append(.write(write))
         case .raiseFolder(let new):
             format = max(format, new)

@@ -99,6 +99,9 @@ package struct ClusterOptions: ParsableArguments {
         configuration.timeouts.call = timeout
         configuration.cluster = cluster.isEmpty ? nil : cluster
         (configuration.tls, configuration.token) = (credentials.tls, credentials.token)
+        configuration.onOtherCluster = {
+            Console.report(Console.printable("warning: \($0) belongs to another cluster, and is not used"), .warning)
+        }
         return try JobboardClient(configuration, eventLoopGroup: eventLoopGroup)
     }
 

@@ -24,9 +24,10 @@ struct LiveBackup {
         var failure = CommandFailure(.unavailable, code: "unavailable", "no node can serve a backup; see 'jobboard status'")
         var warnings: Set<String> = []
         for _ in 0..<Self.rounds {
-            // A node from before a restore may still be running, and may even have a longer log.
+            // A node from before a restore, or of another cluster, may be running, and may even have a longer log.
             let reports = await ClusterStatus.ask(try cluster.addresses().addresses, through: client, timeout: .seconds(1))
                 .filter { $0.status.map { ($0.cluster, $0.generation) == (confirmed.cluster, confirmed.generation) } ?? true }
+                .filter { $0.status?.history.flatMap { confirmed.history?.admits($0) } ?? true }
             for source in try sources(in: reports) {
                 do {
                     let header = try await read(from: source.address, covering: confirmed.applied, into: copy)

@@ -30,13 +30,6 @@ enum ClusterStatus {
         var troubleText: String? { trouble.map { isHidden ? ClusterStatus.hiddenText : $0.rawValue } }
     }
 
-    /// The nodes that take part in the cluster. Of nodes with different generations, the larger group counts.
-    static func serving(_ reports: [Report]) -> [NodeStatus] {
-        let running = reports.compactMap(\.status).filter { $0.role != .repairing }
-        return Dictionary(grouping: running, by: \.generation).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value
-            ?? []
-    }
-
     /// The node that knows the newest members: the leader, if there is one.
     static func bestInformed(_ serving: [NodeStatus]) -> NodeStatus? {
         func rank(_ status: NodeStatus) -> (UInt64, Int, UInt64, Int) {
@@ -61,14 +54,6 @@ enum ClusterStatus {
         }
     }
 
-    /// A line if running nodes refuse each other because of a restore; otherwise empty.
-    private static func generations(_ reports: [Report]) -> String {
-        let running = reports.compactMap(\.status).filter { $0.role != .repairing }
-        guard running.count > serving(reports).count else { return "" }
-        return "the nodes come from different restores and refuse each other: "
-            + running.map { "node \($0.node) has generation \($0.generation)" }.joined(separator: ", ") + "\n"
-    }
-
     /// What is wrong with the cluster as a whole; nil when it has a leader and a majority that serves.
     static func failure(_ reports: [Report]) -> CommandFailure? {
         let serving = serving(reports)
@@ -83,13 +68,7 @@ enum ClusterStatus {
             return CommandFailure(.unavailable, code: "no_majority", wait)
         }
         if let advice = lostQuorum(reports) { return CommandFailure(.unavailable, code: "no_majority", advice) }
-        let leaders = serving.filter { $0.role == .leader }
-        for leader in leaders {
-            guard let rival = leaders.first(where: { leader.membership?.role(of: $0.node) == .outside }) else { continue }
-            return CommandFailure(
-                .unavailable, code: "two_clusters",
-                "nodes \(leader.node) and \(rival.node) lead separate clusters, and each has its own jobs; see their logs")
-        }
+        if let failure = twoClusters(reports) { return failure }
         let members = bestInformed(serving)?.members.map(\.node)
         let count = members?.count ?? reports.count
         let voters = Set(serving.map(\.node) + hidden(reports)).count { members?.contains($0) ?? true }
@@ -196,7 +175,7 @@ enum ClusterStatus {
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
         return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
-            + generations(reports) + changes(reports)
+            + histories(reports) + changes(reports)
             + (clocks(reports) + unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()
     }
 

@@ -112,13 +112,19 @@ struct ServeCommand: AsyncParsableCommand {
         let phases = PhaseReporter()
         let security = try NodeSecurity(configuration, node: number)
         let nodes = NIOLockedValueBox(configuration.nodes)
-        let gateway = gateway(configuration, nodes, own, security, phases, connections, logger)
+        let running = NIOLockedValueBox<NodeServer?>(nil)
+        let gateway = gatewaySettings(configuration, nodes, own, security, phases, connections).map { settings in
+            var settings = settings
+            settings.ownHistory = { running.withLockedValue { $0 }?.history }
+            return Gateway(settings, logger: logger)
+        }
         let server = try NodeServer(
             configuration: configuration, node: number, dataFolder: folder(configuration, number),
             emptyLog: rejoin ? .lost : try await mayBootstrap(configuration, number, logger) ? .beginning : .unexplained,
             logger: logger, security: security, logs: logs,
             others: gateway.map { gateway in OtherConnections(limit: connections) { gateway.connections } } ?? .absent,
             version: RootCommand.number, observer: gateway?.observer, entered: phases.enter)
+        running.withLockedValue { $0 = server }
         jobboard_close_sockets_on_crash()
         let signals = await listenToSignals(logger) { [logger] in
             await reload(level, nodes, server, logger)
@@ -144,10 +150,10 @@ struct ServeCommand: AsyncParsableCommand {
     }
 
     /// The node's HTTP interface; nil when the cluster file names no port for it.
-    private func gateway(
+    private func gatewaySettings(
         _ configuration: ClusterConfiguration, _ nodes: ListedNodes, _ own: ClusterConfiguration.Node, _ security: NodeSecurity?,
-        _ phases: PhaseReporter, _ connections: Int, _ logger: Logger
-    ) -> Gateway? {
+        _ phases: PhaseReporter, _ connections: Int
+    ) -> GatewaySettings? {
         guard let port = own.httpPort else { return nil }
         var settings = GatewaySettings(
             host: own.listenHost, port: port, nodes: configuration.clientAddresses, own: own.clientAddress)
@@ -170,7 +176,7 @@ struct ServeCommand: AsyncParsableCommand {
             settings.security.lookUp = { caller throws(JobboardError) in try security.grant(of: caller) }
             settings.security.nodes = security.dialer().map { .init($0) }
         }
-        return Gateway(settings, logger: logger)
+        return settings
     }
 
     private static func address(_ host: String, _ port: Int) -> String {
@@ -231,6 +237,7 @@ struct ServeCommand: AsyncParsableCommand {
         let isRunning = status?.node == node && status?.cluster == configuration.cluster
         var findings = check.machine(isRunning: isRunning) + [check.folder(folder(configuration, node))] + check.founding()
         findings += await check.peers()
+        findings += check.voters(folder: folder(configuration, node))
         for finding in findings {
             try Console.write("\(finding.verdict == .wrong ? "WRONG " : "")\(finding.line)\n")
         }

@@ -36,7 +36,9 @@ struct LagCheck: Check {
         var absent = reports.filter { !$0.isHidden }.compactMap { report in
             let idle = report.status.flatMap { status in
                 status.role == .repairing
-                    ? "repairing" : status.generation != serving.first?.generation ? "other generation" : nil
+                    ? "repairing"
+                    : status.generation != serving.first?.generation
+                        ? "other generation" : serving.contains(status) ? nil : "other cluster"
             }
             return (idle ?? report.trouble?.rawValue).map { "; \(report.name): \($0)" }
         }

@@ -1,0 +1,74 @@
+/// What tells a cluster from others of the same name, and from its own past. See `Docs/Design/Histories.md`.
+package struct ClusterHistory: Sendable, Equatable, CustomStringConvertible {
+    /// A hash of the cluster's name.
+    package var name: UInt64
+    /// These two come from the cluster's configuration; 0 means unknown.
+    package var began: UInt64
+    package var mark: UInt64
+    /// 0 unless the cluster was restored from a backup.
+    package var generation: UInt64
+    /// The index of the last committed configuration, and the number of its voters.
+    package var configuration: UInt64
+    package var voters: UInt64
+
+    package init(cluster: String, began: UInt64, mark: UInt64, generation: UInt64, configuration: UInt64, voters: Int) {
+        // FNV-1a.
+        name = UInt64(cluster.utf8.reduce(UInt32(0x811c_9dc5)) { ($0 ^ UInt32($1)) &* 0x0100_0193 })
+        (self.began, self.mark, self.generation) = (began, mark, generation)
+        (self.configuration, self.voters) = (configuration, UInt64(voters))
+    }
+
+    /// Reads `description`. Later versions may append fields.
+    package init?(_ text: some StringProtocol) {
+        let numbers = text.split(separator: ".", maxSplits: 6, omittingEmptySubsequences: false).prefix(6)
+            .compactMap { UInt64($0) }
+        guard numbers.count == 6 else { return nil }
+        (name, began, mark) = (numbers[0], numbers[1], numbers[2])
+        (generation, configuration, voters) = (numbers[3], numbers[4], numbers[5])
+    }
+
+    package var description: String { "\(name).\(began).\(mark).\(generation).\(configuration).\(voters)" }
+
+    /// When this generation began, in Unix milliseconds; 0 if unknown.
+    package var birth: UInt64 { max(began, (generation >> 20) * 1000) }
+
+    /// Whether both have the same origin, as far as can be told. One of them may be a restore.
+    package func isRelated(to other: ClusterHistory) -> Bool { mark != 0 && other.mark != 0 ? mark == other.mark : name == other.name }
+
+    /// Whether a client of this cluster may use a node that names `other`.
+    package func admits(_ other: ClusterHistory) -> Bool {
+        // A sole voter commits alone, so its old copy leads a cluster of its own.
+        let isOldCopy = voters > 1 && other.voters == 1 && other.configuration < configuration
+        return isRelated(to: other) && name == other.name && generation == other.generation && !isOldCopy
+    }
+
+    package func isSame(as other: ClusterHistory) -> Bool { admits(other) && other.admits(self) }
+}
+
+/// A node names its history in its hello, and so does a relay, so that it never reaches another cluster.
+extension ClientHello {
+    /// The type of the extension: the history as text.
+    private static let historyType: UInt64 = 4
+
+    package func naming(_ history: ClusterHistory?) -> ClientHello {
+        guard let history else { return self }
+        var hello = self
+        hello.extensions.removeAll { $0.type >= Self.historyType }
+        hello.extensions.append(GreetingExtension(type: Self.historyType, value: Array(history.description.utf8)))
+        hello.extensions += extensions.filter { $0.type > Self.historyType }
+        return hello
+    }
+
+    package var history: ClusterHistory? {
+        extensions.first { $0.type == Self.historyType }.flatMap { ClusterHistory(String(decoding: $0.value, as: UTF8.self)) }
+    }
+}
+
+/// A node that has proved its identity, but belongs to another history.
+package struct Rival: Sendable, Equatable {
+    package var node: UInt64
+    /// Its cluster has a leader.
+    package var isServing: Bool
+
+    package init(node: UInt64, isServing: Bool) { (self.node, self.isServing) = (node, isServing) }
+}
