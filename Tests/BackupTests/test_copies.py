@@ -59,3 +59,45 @@ def test_a_taken_key_and_a_mistyped_board_are_reported():
         command = ("board", "copy", "--from-nodes", old.addresses, "--yes")
         new.refuse(4, "another job has the key", *command)
         new.refuse(3, "no board", *command, "--board", "typo")
+
+
+def undo_purge(board, spare, purged):
+    board.succeed("bulk", "purge", purged, "--yes", "--wait", *flows.BOARD)
+    board.succeed("backup", "now.backup", "--full-log")
+    spare.restore(board.folder / "now.backup", "--until", board.ask("bulk", "list")[0]["id"] - 1)
+    copy(spare.start(), board, f"{purged} state=trashed", *flows.BOARD)
+
+
+@pytest.mark.parametrize("keyed", ["root", "patient"])
+def test_a_purged_job_returns_although_its_key_is_still_held(keyed):
+    with Board() as board, Board() as spare:
+        jobs = [{"name": "root"}, {"name": "patient", "after": ["root"], "after_failed": "wait"}]
+        key = {"key": "k", "key_for_ms": 3_600_000}
+        flows.post(board.start(), *(job | key if job["name"] == keyed else job for job in jobs))
+        board.succeed("trash", flows.named("root"), "--yes", *flows.BOARD)
+        before = flows.jobs(board)
+        undo_purge(board, spare, "name=root")
+        assert flows.jobs(board) == before
+
+
+@pytest.mark.parametrize("rule", ["trash", "wait"])
+def test_a_job_still_waits_for_a_group_whose_jobs_are_replaced(rule):
+    with Board() as board, Board() as spare:
+        flows.post(
+            board.start(),
+            {"name": "root"},
+            {"name": "part", "group": "map", "after": ["root"]},
+            {"name": "sum", "after_group": "map", "after_failed": rule},
+        )
+        board.succeed("trash", flows.named("root"), "--yes", *flows.BOARD)
+        before = flows.jobs(board)
+        undo_purge(board, spare, "name=root")
+        assert flows.jobs(board) == before
+
+
+def test_a_taken_key_keeps_out_only_its_job_and_the_dependants():
+    with Board() as old, Board() as new:
+        flows.post(old.start(), {"name": "keyed", "key": "k"}, {"name": "next", "after": ["keyed"]}, {"name": "other"})
+        flows.post(new.start(), {"name": "holder", "key": "k"})
+        new.refuse(4, "2 jobs not copied", "board", "copy", "--from-nodes", old.addresses, "--yes", *flows.BOARD)
+        assert flows.jobs(new).keys() == {"holder", "other"}

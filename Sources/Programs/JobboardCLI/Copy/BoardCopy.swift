@@ -30,7 +30,7 @@ struct BoardCopy {
         unfinished = CopyPlan.unfinished(source: jobs, target: known)
     }
 
-    /// Returns the number of jobs that were left out because another job has their key.
+    /// Returns the number of jobs that were left out because another job has their key, or that of a dependency.
     func write(to target: JobboardClient) async throws -> Int {
         try await setup?.applyBeforeJobs(to: target)
         for job in plan.replaced {
@@ -38,21 +38,27 @@ struct BoardCopy {
             try await target.purge(job.id, board: board)
         }
         var (rest, size, conflicts) = (plan.steps[...], Self.batchJobs, Set<JobID>())
-        while !rest.isEmpty {
+        while let first = rest.first {
             var bytes = 0
             let batch = rest.prefix(size).prefix { step in
                 defer { bytes += step.job.textBytes }
                 return bytes < Self.batchBytes
             }
             do throws(JobboardError) {
-                let answers = try await target.post(batch.map(\.job), board: board)
-                for (step, answer) in zip(batch, answers) where answer.job.id != step.job.id { conflicts.insert(step.job.id) }
+                conflicts.formUnion(try await post(batch.map(\.job), to: target))
             } catch {
-                // Jobs for the trash count towards a quota until they are there, so fewer at a time may fit.
-                guard error.code == .quotaExceeded, batch.count > 1 else { throw error }
+                if error.code == .notFound, first.job.after.contains(where: { conflicts.contains($0) }) {
+                    conflicts.insert(first.job.id)
+                    rest = rest.dropFirst()
+                    continue
+                }
+                // Jobs for the trash count towards a quota until they are there, so fewer at a time may fit. A job whose key is
+                // taken shows only in a post without its dependants.
+                guard error.code == .quotaExceeded || error.code == .notFound, batch.count > 1 else { throw error }
                 size = batch.count / 2
                 continue
             }
+            size = min(size * 2, Self.batchJobs)
             let done = batch.filter { $0.isTrashed && !$0.isAwaited && !conflicts.contains($0.job.id) }
             try await withThrowingDiscardingTaskGroup { group in
                 for step in done { group.addTask { try await trash(step.job.id, because: step.reason, in: target) } }
@@ -62,6 +68,24 @@ struct BoardCopy {
         try await finishDependencies(of: plan.steps.filter { !conflicts.contains($0.job.id) }, in: target)
         try await setup?.applyAfterJobs(to: target)
         return conflicts.count
+    }
+
+    /// Returns the jobs that were left out because of their keys.
+    private func post(_ jobs: [NewJob], to target: JobboardClient) async throws(JobboardError) -> [JobID] {
+        let answers = try await target.post(jobs, board: board)
+        var (conflicts, purged) = ([JobID](), [NewJob]())
+        for (job, answer) in zip(jobs, answers) where answer.job.id != job.id || answer.job.isGone {
+            guard answer.job.id == job.id, answer.job.state == .trashed else {
+                conflicts.append(job.id)
+                continue
+            }
+            // A key that is held until a certain time outlasts a purge, and would keep out the copy of its own job.
+            var keyless = job
+            (keyless.key, keyless.keyUntil) = (nil, .ended)
+            purged.append(keyless)
+        }
+        try await target.post(purged, board: board)
+        return conflicts
     }
 
     /// Dependants go to the trash before their dependencies, so that each keeps its own reason.

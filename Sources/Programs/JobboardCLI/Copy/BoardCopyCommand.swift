@@ -86,7 +86,8 @@ struct BoardCopyCommand: AsyncParsableCommand {
         }
         guard conflicts == 0 else {
             let jobs = PostingTally.count(conflicts, "job")
-            throw CommandFailure(.refused, code: "duplicate", "\(jobs) not copied because another job has the key; the rest is")
+            let cause = "another job has the key, or that of a dependency"
+            throw CommandFailure(.refused, code: "duplicate", "\(jobs) not copied because \(cause); the rest is")
         }
         try output.print(["copied " + Self.summary(copies)], ids: copies.flatMap(\.plan.steps).map { "\($0.job.id)" }) { json in
             json.field("boards", UInt64(copies.count))

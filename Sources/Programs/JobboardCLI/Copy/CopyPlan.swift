@@ -43,17 +43,21 @@ struct CopyPlan {
         let source = source.sorted { $0.position < $1.position }
         let wanted = selected.map { Self.withDependants($0, in: source) }
         let jobs = source.filter { wanted?.contains($0.id) ?? true }
-        var (posted, postedGroups) = (Set<JobID>(), Set<String?>())
+        var (posted, postedGroups, replacedGroups) = (Set<JobID>(), Set<String?>(), Set<String?>())
         for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
             let job = jobs[offset]
             if let old = target[job.id] {
                 let lostGroup = job.afterGroup != nil && old.afterGroup == nil && postedGroups.contains(job.afterGroup)
                 let isCutOff = old.state == .trashed && (lostGroup || job.after.contains(where: posted.contains))
-                guard isCutOff || old.state == .unclaimed && old.after.contains(where: posted.contains) else {
+                // Purging the jobs that are replaced may empty their group, which would end the wait for it.
+                let losesGroup = old.afterGroup != nil && replacedGroups.contains(old.afterGroup)
+                let willBeCutOff = losesGroup || old.after.contains(where: posted.contains)
+                guard isCutOff || willBeCutOff && (old.state == .unclaimed || old.state == .trashed) else {
                     present += 1
                     continue
                 }
                 replaced.append(old)
+                replacedGroups.insert(old.group)
             }
             let step = Self.step(job, now: now) { posted.contains($0) || target[$0] != nil }
             posted.insert(job.id)
