@@ -105,7 +105,9 @@ class Growing(unittest.TestCase):
 
             cluster.kill(3)
             del cluster.nodes[3]
-            cluster.write_file()
+            cluster.write_file(hangup=[])
+            cluster.stop(1)
+            cluster.start()
             done = cluster.run(["check", "lag"])
             self.assertEqual(done.returncode, 1)
             self.assertIn("the cluster file of node 1 lacks member node 3", done.stdout)
