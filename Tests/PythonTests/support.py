@@ -9,10 +9,12 @@ import re
 import socket
 import ssl
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 from urllib.parse import urlsplit
 
+import jobboard
 from jobboard._core.calls import Request
 from jobboard._nodes import PATIENCE
 
@@ -26,6 +28,18 @@ def refusing_url():
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
         yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
+
+
+@contextlib.contextmanager
+def working(app, **options):
+    worker = jobboard.Worker(app, ttl=HOUR, **options)
+    with ThreadPoolExecutor(1) as thread:
+        running = thread.submit(worker.run)
+        try:
+            yield worker
+        finally:
+            worker.stop()
+            running.result(PATIENCE)
 
 
 class Proxy(ThreadingHTTPServer):
@@ -48,6 +62,8 @@ class Proxy(ThreadingHTTPServer):
         self.drops = lambda *_: False
         #: Answers in place of the node if it returns a status and a body.
         self.answers = lambda *_: None
+        #: A header that is not passed on to the node.
+        self.omitted = ""
         self.requests, self.dropped = [], 0
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 
@@ -86,6 +102,8 @@ class _Forward(BaseHTTPRequestHandler):
     def forward(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append((self.command, self.path, dict(self.headers), body))
+        del self.headers[self.server.omitted]
+        headers = []
         if (own := self.server.answers(self.command, self.path)) is not None:
             status, answer = own
         else:
@@ -93,12 +111,14 @@ class _Forward(BaseHTTPRequestHandler):
                 node.request(self.command, self.path, body or None, dict(self.headers))
                 reply = node.getresponse()
                 status, answer = reply.status, reply.read()
+                headers = [(name, value) for name, value in reply.getheaders() if name.lower().startswith("jobboard-")]
         if self.server.drops(self.command, self.path, body, answer):
             self.server.dropped += 1
             self.close_connection = True
             return
         self.send_response(status)
-        self.send_header("Content-Length", str(len(answer)))
+        for header in [*headers, ("Content-Length", str(len(answer)))]:
+            self.send_header(*header)
         self.end_headers()
         self.wfile.write(answer)
 

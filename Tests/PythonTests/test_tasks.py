@@ -10,24 +10,12 @@ from jobboard import errors
 from jobboard._core import calls
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
-from support import HOUR, Proxy, refusing_url
+from support import HOUR, Proxy, refusing_url, working
 
 
 @pytest.fixture
 def app(job_board):
     return jobboard.App(board="production")
-
-
-@contextlib.contextmanager
-def working(app, **options):
-    worker = jobboard.Worker(app, ttl=HOUR, **options)
-    with ThreadPoolExecutor(1) as thread:
-        running = thread.submit(worker.run)
-        try:
-            yield worker
-        finally:
-            worker.stop()
-            running.result(PATIENCE)
 
 
 def test_a_job_is_its_name_and_arguments_and_its_result_the_return_value(app, job_board):

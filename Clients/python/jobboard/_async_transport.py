@@ -6,9 +6,9 @@ import asyncio
 import os
 import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import closing
+from contextlib import closing, suppress
 
-from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Stream, T
+from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Step, Stream, Survey, T
 from jobboard._core.security import tls_context, tls_reason
 
 try:
@@ -68,10 +68,23 @@ class AsyncTransport:
             self._open.pop(loop, None)
             await http.close()
 
-    async def _perform(self, step: Attempt | Pause) -> Reply | NoReply | None:
+    async def _perform(self, step: Step) -> object:
         if isinstance(step, Pause):
             await asyncio.sleep(step.seconds)
             return None
+        return await (self._survey(step) if isinstance(step, Survey) else self._attempt(step))
+
+    async def _survey(self, survey: Survey) -> dict[str, Reply]:
+        async def ask(step: Attempt) -> Reply | NoReply | None:
+            # Besides the timeout: a request to this node raises the error again.
+            with suppress(Exception):
+                return await asyncio.wait_for(self._attempt(step), survey.seconds)
+            return None
+
+        replies = zip(survey.attempts, await asyncio.gather(*map(ask, survey.attempts)), strict=True)
+        return {step.node: reply for step, reply in replies if isinstance(reply, Reply)}
+
+    async def _attempt(self, step: Attempt) -> Reply | NoReply:
         http = await self._connections()
         url = URL(step.node + step.target, encoded=True)
         timeout = aiohttp.ClientTimeout(total=step.timeout, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
@@ -83,7 +96,7 @@ class AsyncTransport:
             async with http.request(
                 step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls
             ) as reply:
-                return Reply(reply.status, await reply.read(), reply.headers.get("Date"))
+                return Reply.of(reply.status, await reply.read(), reply.headers)
         except aiohttp.ClientConnectorError as error:
             cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
             if isinstance(cause, ssl.SSLError):

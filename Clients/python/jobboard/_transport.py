@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import os
 import ssl
+import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
 import urllib3
-from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Stream, T
+from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Step, Stream, Survey, T
 from jobboard._core.forking import PerProcess
 from jobboard._core.security import tls_context, tls_reason
 from urllib3 import exceptions
@@ -66,10 +67,34 @@ class Transport:
             if pool := pools.pop(node, None):
                 pool.connections.close()
 
-    def _perform(self, step: Attempt | Pause, sleep: Callable[[float], object] | None) -> Reply | NoReply | None:
+    def _perform(self, step: Step, sleep: Callable[[float], object] | None) -> object:
         if isinstance(step, Pause):
             (sleep or time.sleep)(step.seconds)
             return None
+        return self._survey(step) if isinstance(step, Survey) else self._attempt(step)
+
+    def _survey(self, survey: Survey) -> dict[str, Reply]:
+        def ask(step: Attempt) -> None:
+            # A request to this node raises the error again.
+            with suppress(Exception):
+                if isinstance(reply := self._attempt(step), Reply):
+                    replies[step.node] = reply
+
+        replies: dict[str, Reply] = {}
+        threads, end = [], time.monotonic() + survey.seconds
+        for step in survey.attempts:
+            thread = threading.Thread(target=ask, args=(step,), name="jobboard-survey", daemon=True)
+            try:
+                thread.start()
+                threads.append(thread)
+            except RuntimeError:
+                # The interpreter is exiting, or the process may have no more threads.
+                ask(step)
+        for thread in threads:
+            thread.join(max(end - time.monotonic(), 0))
+        return replies.copy()
+
+    def _attempt(self, step: Attempt) -> Reply | NoReply:
         pools = self._pools.get()
         entry = old = pools.get(step.node)
         if entry is None or entry.authorities != step.security.authorities:
@@ -85,7 +110,7 @@ class Transport:
             )
         except (exceptions.HTTPError, OSError) as error:
             return _no_reply(error)
-        return Reply(reply.status, reply.data, reply.headers.get("Date"))
+        return Reply.of(reply.status, reply.data, reply.headers)
 
 
 def _pool(node: str, authorities: str | None) -> _Pool:

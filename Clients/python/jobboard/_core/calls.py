@@ -1,4 +1,4 @@
-"""A call is a generator. It yields HTTP attempts and pauses, and is sent the result of each attempt."""
+"""A call is a generator. It yields HTTP attempts, surveys and pauses, and is sent the result of each."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
-from jobboard._core import values
-from jobboard._core.cluster import Cluster, default_name
+from jobboard._core import history, values
+from jobboard._core.cluster import Cluster, Nodes, default_name
 from jobboard._core.security import Security
 from jobboard.errors import (
     CertificateError,
@@ -31,6 +31,8 @@ log = logging.getLogger("jobboard")
 
 #: Long waits are made in slices, so that a silent node is noticed.
 WAIT_SLICE = 10.0
+#: Seconds that the addresses get to say which cluster they belong to.
+SURVEY_TIME = 1.0
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
 
@@ -52,6 +54,12 @@ class Reply:
     status: int
     body: bytes
     date: str | None
+    history: str | None
+    has_leader: bool
+
+    @staticmethod
+    def of(status: int, body: bytes, headers: Mapping[str, str]) -> Reply:
+        return Reply(status, body, headers.get("Date"), headers.get(history.HEADER), "Jobboard-Leader" in headers)
 
 
 @dataclass
@@ -60,6 +68,14 @@ class NoReply:
     #: False if the request certainly didn't reach the node.
     was_sent: bool
     is_bad_certificate: bool = False
+
+
+@dataclass
+class Survey:
+    """Attempts that are made at the same time. Its result has, by node, the replies that came within `seconds`."""
+
+    attempts: Sequence[Attempt]
+    seconds: float
 
 
 @dataclass
@@ -74,8 +90,9 @@ class Items(Generic[T]):
     items: Sequence[T]
 
 
-Call = Generator[Attempt | Pause, Any, T]
-Stream = Generator[Attempt | Pause | Items[T], Any, None]
+Step = Attempt | Survey | Pause
+Call = Generator[Step, Any, T]
+Stream = Generator[Step | Items[T], Any, None]
 
 
 @dataclass
@@ -137,15 +154,27 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     timeout = cluster.timeout if timeout is None else timeout
     # A silent node must not use up the call.
     limit = attempt or min(timeout / 3, 3)
-    end = time.monotonic() + timeout
     nodes, failures = cluster.nodes, 0
+    if nodes.need_survey:
+        yield from _choose_cluster(cluster)
+    end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
     while True:
         node, began = nodes.current, time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
         replacements = cluster.security.reload()
-        reply = yield request.attempt(node, cluster.security, wait, max(min(limit, end - began), 0.01))
+        step = request.attempt(node, cluster.security, wait, max(min(limit, end - began), 0.01))
+        if (pinned := nodes.pin.history) is not None:
+            step.headers[history.HEADER] = pinned.text
+        reply = yield step
+        better = None
         try:
+            if isinstance(reply, Reply):
+                if (other := nodes.pin.meet(node, reply.history)) is not None:
+                    better = yield from _consider(cluster, history.Sighting(node, other, reply.has_leader), pinned)
+                    raise _from_another_cluster(node, request, reply)
+                if reply.history is None:
+                    _check_nameless(nodes, node, reply)
             return _answer(node, request, reply)
         except TRANSIENT as error:
             errors[node] = error
@@ -162,7 +191,10 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 error.outcome = "unknown"
             raise
         now = time.monotonic()
-        nodes.failed(node)
+        if better is None:
+            nodes.failed(node)
+        else:
+            nodes.current = better
         failures += 1
         if now - began >= wait + limit and failures >= len(nodes.urls):
             # Every node has had its turn, so the cluster may be slow rather than silent.
@@ -171,9 +203,69 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
             end += min(now - began, wait)
         pause = 0 if failures < len(nodes.urls) else backoff(failures - len(nodes.urls))
         if now + pause >= end or (len(errors) == len(nodes.urls) and _are_all_untrusted(errors)):
-            raise _given_up(errors, request, timeout)
+            raise _given_up(errors, request, timeout, nodes.pin)
         if pause:
             yield Pause(pause)
+            if nodes.need_survey:
+                yield from _choose_cluster(cluster)
+
+
+def _survey(cluster: Cluster, urls: Sequence[str]) -> Call[tuple[list[str], list[history.Sighting]]]:
+    """Returns the addresses that have replied, and the histories of those that name one."""
+    cluster.security.reload()
+    # A secure node names its history only to a caller that it knows, and every token may use this route.
+    attempts = [Request("GET", "/v1/whoami").attempt(url, cluster.security, 0, SURVEY_TIME) for url in urls]
+    replies: Mapping[str, Reply] = (yield Survey(attempts, SURVEY_TIME)) if urls else {}
+    found = {url: history.parse(replies[url].history) for url in urls if url in replies}
+    return list(found), [history.Sighting(url, each, replies[url].has_leader) for url, each in found.items() if each]
+
+
+def _choose_cluster(cluster: Cluster) -> Call[None]:
+    """At first contact. Calls that begin together share one survey."""
+    nodes = cluster.nodes
+    until = nodes.surveyed_until
+    while nodes.surveyed_until == until > time.monotonic():
+        yield Pause(0.005)
+    if not nodes.need_survey:
+        return
+    # Not a lock: a forked child would wait for it forever.
+    nodes.surveyed_until = time.monotonic() + 1.5 * SURVEY_TIME
+    try:
+        replied, sightings = yield from _survey(cluster, nodes.urls)
+        if (chosen := nodes.pin.decide(sightings, None)) is not None:
+            nodes.current = chosen
+        elif replied and nodes.current not in replied:
+            nodes.current = replied[0]
+    finally:
+        nodes.surveyed_until = 0
+
+
+def _consider(cluster: Cluster, met: history.Sighting, pinned: history.History | None) -> Call[str | None]:
+    """Follows or reports another cluster. Returns the address to try next, if one is known to be better than the others."""
+    nodes = cluster.nodes
+    if not nodes.pin.may_follow(met.url, met.history):
+        nodes.pin.report(met.url, met.history)
+        return None
+    _, others = yield from _survey(cluster, [url for url in nodes.urls if url != met.url])
+    return nodes.pin.decide(sorted([met, *others], key=lambda each: nodes.urls.index(each.url)), pinned)
+
+
+def _from_another_cluster(node: str, request: Request, reply: Reply) -> Unavailable:
+    """The node has refused the request, unless that came without the pin. Its answer is of no use either way."""
+    try:
+        _answer(node, request, reply)
+    except JobboardError as error:
+        return Unavailable("another cluster", error.outcome)
+    return Unavailable("another cluster", "unknown")
+
+
+def _check_nameless(nodes: Nodes, node: str, reply: Reply) -> None:
+    """For a reply without a history."""
+    if reply.status < 300:
+        nodes.lack_history = True
+    elif reply.status == 401 and nodes.pin.history is not None and node not in nodes.pin.members:
+        # Only our own cluster can say that the token is wrong.
+        raise Unavailable("it doesn't accept the token, and may belong to another cluster")
 
 
 def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
@@ -202,12 +294,12 @@ def _are_all_untrusted(errors: Mapping[str, JobboardError]) -> bool:
     return all(isinstance(error, CertificateError) for error in errors.values())
 
 
-def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: float) -> JobboardError:
+def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: float, pin: history.Pin) -> JobboardError:
     reasons = "; ".join(f"{node}: {error}" for node, error in errors.items())
     result = next((error for error in errors.values() if not isinstance(error, Unavailable)), None)
     if _are_all_untrusted(errors):
         result = CertificateError(reasons)
-    result = result or Unavailable(f"no node answered within {timeout:.3g} s ({reasons})")
+    result = result or Unavailable(f"no node answered within {timeout:.3g} s ({reasons}){pin.describe_strangers()}")
     result.outcome = "unknown" if request.was_repeated and request.method != "GET" else "not_applied"
     return result
 

@@ -11,6 +11,7 @@ from weakref import WeakSet
 
 from jobboard._core import values
 from jobboard._core.forking import PerProcess
+from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
 from jobboard._core.security import Credentials, Security, without_tokens
 from jobboard.errors import InvalidArgument
@@ -53,6 +54,15 @@ class Nodes:
         if not self.urls:
             raise InvalidArgument("at least one node's URL is required")
         self.current = self.urls[0]
+        self.pin = Pin()
+        #: A request was served without a history, as by an earlier release.
+        self.lack_history = False
+        #: By the monotonic clock: until when calls wait for another call's first survey.
+        self.surveyed_until = 0.0
+
+    @property
+    def need_survey(self) -> bool:
+        return self.pin.history is None and len(self.urls) > 1 and not self.lack_history
 
     def failed(self, url: str) -> None:
         # Calls that fail at the same node must not skip one node each.

@@ -21,8 +21,8 @@ class Runners:
     def __init__(self, concurrency: int, lock: threading.Lock, done: Callable[[Run, Ending], None]) -> None:
         self._concurrency, self._lock, self._done = concurrency, lock, done
         self.waiting: deque[Run] = deque()
-        #: By fence.
-        self.running: dict[int | None, Run] = {}
+        #: By the `id` of their job, since a cluster that was created anew hands out the same fences again.
+        self.running: dict[int, Run] = {}
         self._for_threads: deque[Run] = deque()
         self._has_work = threading.Condition(lock)
         #: Threads that run no handler.
@@ -36,7 +36,7 @@ class Runners:
         """The caller holds the lock. `awake`: threads that are about to look for work anyway."""
         while self.waiting and len(self.running) < self._concurrency and not self._is_closed:
             run = self.waiting.popleft()
-            self.running[run.job.fence] = run
+            self.running[id(run.job)] = run
             if run.is_async:
                 self._event_loop().call_soon_threadsafe(self._start_coroutine, run)
                 continue
@@ -62,7 +62,7 @@ class Runners:
                 self._finish(run, ending, awake=1)
 
     def _finish(self, run: Run, ending: Ending, awake: int) -> None:
-        del self.running[run.job.fence]
+        del self.running[id(run.job)]
         self._done(run, ending)
         self.start_waiting(awake)
 

@@ -160,7 +160,7 @@ class _Shift:
 
     def _lost(self, job: Job) -> None:
         with self._lock:
-            run = self._runners.running.get(job.fence)
+            run = self._runners.running.get(id(job))
         if run is None:
             return
         if not self._is_over:
