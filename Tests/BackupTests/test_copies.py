@@ -101,3 +101,12 @@ def test_a_taken_key_keeps_out_only_its_job_and_the_dependants():
         flows.post(new.start(), {"name": "holder", "key": "k"})
         new.refuse(4, "2 jobs not copied", "board", "copy", "--from-nodes", old.addresses, "--yes", *flows.BOARD)
         assert flows.jobs(new).keys() == {"holder", "other"}
+
+
+def test_the_confirmation_names_what_the_copied_limits_delete():
+    with Board() as old, Board() as new:
+        old.start().succeed("post", "a")
+        old.succeed("board", "set", "--keep-trashed-for", "1h")
+        new.start().succeed("post", "b")
+        new.succeed("trash", "name=b", "--yes")
+        new.refuse(2, "delete the trashed jobs on board default", "board", "copy", "--from-nodes", old.addresses)

@@ -41,6 +41,22 @@ struct FormatGateTests {
         #expect(new.engine.state.machine.lastPosition == 1)
     }
 
+    @Test func `a cluster gets its mark with format 3, and keeps it`() throws {
+        let disk = SimulatedDisk()
+        var old = try LoneEngine(on: disk, { $0.newestFormat = .two })
+        #expect(try code(answer(to: { $0.post(board: "a") }, &old)) == nil)
+        #expect(old.engine.replica.configuration.mark == 0)
+
+        let upgraded = disk.copy()
+        var new = try LoneEngine(on: upgraded, leads: false)
+        try new.lead()
+        try new.turn([.connectionOpened(1)])
+        #expect(try answer(to: { $0.request(1, .raiseFormat(3)) }, &new) == .ready(false))
+        let raised = new.engine.replica.configuration
+        #expect(raised.mark != 0 && raised.began != 0 && EventLog.format(on: upgraded.copy()) == .three)
+        #expect(try LoneEngine(on: upgraded.copy(), leads: false).engine.replica.configuration == raised)
+    }
+
     @Test func `a new cluster starts at the newest format, which its snapshots keep`() throws {
         var node = try LoneEngine()
         #expect(try code(answer(to: { $0.post(board: ".hidden") }, &node)) == nil)

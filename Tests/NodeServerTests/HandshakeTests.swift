@@ -254,9 +254,10 @@ import WireFormat
         member.openings.opened(nil, met: [:], origin: FolderOrigin(membership: founders, format: .two))
         member.agreement.noteRemoved([NodeID(2)])
         #expect(try Self.reasons(removed, member)[1] == "node 2 was removed from the cluster")
-        #expect(removed.refusal(of: NodeID(1), member.facts(for: NodeID(2))) != nil && removed.agreement.isOwnRemoved)
+        #expect(removed.refusal(of: NodeID(1), member.facts(for: NodeID(2)), isDialled: true) != nil)
+        #expect(removed.agreement.isOwnRemoved)
         empty.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
-        #expect(empty.refusal(of: NodeID(1), member.facts) != nil && empty.agreement.otherCluster == founders)
+        #expect(empty.refusal(of: NodeID(1), member.facts, isDialled: true) != nil && empty.agreement.otherCluster == founders)
         #expect(!member.agreement.isOwnRemoved && !empty.agreement.isOwnRemoved)
     }
 

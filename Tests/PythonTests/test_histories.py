@@ -45,7 +45,8 @@ def test_further_fields_are_ignored_and_other_text_is_unknown():
 
 
 def test_a_pin_admits_its_cluster_with_other_members_but_no_old_copy():
-    assert ONE.admits(THREE) and THREE.admits(made(configuration=12)) and ONE.admits(OLD_FORMAT)
+    assert ONE.admits(THREE) and THREE.admits(made(configuration=12)) and OLD_FORMAT.admits(ONE)
+    assert not ONE.admits(OLD_FORMAT)
     assert not any(THREE.admits(other) for other in (ONE, RESTORED, made(mark=8, voters=3), made(name=2, voters=3)))
     pin = Pin()
     assert [pin.meet("a", each.text) for each in (ONE, THREE, made(configuration=5, voters=2), ONE)] == [None] * 3 + [ONE]
@@ -74,7 +75,9 @@ def test_the_first_choice(sightings, url):
     ("before", "now", "url"),
     [
         pytest.param([THREE], [None, RESTORED], "b", id="restored"),
-        pytest.param([THREE, THREE], [RESTORED, THREE], "b", id="the old cluster still answers"),
+        pytest.param([THREE, THREE], [RESTORED, THREE, THREE], "b", id="the old cluster still has a majority"),
+        pytest.param([THREE, THREE], [None, THREE, RESTORED], "c", id="one old node is left"),
+        pytest.param([THREE, THREE], [made(generation=6 << 20), THREE], "b", id="a restore with one voter"),
         pytest.param([THREE, THREE, RESTORED], [None, None, RESTORED], None, id="rehearsal"),
         pytest.param([THREE], [made(generation=7 << 20), RESTORED, RESTORED], "b", id="the better of two restores"),
         pytest.param([RESTORED], [THREE], None, id="earlier generation"),

@@ -152,6 +152,8 @@ def test_keeping_states_is_refused_before_anything_is_posted(cluster):
     (cluster.folder / "moved.jsonl").write_text('{"name": "a", "state": "TRASHED"}')
     cluster.output("post", "--from", "moved.jsonl", "--keep-state", "--board", "moved", *cluster.acting("mover"), status=6)
     assert cluster.ask("/v1/boards/moved/count", cluster.admin).json["count"] == 0
+    (cluster.folder / "moved.jsonl").write_text('{"name": "a", "state": "UNCLAIMED"}')
+    cluster.output("post", "--from", "moved.jsonl", "--keep-state", "--board", "moved", *cluster.acting("mover"))
 
 
 def test_a_reader_of_one_board_sees_only_its_workers(cluster):

@@ -87,7 +87,8 @@ package struct Rivals: Sendable {
         }
         let isOlder = other.history.began <= own.history.began
         rival.isWitness = encounter.knowsBetter && (isAlone || isOlder && other.hasLeader)
-        return rival.isWitness && (hasSecond || isAlone && isOlder) ? .stop(.secondCluster, rival: key) : .rival
+        let speaksForMany = other.hasLeader && other.history.voters > 1
+        return rival.isWitness && (hasSecond || isAlone && isOlder && speaksForMany) ? .stop(.secondCluster, rival: key) : .rival
     }
 
     /// The same test from the other side.

@@ -10,6 +10,8 @@ package struct Standing: Sendable, Equatable {
     /// False for a restored folder whose cluster has not run yet.
     package var hasCommitted = false
     package var hasLeader = false
+    /// Known only of this node itself.
+    private var isCommittedVoter = true
 
     package init(history: ClusterHistory, latest: LogIndex, voters: [NodeID]) {
         (self.history, self.latest, self.voters) = (history, latest, voters)
@@ -31,10 +33,14 @@ package struct Standing: Sendable, Equatable {
         // A restore sets the configuration without an entry of that kind.
         hasCommitted = replica.commit > history.configuration || replica.log.summary(at: replica.commit)?.kind == .configuration
         hasLeader = replica.leader != nil
+        isCommittedVoter = replica.members.logged.committed.isVoter(replica.id)
     }
 
-    /// What this node tells its clients. A new member passes through configurations that are long gone, so it tells nothing.
-    package func history(of node: NodeID) -> ClusterHistory? { voters.contains(node) ? history : nil }
+    /// What this node tells its clients. A new member passes through configurations that are long gone, so it tells nothing
+    /// until it votes and knows that the cluster has grown.
+    package func history(of node: NodeID) -> ClusterHistory? {
+        voters.contains(node) && (history.voters > 1 || isCommittedVoter) ? history : nil
+    }
 
     func write(to writer: inout ByteWriter) {
         writer.string(history.description)

@@ -6,6 +6,7 @@ import functools
 import logging
 import re
 import threading
+import time
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
@@ -47,7 +48,8 @@ class History(NamedTuple):
     def admits(self, other: History) -> bool:
         """Whether `other` is this cluster, which may have grown since."""
         is_equal = (self.name, self.generation) == (other.name, other.generation)
-        return is_equal and self.is_related(other) and not self.outdates(other)
+        keeps_mark = bool(other.mark) or not self.mark
+        return is_equal and keeps_mark and self.is_related(other) and not self.outdates(other)
 
     def is_same(self, other: History) -> bool:
         return self.admits(other) and other.admits(self)
@@ -90,10 +92,14 @@ class _Side(list[Sighting]):
     def has_majority(self) -> bool:
         return 2 * len(self) > self.history.voters
 
+    @property
+    def is_alive(self) -> bool:
+        return bool(self) and (self.has_majority or any(each.has_leader for each in self))
+
     def rank(self, rival: _Side) -> tuple[int, ...]:
         own, other = self.history, rival.history
         if own.is_related(other) and own.generation != other.generation:
-            return self.has_majority or any(each.has_leader for each in self), own.voters, own.generation
+            return self.is_alive, own.voters, own.generation
         return self.has_majority and own.voters > 1, own.voters
 
 
@@ -144,7 +150,7 @@ class Pin:
         if (pinned := self.history) is None:
             return True
         if history.is_restore_of(pinned):
-            return history.identity not in self._rehearsals
+            return url in self.members or history.identity not in self._rehearsals
         return url in self.members and history.may_replace(pinned)
 
     def decide(self, sightings: Sequence[Sighting], asked_for: History | None) -> str | None:
@@ -154,14 +160,18 @@ class Pin:
         """
         with self._lock.get():
             before = self.history
-            is_there = before is not None and any(before.admits(each.history) for each in sightings)
+            left = _Side(each for each in sightings if before is not None and before.admits(each.history))
             candidates = [each for each in sightings if self.may_follow(each.url, each.history)]
-            best = choose(candidates) if candidates and not is_there and before == asked_for else None
+            if before is not None and left:
+                # A restore with one voter stops no node, and may well be a rehearsal.
+                candidates = [each for each in candidates if each.history.is_restore_of(before) and each.history.voters > 1]
+            best = choose(candidates) if candidates and not left.is_alive and before == asked_for else None
             if best is not None:
                 self.history, self.members = best.history, set()
             own = [each.url for each in sightings if self.meet(each.url, each.history.text) is None]
             others = [each for each in sightings if each.url not in own]
-            self._rehearsals.update(each.history.identity for each in others if own and each.url not in self.members)
+            if _Side(each for each in sightings if each.url in own).is_alive:
+                self._rehearsals.update(each.history.identity for each in others if each.url not in self.members)
         # Outside the lock, since a log handler may use a client.
         if best is not None and before is not None:
             how = "restored" if best.history.is_restore_of(before) else "created anew"
@@ -172,6 +182,10 @@ class Pin:
 
     def report(self, url: str, history: History) -> None:
         """Warns once for each cluster."""
+        own = self.history
+        if own is not None and not history.mark and history.admits(own) and time.time() * 1000 < own.began + 1000:
+            # The node may be about to get the entry with the mark.
+            return
         with self._lock.get():
             is_new = history.identity not in self._reported
             self._reported.add(history.identity)

@@ -83,8 +83,10 @@ package struct ClusterChoice: Sendable {
             if !pinned.admits(answer.history) {
                 guard mayFollow(answer, from: pinned) else { return false }
                 let (isRestore, left) = (isRestore(answer, of: pinned), others.filter { pinned.admits($0.history) })
-                if let first = left.first, !isRestore || Side(first.history, among: left).isAlive {
-                    if isRestore, !addresses.contains(answer.address) {
+                let isAlive = left.first.map { Side($0.history, among: left).isAlive } ?? false
+                // A restore with one voter stops no node, and may well be a rehearsal.
+                if isAlive || !left.isEmpty && (!isRestore || answer.history.voters == 1) {
+                    if isRestore, isAlive, !addresses.contains(answer.address) {
                         rehearsals = (rehearsals + [answer.history.generation]).suffix(Self.most)
                     }
                     return false

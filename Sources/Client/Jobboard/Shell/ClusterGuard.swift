@@ -37,13 +37,18 @@ final class ClusterGuard: Sendable {
     }
 
     /// Calls `done` on the connector's event loop, mostly at once: with nil if the node may be used.
-    func admit(_ hello: ClientHello, at address: String, _ connector: NodeConnector, done: @escaping (JobboardError.Cause?) -> Void) {
+    func admit(
+        _ hello: ClientHello, at address: String, on channel: any Channel, _ connector: NodeConnector,
+        done: @escaping (JobboardError.Cause?) -> Void
+    ) {
         guard let answer = answer(hello, at: address) else { return done(nil) }
+        let home = home?()
         func finish(_ isUsed: Bool) {
-            note(address, isForeign: !isUsed)
+            note(hello, at: address, beside: home ?? state.withLockedValue { $0.choice.pinned })
+            if isUsed, home == nil { close(channel, unlessHomeIs: answer.history) }
             done(isUsed ? nil : JobboardError.Cause(.otherCluster, "it belongs to another cluster than the one this client uses"))
         }
-        if let home = home?() { return finish(home.admits(answer.history)) }
+        if let home { return finish(home.isSame(as: answer.history)) }
         switch state.withLockedValue({ $0.choice.meet(answer) }) {
         case .use: finish(true)
         case .refuse: finish(false)
@@ -51,10 +56,20 @@ final class ClusterGuard: Sendable {
             HelloSurvey.ask(addresses, connector) { hellos in
                 let others = hellos.compactMap { self.answer($0.hello, at: $0.address) }
                 let (isUsed, pinned) = self.state.withLockedValue { ($0.choice.decide(answer, others: others), $0.choice.pinned) }
-                for other in others { self.note(other.address, isForeign: pinned?.admits(other.history) == false) }
+                for other in hellos { self.note(other.hello, at: other.address, beside: pinned) }
                 finish(isUsed)
             }
         }
+    }
+
+    /// A gateway serves through other nodes until its own has read its folder, which may turn out to have another history.
+    private func close(_ channel: any Channel, unlessHomeIs history: ClusterHistory) {
+        guard let home, channel.isActive else { return }
+        guard let known = home() else {
+            channel.eventLoop.scheduleTask(in: .milliseconds(20)) { self.close(channel, unlessHomeIs: history) }
+            return
+        }
+        if !known.isSame(as: history) { channel.close(promise: nil) }
     }
 
     /// Nil for a node that names no history, and for one whose name the state machine will refuse.
@@ -63,7 +78,10 @@ final class ClusterGuard: Sendable {
         return ClusterChoice.Answer(address: address, history: history, hasLeader: hello.leader != nil, members: hello.members)
     }
 
-    private func note(_ address: String, isForeign: Bool) {
+    private func note(_ hello: ClientHello, at address: String, beside own: ClusterHistory?) {
+        guard let own, let history = answer(hello, at: address)?.history else { return }
+        // Only a leader can't lag.
+        let isForeign = !own.admits(history) && (hello.term != 0 || !own.mayBeAhead(of: history))
         let isNew = state.withLockedValue { state in
             if !isForeign { state.reported.remove(address) }
             return isForeign && state.reported.insert(address).inserted

@@ -21,7 +21,7 @@ final class HelloSurvey: NodeConversation {
     static func ask(_ addresses: [String], _ connector: NodeConnector, done: @escaping (Hellos) -> Void) {
         let survey = HelloSurvey(addresses, done: done)
         // The handshake that waits for the result must not time out.
-        let time = min(.seconds(1), .nanoseconds(connector.timeout.nanoseconds / 2))
+        let time = min(TimeAmount.seconds(1), .nanoseconds(connector.timeout.nanoseconds / 2))
         survey.timer = connector.eventLoop.assumeIsolated().scheduleTask(in: time) { survey.end() }
         var unguarded = connector
         unguarded.clusterGuard = nil

@@ -58,7 +58,7 @@ struct NodeConnector: Sendable {
                     try tls?.secure(channel, address.host)
                     let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value) { theirs, done in
                         guard let clusterGuard else { return done(nil) }
-                        clusterGuard.admit(theirs, at: node, self, done: done)
+                        clusterGuard.admit(theirs, at: node, on: channel, self, done: done)
                     }
                     try channel.pipeline.syncOperations.addHandler(handler)
                 }

@@ -33,14 +33,20 @@ package struct ClusterHistory: Sendable, Equatable, CustomStringConvertible {
     package var birth: UInt64 { max(began, (generation >> 20) * 1000) }
 
     /// Whether both have the same origin, as far as can be told. One of them may be a restore.
-    package func isRelated(to other: ClusterHistory) -> Bool { mark != 0 && other.mark != 0 ? mark == other.mark : name == other.name }
+    package func isRelated(to other: ClusterHistory) -> Bool {
+        mark != 0 && other.mark != 0 ? mark == other.mark : name == other.name
+    }
 
     /// Whether a client of this cluster may use a node that names `other`.
     package func admits(_ other: ClusterHistory) -> Bool {
         // A sole voter commits alone, so its old copy leads a cluster of its own.
         let isOldCopy = voters > 1 && other.voters == 1 && other.configuration < configuration
         return isRelated(to: other) && name == other.name && generation == other.generation && !isOldCopy
+            && (mark == 0 || other.mark != 0)
     }
+
+    /// Whether `other` may be a node of this cluster that has yet to get the entry with the mark.
+    package func mayBeAhead(of other: ClusterHistory) -> Bool { mark != 0 && other.mark == 0 && other.admits(self) }
 
     package func isSame(as other: ClusterHistory) -> Bool { admits(other) && other.admits(self) }
 }

@@ -3,6 +3,8 @@ import Consensus
 import EventLog
 import NodeEngine
 import NodeStorage
+import PeerProtocol
+import WireFormat
 
 /// Data folders that are replaced by old copies, and the handshakes between nodes that detect this.
 extension SimulatedCluster {
@@ -86,9 +88,15 @@ extension SimulatedCluster {
         guard !isCut, let first = nodes[node].openings, let second = nodes[other].openings else { return }
         if plan.memberChangeEvery > 0, try !agreeOnCluster(node, other) { return }
         let (firstID, secondID) = (nodes[node].id, nodes[other].id)
-        switch Meeting(
+        let meeting = Meeting(
             own: first.own, isMetAs: second.met[firstID.rawValue], other: second.own, met: first.met[secondID.rawValue])
-        {
+        if case .lacks = meeting {
+            try requireOneHistory(node, other, knowsBetter: true)
+        } else {
+            try requireOneHistory(node, other, knowsBetter: false)
+            try requireOneHistory(other, node, knowsBetter: meeting != .isFine)
+        }
+        switch meeting {
         case .isFine:
             for (one, peer) in [(node, secondID), (other, firstID)] where nodes[one].folder.oldCopy == .believed {
                 guard !nodes[one].folder.knownBetterBy.contains(peer) else {
@@ -101,6 +109,21 @@ extension SimulatedCluster {
         guard try note(second.own, of: secondID, at: node), try note(first.own, of: firstID, at: other) else { return }
         network.meet(node, other)
         try exchangeFormats(node, other)
+    }
+
+    /// The simulated operator never founds a second cluster, so no fault may make a node stop, or take a peer for a rival.
+    private func requireOneHistory(_ node: Int, _ peer: Int, knowsBetter: Bool) throws {
+        func facts(_ node: Int) -> PeerFacts {
+            var facts = PeerFacts(membership: Digest(high: 0, low: 0), members: [], epoch: 0)
+            facts.standing = nodes[node].engine.flatMap { Standing($0.replica, cluster: "simulated", generation: 0) }
+            return facts
+        }
+        var rivals = Rivals(of: nodes[node].id)
+        let encounter = Rivals.Encounter(isDialled: true, knowsBetter: knowsBetter)
+        let verdict = rivals.meet(nodes[peer].id, facts(peer), ours: facts(node), encounter, now: time)
+        guard verdict == .isFine else {
+            throw Violation("node \(nodes[node].id) takes node \(nodes[peer].id) for another cluster: \(verdict)")
+        }
     }
 
     /// False if the disk failed.

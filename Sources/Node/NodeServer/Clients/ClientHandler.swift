@@ -22,7 +22,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var connection: UInt64 = 0
     private var context: ChannelHandlerContext?
     private var splitter = FrameSplitter()
-    private var hasGreeted = false
+    /// The node's hello when the client greeted.
+    private(set) var told: ClientHello?
     private var handshakeTimer: Scheduled<Void>?
     private var output: [UInt8] = []
     private var unsent = UnsentBytes()
@@ -31,6 +32,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var isTaking = false
     /// `output` has answers that no turn of the engine will flush.
     private var hasOwnAnswers = false
+
+    private var hasGreeted: Bool { told != nil }
 
     init(node: Node, accepted: AcceptedConnection, budgets: Budgets, access: ClientAccess? = nil) {
         self.access = access
@@ -156,18 +159,18 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
 
     private func greet(_ hello: ClientHello) throws(WireError) {
         let delay = try access?.greet(hello)
-        hasGreeted = true
+        let own = node.hello
+        told = own
         if access?.isRefused == true, let context {
             // It learns no addresses, and still counts as a handshake: its requests are refused until the time for that is up.
-            output += ClientCodec.encode(ClientHello(cluster: node.hello.cluster, node: 0, leader: nil))
+            output += ClientCodec.encode(ClientHello(cluster: own.cluster, node: 0, leader: nil))
             guard let delay else { return flush() }
             context.eventLoop.assumeIsolated().scheduleTask(in: delay) { self.flush() }
             return
         }
         handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
-        let own = node.hello
-        if let expected = hello.history, own.history.map(expected.admits) != true {
+        if let expected = hello.history, own.history.map(expected.isSame) != true {
             return refuse("it was relayed by a node with another history")
         }
         if let leader = hello.unreachable, leader == own.leader, own.term == 0, splitter.count == 0, let context,

@@ -10,6 +10,7 @@ final class ClientTable<Node: ClientListener> {
     /// The addresses that new clients are told, and the connections whose clients were told fewer.
     private var announced: [String] = []
     private var outdated: [UInt64] = []
+    private var history: ClusterHistory?
 
     /// Returns the number of the connection. No number is used twice.
     func add(_ client: ClientHandler<Node>) -> UInt64 {
@@ -36,7 +37,13 @@ final class ClientTable<Node: ClientListener> {
 
     /// Clients learn the voters' addresses only from a hello. So when there are new ones, all must connect again, or they would
     /// be stranded once the old voters are gone. Each call closes a few connections; clients repeat what was in flight.
-    func announce(_ addresses: [String]) {
+    ///
+    /// The same holds for the cluster's history, when it becomes known, gets its mark, or leaves a sole voter behind.
+    func announce(_ addresses: [String], _ new: ClusterHistory?) {
+        if let new, new != history {
+            history = new
+            outdated += clients.filter { $1.told.map { $0.history?.isSame(as: new) != true } ?? false }.keys
+        }
         if !announced.isEmpty, !addresses.allSatisfy(announced.contains) { outdated = Array(clients.keys) }
         announced = addresses
         for _ in 0..<min(outdated.count, 16 + clients.count / 20) { close(outdated.removeLast()) }

@@ -85,10 +85,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             storage.journal?.flush()
             storage.tendBackups()
         }
-        if count % 10 == 1 {
-            clients.announce(turns.engine.memberAddresses)
-            updateStanding()
-        }
+        if count % 10 == 1 { clients.announce(turns.engine.memberAddresses, history) }
         if count % 100 == 0 {
             storage.snapshots.scrub()
             connections.sweep()
@@ -151,7 +148,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     var links: [NodeID: PeerLink] { peers.links }
 
     func updateStanding() {
-        peers.standing.own = Standing(turns.engine.replica, cluster: turns.engine.settings.cluster, generation: storage.generation)
+        peers.standing.own = Standing(
+            turns.engine.replica, cluster: turns.engine.settings.cluster, generation: storage.generation)
     }
 
     private var history: ClusterHistory? {

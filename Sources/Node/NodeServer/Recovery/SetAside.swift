@@ -17,7 +17,10 @@ enum SetAside {
                 metadata: [LogKey.folder: "\(folder)/\(name)", LogKey.reason: "\(steps)"])
         } catch {
             try? disk.remove(incomplete)
-            if let code = (error as? EventLogError)?.code, code == .notInLog || code == .damaged { return }
+            let code = (error as? EventLogError)?.code
+            // A node can't have served from it in this state. Mostly it was copied while its node was running.
+            if code == .damaged { logger.warning("can't save the old copy", metadata: [LogKey.reason: "\(error)"]) }
+            if code == .notInLog || code == .damaged { return }
             throw NodeError(
                 .failed,
                 "data folder \(folder) is an old copy, and can't be saved before its repair: \(error); move it away, and start "

@@ -77,23 +77,7 @@ struct BoardSetCommand: AsyncParsableCommand {
         }
     }
 
-    /// What the settings may delete for good, for the user to agree to; nil if they keep at least as much as before.
-    func deletion(on board: BoardStatus) -> String? {
-        func lowers<Limit: Comparable>(_ new: Limit?, _ old: Limit?) -> Bool {
-            guard let new else { return false }
-            return old.map { new < $0 } ?? true
-        }
-        let (old, limits) = (board.settings, BoardLimits())
-        var jobs: [String] = []
-        if board.trashed > 0, lowers(keepTrashedFor, old.keepTrashedFor) { jobs.append("trashed") }
-        let keepsFewer =
-            lowers(keepComplete ?? (reset ? limits.completedJobs : nil), old.keepComplete ?? limits.completedJobs)
-            || lowers(keepCompleteBytes, old.keepCompleteBytes) || lowers(keepCompleteFor, old.keepCompleteFor)
-            || reset && keepCompleteBytes == nil && old.keepCompleteBytes != nil
-        if board.complete > 0, keepsFewer { jobs.append("complete") }
-        guard !jobs.isEmpty else { return nil }
-        return "delete the \(jobs.joined(separator: " and ")) jobs on board \(board.name) that exceed the new limits"
-    }
+    func deletion(on board: BoardStatus) -> String? { settings.deletion(on: board, resets: reset) }
 
     func run() async throws {
         let status = try await cluster.withClient(board: target.board, key: idempotency.key) { client in
@@ -104,5 +88,25 @@ struct BoardSetCommand: AsyncParsableCommand {
             return try await JobboardError.reading { try await client.boardStatusOrEmpty() }
         }
         try BoardPrinter.print(status, output.format)
+    }
+}
+
+extension BoardSettings {
+    /// What the settings may delete for good, for the user to agree to; nil if they keep at least as much as before.
+    func deletion(on board: BoardStatus, resets: Bool) -> String? {
+        func lowers<Limit: Comparable>(_ new: Limit?, _ old: Limit?) -> Bool {
+            guard let new else { return false }
+            return old.map { new < $0 } ?? true
+        }
+        let (old, limits) = (board.settings, BoardLimits())
+        var jobs: [String] = []
+        if board.trashed > 0, lowers(keepTrashedFor, old.keepTrashedFor) { jobs.append("trashed") }
+        let keepsFewer =
+            lowers(keepComplete ?? (resets ? limits.completedJobs : nil), old.keepComplete ?? limits.completedJobs)
+            || lowers(keepCompleteBytes, old.keepCompleteBytes) || lowers(keepCompleteFor, old.keepCompleteFor)
+            || resets && keepCompleteBytes == nil && old.keepCompleteBytes != nil
+        if board.complete > 0, keepsFewer { jobs.append("complete") }
+        guard !jobs.isEmpty else { return nil }
+        return "delete the \(jobs.joined(separator: " and ")) jobs on board \(board.name) that exceed the new limits"
     }
 }

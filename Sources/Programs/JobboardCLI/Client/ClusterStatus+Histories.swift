@@ -16,7 +16,11 @@ extension ClusterStatus {
             of: running.compactMap { status in
                 status.history.map { ClusterChoice.Answer(address: "", history: $0, hasLeader: status.leader != nil) }
             })
-        let admitted = running.filter { $0.history.flatMap { chosen?.admits($0) } ?? true }
+        let leaders = running.filter { $0.role == .leader && $0.history.flatMap { chosen?.admits($0) } == true }
+        let admitted = running.filter { status in
+            guard let chosen, let history = status.history, !chosen.admits(history) else { return true }
+            return chosen.mayBeAhead(of: history) && status.role != .leader && leaders.allSatisfy { $0.node == status.leader }
+        }
         return Dictionary(grouping: admitted, by: \.generation).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value
             ?? []
     }
@@ -34,7 +38,8 @@ extension ClusterStatus {
         let other = leaders.first { $0.node != rival }?.node ?? own
         return CommandFailure(
             .unavailable, code: "two_clusters",
-            "nodes \(min(other, rival)) and \(max(other, rival)) serve separate clusters, and each has its own jobs; see their logs")
+            "nodes \(min(other, rival)) and \(max(other, rival)) serve separate clusters, and each has its own jobs; see their logs"
+        )
     }
 
     /// Lines about nodes that refuse each other; mostly none.

@@ -142,9 +142,9 @@ struct PostCommand: AsyncParsableCommand {
                     refused: refused, printer: printer, encoding: encoding.flatMap(TextDecoder.Encoding.init) ?? .utf8,
                     skipped: skip)
                 if keepState {
-                    // Asked first, or trashed jobs would be posted and stay claimable. Nodes of 0.1.0 have no roles to tell.
+                    // Nodes of 0.1.0 have no roles to tell.
                     let trashing = AccessRule("keep posted jobs in the trash", .admin, .callersBoards)
-                    if let refusal = try? await client.grant().refusal(of: trashing) { throw refusal }
+                    posting.trashRefusal = try? await client.grant().refusal(of: trashing)
                     posting.trash = { try await client.trashUnlessGone($0.id, because: $1, board: $0.board) }
                 }
                 try await posting.run()

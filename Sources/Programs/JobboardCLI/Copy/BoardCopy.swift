@@ -11,6 +11,8 @@ struct BoardCopy {
     let plan: CopyPlan
     /// Nil if only some jobs are copied.
     let setup: BoardSetup?
+    /// What the source's retention limits may delete in the target.
+    let deletion: String?
     /// Copies that an interrupted run has posted, and has not trashed yet.
     private let unfinished: [CopyPlan.Step]
 
@@ -19,6 +21,8 @@ struct BoardCopy {
         self.board = board
         let setup = try await BoardSetup(of: board, in: source)
         self.setup = filter == nil ? setup : nil
+        let setsLimits = filter == nil && setup.settings != BoardSettings()
+        deletion = setsLimits ? setup.settings.deletion(on: try await target.boardStatusOrEmpty(board), resets: true) : nil
         var (jobs, selected, known) = ([JobID: Job](), Set<JobID>(), [JobID: Job]())
         for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs[job.id] = job }
         if let filter { for try await job in source.jobs(matching: filter, board: board) { selected.insert(job.id) } }

@@ -65,7 +65,8 @@ struct BoardCopyCommand: AsyncParsableCommand {
                 }
                 return copies
             }
-            guard try confirmation.allows("copy " + Self.summary(copies)) else { return }
+            let deeds = ["copy " + Self.summary(copies)] + copies.compactMap(\.deletion)
+            guard try confirmation.allows(deeds.joined(separator: ", and ")) else { return }
             var conflicts = 0
             for copy in copies {
                 do {

@@ -36,6 +36,8 @@ struct JobFilePosting {
     var skipped = 0
     /// Trashes a posted job, with a reason. If it is set, trashed jobs stay trashed and complete ones are left out.
     var trash: (@Sendable (Job, String?) async throws -> Void)?
+    /// Why the caller may not trash jobs. Known in advance, or trashed jobs would be posted and stay claimable.
+    var trashRefusal: JobboardError?
 
     func run() async throws {
         var reader = try JobFileReader(path, encoding: encoding, skipsBad: refused != nil)
@@ -120,6 +122,7 @@ struct JobFilePosting {
     private func post(_ jobs: ArraySlice<(item: Item, filed: FiledJob)>, _ posted: inout Posted) async throws {
         guard posted.stop == nil, let first = jobs.first, let last = jobs.last?.item else { return }
         do {
+            if let trashRefusal, jobs.contains(where: { $0.filed.state == .trashed }) { throw trashRefusal }
             let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
             // Dependants first, so that each keeps its own reason for being in the trash.
             for ((_, filed), answer) in zip(jobs, answers).reversed() {

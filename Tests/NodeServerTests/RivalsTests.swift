@@ -1,0 +1,91 @@
+import Consensus
+import PeerProtocol
+import Testing
+import WireFormat
+
+struct RivalsTests {
+    private static let restore: UInt64 = 9 << 20
+
+    private static func facts(
+        _ voters: [UInt64], mark: UInt64 = 7, began: UInt64 = 5000, generation: UInt64 = 0, index: UInt64 = 2,
+        isServing: Bool = true
+    ) -> PeerFacts {
+        var facts = PeerFacts(membership: Digest(high: 0, low: generation), members: [], epoch: 1)
+        let history = ClusterHistory(
+            cluster: "c", began: began, mark: mark, generation: generation, configuration: index, voters: voters.count)
+        var standing = Standing(history: history, latest: index, voters: voters.map { NodeID($0) })
+        (standing.hasCommitted, standing.hasLeader) = (isServing, isServing)
+        (facts.standing, facts.generation) = (standing, generation)
+        return facts
+    }
+
+    /// What node 1 does after each of these peers has shown the same facts.
+    private static func verdicts(
+        _ ours: PeerFacts, meets theirs: PeerFacts, of peers: [UInt64] = [2, 3], isDialled: Bool = false,
+        knowsBetter: Bool = false, overruled: Set<String> = []
+    ) -> [String] {
+        var rivals = Rivals(of: NodeID(1))
+        rivals.overruled = overruled
+        return peers.map { peer in
+            switch rivals.meet(NodeID(peer), theirs, ours: ours, .init(isDialled: isDialled, knowsBetter: knowsBetter), now: 0) {
+            case .isFine: "fine"
+            case .rival: "rival"
+            case .stop(let reason, _): reason.rawValue
+            }
+        }
+    }
+
+    private let three = facts([1, 2, 3], index: 9)
+    private let restored = facts([2, 3, 4], generation: restore)
+
+    @Test func `nodes of one history are no rivals, whoever lags or lacks a mark`() {
+        #expect(Self.verdicts(Self.facts([1, 2, 3]), meets: three, knowsBetter: true) == ["fine", "fine"])
+        #expect(Self.verdicts(Self.facts([1, 2, 3], mark: 0, began: 0), meets: three) == ["fine", "fine"])
+        #expect(Self.verdicts(Self.facts([1], index: 12), meets: three) == ["fine", "fine"])
+    }
+
+    @Test func `a restore stops an old node that dials it, or that two of its nodes dial`() {
+        #expect(Self.verdicts(three, meets: restored, of: [2], isDialled: true) == ["restored"])
+        #expect(Self.verdicts(three, meets: restored, of: [2, 2, 3]) == ["rival", "rival", "restored"])
+        #expect(Self.verdicts(restored, meets: three, isDialled: true, knowsBetter: true) == ["rival", "rival"])
+    }
+
+    @Test func `a restore with one voter, one that has not run, and an overruled one stop nothing`() {
+        let idle = Self.facts([2, 3, 4], generation: Self.restore, isServing: false)
+        for other in [Self.facts([2], generation: Self.restore), idle] {
+            #expect(Self.verdicts(three, meets: other, isDialled: true) == ["rival", "rival"])
+        }
+        #expect(Self.verdicts(three, meets: restored, isDialled: true, overruled: ["7-\(Self.restore)"]) == ["rival", "rival"])
+    }
+
+    @Test func `an emptied sole voter stops, and can't stop the cluster that it has left`() {
+        let emptied = Self.facts([1], mark: 9, began: 6000)
+        #expect(Self.verdicts(emptied, meets: three, of: [2], knowsBetter: true) == ["second-cluster"])
+        #expect(Self.verdicts(emptied, meets: three) == ["rival", "rival"])
+        let stray = Self.facts([2], mark: 9, began: 1)
+        #expect(Self.verdicts(three, meets: stray, of: [2, 2], isDialled: true, knowsBetter: true) == ["rival", "rival"])
+    }
+
+    @Test func `one node of a retired cluster can't stop a new single node`() {
+        let (new, retired) = (Self.facts([1], mark: 9, began: 6000), Self.facts([1, 2, 3], isServing: false))
+        #expect(Self.verdicts(new, meets: retired, knowsBetter: true) == ["rival", "second-cluster"])
+    }
+
+    @Test func `a second cluster with a clock that is behind stops once two peers agree`() {
+        let emptied = Self.facts([1], mark: 9, began: 1)
+        #expect(Self.verdicts(emptied, meets: three, knowsBetter: true) == ["rival", "second-cluster"])
+    }
+
+    @Test func `an old copy of a sole voter stops, and its peers refuse it`() {
+        #expect(Self.verdicts(Self.facts([1]), meets: three, of: [2]) == ["old-copy"])
+        #expect(Self.verdicts(three, meets: Self.facts([2]), of: [2]) == ["rival"])
+    }
+
+    @Test func `rivals are forgotten, and their number is bounded`() {
+        var rivals = Rivals(of: NodeID(1))
+        for peer: UInt64 in 2...100 {
+            _ = rivals.meet(NodeID(peer), three, ours: restored, .init(isDialled: false, knowsBetter: false), now: 0)
+        }
+        #expect(rivals.all(now: 1000).count == 16 && rivals.all(now: 60_000).isEmpty)
+    }
+}
