@@ -113,6 +113,18 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: c, severity: critical}
             exp_annotations: {summary: "2 nodes lead a cluster named c; a job may have two owners."}
+  # The rival of c keeps running, and that of d stops itself.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_rival_nodes{cluster="c", node="1"}', values: "0 2x5"}
+      - {series: 'jobboard_rival_nodes{cluster="d", node="1"}', values: "0 0 1 0x3"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: JobboardTwoClusters, exp_alerts: []}
+      - eval_time: 2m
+        alertname: JobboardTwoClusters
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "1", severity: critical}
+            exp_annotations: {summary: "Node 1 has met another cluster named c."}
   # A full journal is normal, and so are a short peak and one burst of refusals.
   - interval: 1m
     input_series:

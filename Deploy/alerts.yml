@@ -38,6 +38,12 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations: {summary: "{{ $value }} nodes lead a cluster named {{ $labels.cluster }}; a job may have two owners."}
+      - alert: JobboardTwoClusters
+        # A rival that stops itself is forgotten within seconds.
+        expr: jobboard_rival_nodes > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "Node {{ $labels.node }} has met another cluster named {{ $labels.cluster }}."}
       - alert: JobboardMajorityRepairing
         expr: avg by (cluster) (jobboard_repairing) > 0.5
         for: 2m
