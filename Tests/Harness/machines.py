@@ -118,4 +118,5 @@ class Machines(Changing):
     def copy_jobs(self, file):
         with Board(**self.settings) as spare:
             spare.restore(file)
-            self.insist("board", "copy", "--all-boards", "--from-nodes", spare.start().addresses, "--yes")
+            jobs = ("state=unclaimed,claimed,trashed", "--all-boards")
+            self.insist("board", "copy", *jobs, "--from-nodes", spare.start().addresses, "--yes")

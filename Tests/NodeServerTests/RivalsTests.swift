@@ -13,9 +13,9 @@ struct RivalsTests {
         var facts = PeerFacts(membership: Digest(high: 0, low: generation), members: [], epoch: 1)
         let history = ClusterHistory(
             cluster: "c", began: began, mark: mark, generation: generation, configuration: index, voters: voters.count)
-        var standing = Standing(history: history, latest: index, voters: voters.map { NodeID($0) })
-        (standing.hasCommitted, standing.hasLeader) = (isServing, isServing)
-        (facts.standing, facts.generation) = (standing, generation)
+        var nodeHistory = NodeHistory(history: history, latest: index, voters: voters.map { NodeID($0) })
+        (nodeHistory.hasCommitted, nodeHistory.hasLeader) = (isServing, isServing)
+        (facts.nodeHistory, facts.generation) = (nodeHistory, generation)
         return facts
     }
 

@@ -1,4 +1,4 @@
-"""A client stays with one cluster, and follows only a restore or a cluster that was created anew."""
+"""A client stays with one cluster, and follows only a restore or a cluster that was re-created."""
 
 import shutil
 import threading
@@ -85,9 +85,9 @@ def test_the_first_choice(sightings, url):
         pytest.param([ONE], [made(mark=8, began=1)], "a", id="development node"),
         pytest.param([ONE], [None, made(mark=8, began=6000)], None, id="another address"),
         pytest.param([THREE], [made(mark=8, began=6000)], None, id="emptied node"),
-        pytest.param([THREE], [made(mark=8, began=6000, voters=3)], "a", id="created anew"),
+        pytest.param([THREE], [made(mark=8, began=6000, voters=3)], "a", id="re-created"),
         pytest.param([THREE], [made(mark=8, began=4000, voters=3)], None, id="older cluster"),
-        pytest.param([OLD_FORMAT], [made(name=2)], "a", id="created anew by a later release"),
+        pytest.param([OLD_FORMAT], [made(name=2)], "a", id="re-created by a later release"),
     ],
 )
 def test_what_is_followed(before, now, url):
@@ -96,9 +96,9 @@ def test_what_is_followed(before, now, url):
 
 
 def test_answers_from_before_a_move_do_not_undo_it():
-    pin, anew = pinned(ONE), made(mark=8)
-    assert pin.decide(seen(anew), ONE) == "a"
-    assert pin.decide(seen(ONE), ONE) is None and pin.history == anew
+    pin, again = pinned(ONE), made(mark=8)
+    assert pin.decide(seen(again), ONE) == "a"
+    assert pin.decide(seen(ONE), ONE) is None and pin.history == again
 
 
 @pytest.fixture(autouse=True)
@@ -193,9 +193,9 @@ def test_a_restore_and_a_new_development_node_are_followed(connect, node, caplog
     assert [job.name for job in client.jobs()] == ["kept", "after"]
     empty(node)
     started(node)
-    client.post("anew")
-    assert [job.name for job in client.jobs()] == ["anew"]
-    assert [len(warnings(caplog, about)) for about in ("was restored", "was created anew", "another cluster")] == [1, 1, 0]
+    client.post("again")
+    assert [job.name for job in client.jobs()] == ["again"]
+    assert [len(warnings(caplog, about)) for about in ("was restored", "was re-created", "another cluster")] == [1, 1, 0]
 
 
 def test_a_worker_follows_a_new_development_node_that_repeats_the_fence_of_a_running_job(node):

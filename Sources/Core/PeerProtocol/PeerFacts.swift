@@ -27,7 +27,7 @@ package struct PeerFacts: Sendable, Equatable {
     /// The sender's data folder has format 2, so its founders are not just what its cluster file lists.
     package var knowsFounders = false
     /// Nil if the sender has no log yet, or only checks its files.
-    package var standing: Standing?
+    package var nodeHistory: NodeHistory?
     /// The sender's cluster file does not list the receiver.
     package var isReceiverUnlisted = false
 
@@ -73,7 +73,7 @@ package struct PeerFacts: Sendable, Equatable {
         case removed = 10
         /// Empty.
         case knowsFounders = 11
-        case standing = 12
+        case nodeHistory = 12
         /// Empty.
         case unlisted = 13
     }
@@ -112,7 +112,7 @@ package struct PeerFacts: Sendable, Equatable {
         if isEmpty { all.append(GreetingExtension(type: Kind.emptyLog.rawValue, value: [])) }
         if isReceiverRemoved { all.append(GreetingExtension(type: Kind.removed.rawValue, value: [])) }
         if knowsFounders { all.append(GreetingExtension(type: Kind.knowsFounders.rawValue, value: [])) }
-        if let standing { all.append(Self.made(.standing, standing.write)) }
+        if let nodeHistory { all.append(Self.made(.nodeHistory, nodeHistory.write)) }
         if isReceiverUnlisted { all.append(GreetingExtension(type: Kind.unlisted.rawValue, value: [])) }
         return all
     }
@@ -152,7 +152,9 @@ package struct PeerFacts: Sendable, Equatable {
         isReceiverRemoved = extensions.contains { $0.type == Kind.removed.rawValue }
         knowsFounders = extensions.contains { $0.type == Kind.knowsFounders.rawValue }
         isReceiverUnlisted = extensions.contains { $0.type == Kind.unlisted.rawValue }
-        standing = try Self.readIfThere(.standing, of: extensions) { reader throws(WireError) in try Standing(from: &reader) }
+        nodeHistory = try Self.readIfThere(.nodeHistory, of: extensions) { reader throws(WireError) in
+            try NodeHistory(from: &reader)
+        }
         generation = try Self.readIfThere(.generation, of: extensions) { reader throws(WireError) in try reader.u64() } ?? 0
         datagramKey = try Self.readIfThere(.datagramKey, of: extensions) { reader throws(WireError) in
             try reader.raw(Self.datagramKeyBytes)

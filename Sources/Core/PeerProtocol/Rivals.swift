@@ -59,12 +59,12 @@ package struct Rivals: Sendable {
             .sorted { $0.node < $1.node }
     }
 
-    /// `ours`: the facts in this node's hello, with its standing at this moment.
+    /// `ours`: the facts in this node's hello, with its history at this moment.
     package mutating func meet(_ peer: NodeID, _ theirs: PeerFacts, ours: PeerFacts, _ encounter: Encounter, now: UInt64)
         -> Verdict
     {
-        guard let own = ours.standing, !theirs.isCheck else { return .isFine }
-        let other = theirs.standing ?? Self.unknown(theirs, beside: own)
+        guard let own = ours.nodeHistory, !theirs.isCheck else { return .isFine }
+        let other = theirs.nodeHistory ?? Self.unknown(theirs, beside: own)
         let (isAlone, isRelated) = (own.voters == [node], own.history.isRelated(to: other.history))
         let isSame = isRelated && theirs.membership == ours.membership
         // A sole voter has every configuration of its cluster.
@@ -92,14 +92,14 @@ package struct Rivals: Sendable {
     }
 
     /// The same test from the other side.
-    private static func isOldCopy(_ other: Standing, of peer: NodeID, beside own: Standing) -> Bool {
+    private static func isOldCopy(_ other: NodeHistory, of peer: NodeID, beside own: NodeHistory) -> Bool {
         other.voters == [peer] && own.history.configuration > other.latest
     }
 
     /// For a peer of an earlier version, or one whose log is damaged. It never counts as serving.
-    private static func unknown(_ facts: PeerFacts, beside own: Standing) -> Standing {
+    private static func unknown(_ facts: PeerFacts, beside own: NodeHistory) -> NodeHistory {
         var history = own.history
         (history.began, history.mark, history.generation, history.configuration) = (0, 0, facts.generation, 0)
-        return Standing(history: history, latest: 0, voters: [])
+        return NodeHistory(history: history, latest: 0, voters: [])
     }
 }

@@ -6,7 +6,7 @@ enum NodeEnding: Sendable {
     case asked
     /// A peer has met this opening of the data folder, and the folder does not contain it: it is an old copy.
     case outdated(OpeningMark)
-    /// The node has learned that it is on the wrong side; `NodeStanding.stop` says why.
+    /// The node has learned that it is on the wrong side; `KnownHistories.stop` says why.
     case wrongSide
     /// The cluster file lists other nodes. The node keeps running.
     case nodesChanged

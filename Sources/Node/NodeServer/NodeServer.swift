@@ -62,17 +62,18 @@ package final class NodeServer: Service {
     var network: NodeNetwork { file.network }
 
     /// Nil unless the node is a voter with a log.
-    package var history: ClusterHistory? { context.standing.own?.history(of: context.own) }
+    package var history: ClusterHistory? { context.histories.own?.history(of: context.own) }
 
     /// Takes the nodes of the cluster file as it is now. Returns false if they are the same. Throws `ConfigurationError` if that
     /// needs a restart; nothing changes then.
     package func reloadNodes(from new: ClusterConfiguration) async throws -> Bool {
-        let voters = context.standing.own?.voters ?? []
+        let voters = context.histories.own?.voters ?? []
         let lacking = voters.filter { voter in !new.nodes.contains { $0.id == voter.rawValue } }
         guard lacking.isEmpty || lacking.count * 2 < voters.count else {
             throw ConfigurationError("it lacks \(lacking.asNodes), without which the voters have no majority")
         }
         guard try await BlockingWork.run({ [self] in try file.replaceNodes(by: new, folder: dataFolder) }) else { return false }
+        if !lacking.isEmpty { logger.warning("the cluster file lacks voters", metadata: [LogKey.reason: "\(lacking.asNodes)"]) }
         context.security?.trust(nodes: new.nodes)
         return true
     }
@@ -87,7 +88,7 @@ package final class NodeServer: Service {
         repeat {
             guard let recovered = try await recover(&disk, descriptors, lacking: lacking) else { break }
             lacking = try await serve(recovered, descriptors)
-        } while lacking != nil || context.standing.stop != nil
+        } while lacking != nil || context.histories.stop != nil
         logger.info("node stopped")
     }
 
@@ -217,7 +218,7 @@ package final class NodeServer: Service {
                 context.openings.opened(recovery.log.history, met: recovery.log.metOpenings, origin: origin)
                 return RecoveredNode(recovery, repairs)
             case .damaged(let repair):
-                context.standing.own = repair.standing(cluster: configuration.cluster)
+                context.histories.own = repair.nodeHistory(cluster: configuration.cluster)
                 context.openings.opened(repair.openings.own, met: repair.openings.met, origin: repair.origin)
                 guard try await carryOut(repair, descriptors, nodes: configuration.nodes) else { return nil }
                 if repair.state.isDone { logger.info("\(repair.state.outcome)") }
@@ -231,11 +232,11 @@ package final class NodeServer: Service {
 
     /// Throws if the node has learned that it is on the wrong side, in this run or an earlier one.
     private func checkSide(of disk: any Disk) throws(NodeError) {
-        var marker = context.standing.stop
+        var marker = context.histories.stop
         do {
             try marker?.set(on: disk)
             marker = try StopMarker.find(on: disk)
-            context.standing.overrule(try StopMarker.overruledRivals(on: disk))
+            context.histories.overrule(try StopMarker.overruledRivals(on: disk))
         } catch {
             // Without a marker, opening the log reports the error, or waits until it has passed.
             if marker != nil { logger.error("can't record the stop in the data folder", metadata: [LogKey.reason: "\(error)"]) }

@@ -44,11 +44,11 @@ package final class FolderRepair {
     package var origin: FolderOrigin { FolderOrigin(membership: log.membership, format: log.format, isEmpty: log.isEmpty) }
 
     /// It names no voters, since the configurations in force may be in the part of the log that is lost.
-    package func standing(cluster: String) -> Standing? {
+    package func nodeHistory(cluster: String) -> NodeHistory? {
         guard let logged = state.log.members.logged else { return nil }
-        var standing = Standing(logged, cluster: cluster, generation: log.generation)
-        standing.voters = []
-        return standing
+        var nodeHistory = NodeHistory(logged, cluster: cluster, generation: log.generation)
+        nodeHistory.voters = []
+        return nodeHistory
     }
 
     /// Called when a peer belongs to this cluster, which has format 2. An empty log adopts a later generation, and once other

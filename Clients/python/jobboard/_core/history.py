@@ -58,7 +58,7 @@ class History(NamedTuple):
         return self.is_related(other) and self.generation > other.generation
 
     def may_replace(self, other: History) -> bool:
-        """Whether this could be `other`, created anew."""
+        """Whether this could be `other`, re-created."""
         are_marked = bool(self.mark and other.mark)
         if (are_marked and self.mark == other.mark) or self.voters < other.voters:
             return False
@@ -174,7 +174,7 @@ class Pin:
                 self._rehearsals.update(each.history.identity for each in others if each.url not in self.members)
         # Outside the lock, since a log handler may use a client.
         if best is not None and before is not None:
-            how = "restored" if best.history.is_restore_of(before) else "created anew"
+            how = "restored" if best.history.is_restore_of(before) else "re-created"
             _log.warning("the cluster was %s; continuing with it at %s", how, best.url)
         for each in others:
             self.report(each.url, each.history)

@@ -21,7 +21,7 @@ class Runners:
     def __init__(self, concurrency: int, lock: threading.Lock, done: Callable[[Run, Ending], None]) -> None:
         self._concurrency, self._lock, self._done = concurrency, lock, done
         self.waiting: deque[Run] = deque()
-        #: By the `id` of their job, since a cluster that was created anew hands out the same fences again.
+        #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
         self.running: dict[int, Run] = {}
         self._for_threads: deque[Run] = deque()
         self._has_work = threading.Condition(lock)

@@ -115,7 +115,7 @@ extension SimulatedCluster {
     private func requireOneHistory(_ node: Int, _ peer: Int, knowsBetter: Bool) throws {
         func facts(_ node: Int) -> PeerFacts {
             var facts = PeerFacts(membership: Digest(high: 0, low: 0), members: [], epoch: 0)
-            facts.standing = nodes[node].engine.flatMap { Standing($0.replica, cluster: "simulated", generation: 0) }
+            facts.nodeHistory = nodes[node].engine.flatMap { NodeHistory($0.replica, cluster: "simulated", generation: 0) }
             return facts
         }
         var rivals = Rivals(of: nodes[node].id)

@@ -170,7 +170,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         }
         handshakeTimer?.cancel()
         guard accepted.greeted() else { return close() }
-        if let expected = hello.history, own.history.map(expected.isSame) != true {
+        if let expected = hello.history, own.history.map(expected.isSame) == false {
             return refuse("it was relayed by a node with another history")
         }
         if let leader = hello.unreachable, leader == own.leader, own.term == 0, splitter.count == 0, let context,

@@ -168,7 +168,7 @@ package struct FileCheck: Sendable {
                     try channel.pipeline.syncOperations.addHandler(
                         CheckHandler(handshake, answer) { facts in
                             match.withLockedValue { $0 = Self.match(facts) }
-                            if let standing = facts.standing { note(standing.voters, at: standing.latest) }
+                            if let nodeHistory = facts.nodeHistory { note(nodeHistory.voters, at: nodeHistory.latest) }
                             guard case .lacks = context.openings.meeting(id, facts) else { return nil }
                             return
                                 "has seen a newer state of this data folder, so the folder is an old copy; a node started "

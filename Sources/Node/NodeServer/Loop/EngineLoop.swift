@@ -91,7 +91,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
             connections.sweep()
         }
         peers.tick()
-        if peers.standing.stop != nil, phase.insert(.isStopped).inserted { ended(.wrongSide) }
+        if peers.histories.stop != nil, phase.insert(.isStopped).inserted { ended(.wrongSide) }
         if peers.agreement.isOwnRemoved, phase.insert(.isRemoved).inserted { leave() }
     }
 
@@ -147,14 +147,14 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     var links: [NodeID: PeerLink] { peers.links }
 
-    func updateStanding() {
-        peers.standing.own = Standing(
+    func updateHistory() {
+        peers.histories.own = NodeHistory(
             turns.engine.replica, cluster: turns.engine.settings.cluster, generation: storage.generation)
     }
 
     private var history: ClusterHistory? {
-        updateStanding()
-        return peers.standing.own?.history(of: turns.engine.replica.id)
+        updateHistory()
+        return peers.histories.own?.history(of: turns.engine.replica.id)
     }
 
     func meet(_ peer: NodeID, _ facts: PeerFacts, then go: @escaping () -> Void) {
@@ -330,7 +330,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     private func completed(_ status: NodeStatus) -> NodeStatus {
         var status = status
         peers.markReachable(in: &status)
-        (status.history, status.rivals) = (history, peers.standing.rivals)
+        (status.history, status.rivals) = (history, peers.histories.rivals)
         status.commitTimes = turns.commits.times
         status.budgets += connections.readings
         if !peers.links.isEmpty { status.budgets.append(PeerLink.reading(peers.links.values, connections.budgets)) }

@@ -99,7 +99,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         switch state {
         case .greeting(var handshake):
             guard let body = try input.nextGreeting(), admits(body) else { return false }
-            node.updateStanding()
+            node.updateHistory()
             let step = try body.withUnsafeReadableBytes { bytes throws(WireError) in try handshake.take(bytes) }
             state = .greeting(handshake)
             switch step {

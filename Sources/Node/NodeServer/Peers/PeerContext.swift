@@ -18,7 +18,7 @@ struct PeerContext: Sendable {
     var epoch: UInt64
     let agreement = MembershipAgreement()
     let openings = KnownOpenings()
-    let standing: NodeStanding
+    let histories: KnownHistories
     var budgets = Budgets()
     /// The program's, for the status and for backups.
     var version = ""
@@ -33,7 +33,7 @@ struct PeerContext: Sendable {
         self.membership = membership
         self.secret = secret
         self.epoch = epoch
-        standing = NodeStanding(of: own)
+        histories = KnownHistories(of: own)
     }
 
     /// Reads the file that holds the secret, and chooses an epoch.
@@ -74,7 +74,7 @@ struct PeerContext: Sendable {
         (facts.generation, facts.isEmpty) = (origin.generation, origin.isEmpty)
         facts.formats = openings.formats.own
         facts.knowsFounders = origin.format > .one || origin.generation > 0 || facts.formats.oldest > 1
-        facts.standing = standing.own
+        facts.nodeHistory = histories.own
         return facts
     }
 
@@ -82,7 +82,7 @@ struct PeerContext: Sendable {
     func facts(for peer: NodeID) -> PeerFacts {
         var facts = openings.complete(facts, for: peer)
         facts.isReceiverRemoved = agreement.wasRemoved(peer)
-        facts.isReceiverUnlisted = !standing.lists(peer)
+        facts.isReceiverUnlisted = !histories.lists(peer)
         if isInsideTLS { facts.datagramKey = datagramKey(for: peer) }
         return facts
     }
@@ -95,7 +95,7 @@ struct PeerContext: Sendable {
         // A removed node may remember a disk that was replaced since.
         if case .lacks = openings.meeting(peer, theirs) { encounter.knowsBetter = !agreement.wasRemoved(peer) }
         // Nothing that a rival says about removals or old copies concerns this cluster.
-        if standing.isRival(peer, theirs, ours: ours, encounter), theirs.membership == ours.membership {
+        if histories.isRival(peer, theirs, ours: ours, encounter), theirs.membership == ours.membership {
             return "node \(peer) has the same cluster name but another history: one of the two data folders was emptied, is an "
                 + "old copy, or belongs to another cluster"
         }

@@ -34,7 +34,7 @@ final class PeerDialHandler: ChannelInboundHandler {
         self.peer = peer
         self.context = context
         self.node = node
-        node.updateStanding()
+        node.updateHistory()
         state = .greeting(DialingHandshake(context: context, peer: peer, nonce: PeerContext.nonce()))
     }
 
@@ -83,7 +83,7 @@ final class PeerDialHandler: ChannelInboundHandler {
         switch state {
         case .greeting(var handshake):
             guard let body = try input.nextGreeting() else { return false }
-            node.updateStanding()
+            node.updateHistory()
             let step = try body.withUnsafeReadableBytes { bytes throws(WireError) in try handshake.take(bytes) }
             switch step {
             case .send(let proof):

@@ -19,11 +19,11 @@ protocol PeerListener: AnyObject, Sendable {
     /// A peer has seen an opening of this node's data folder that the folder does not contain: it is an old copy.
     func lacks(_ opening: OpeningMark, metBy peer: NodeID)
     func receive(_ input: EngineInput)
-    /// Brings `PeerContext.standing` up to date. Called before each step of a handshake, since an outdated one could stop the
+    /// Brings `PeerContext.histories` up to date. Called before each step of a handshake, since an outdated one could stop the
     /// node.
-    func updateStanding()
+    func updateHistory()
 }
 
 extension PeerListener {
-    func updateStanding() {}
+    func updateHistory() {}
 }

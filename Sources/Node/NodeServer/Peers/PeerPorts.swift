@@ -11,7 +11,7 @@ final class PeerPorts {
     var meetings: PeerMeetings
     let formats: KnownFormats
     let agreement: MembershipAgreement
-    let standing: NodeStanding
+    let histories: KnownHistories
     /// The nodes that a committed configuration lists as removed.
     private var removed: Set<NodeID> = []
 
@@ -20,7 +20,7 @@ final class PeerPorts {
         meetings = PeerMeetings(context.openings)
         formats = context.openings.formats
         agreement = context.agreement
-        standing = context.standing
+        histories = context.histories
     }
 
     /// To be called whenever the state has another configuration, so that handshakes follow it.

@@ -83,7 +83,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         ticks?.count += 1
         ticks?.report(.repairing(waitsFor: latest.repair.waitsFor))
         if let ticks, ticks.count % 20 == 0 { connections.sweep() }
-        if context.standing.stop != nil { startOver() }
+        if context.histories.stop != nil { startOver() }
         if context.agreement.isOwnRemoved { end(.failure(NodeError.removed(hello.node))) }
         if context.openings.origin.isEmpty, let other = context.agreement.otherCluster {
             advance { repair, _ in try repair.heard(of: other) }
@@ -173,7 +173,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
 
     private var status: NodeStatus {
         var status = latest
-        status.rivals = context.standing.rivals
+        status.rivals = context.histories.rivals
         for offset in status.members.indices {
             status.members[offset].reachable = links[NodeID(status.members[offset].node)]?.isOpen ?? true
         }

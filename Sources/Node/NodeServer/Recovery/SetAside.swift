@@ -36,7 +36,7 @@ enum SetAside {
         defer { disk.close(file) }
         var offset: UInt64 = 0
         while case let bytes = try source.read(maxBytes: 1 << 20), !bytes.isEmpty {
-            try disk.write(file, at: offset, bytes)
+            try bytes.withUnsafeBytes { try disk.write(file, at: offset, $0) }
             offset += UInt64(bytes.count)
         }
         try disk.sync(file)

@@ -40,7 +40,9 @@ package struct StopMarker: Sendable, Equatable {
     }
 
     /// How to get the jobs out of a backup that is not to replace the cluster.
-    static let recovery = "'jobboard restore-backup' it into a spare node, and 'jobboard board copy' the jobs from there"
+    static let recovery =
+        "'jobboard restore-backup' it into a spare node, and copy the jobs from there with "
+        + "'jobboard board copy state=unclaimed,claimed,trashed --all-boards --from-nodes SPARE'"
 
     func text(node: UInt64, folder: String) -> String {
         let why =

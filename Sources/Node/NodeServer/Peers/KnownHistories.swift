@@ -3,10 +3,10 @@ import PeerProtocol
 import Synchronization
 import WireFormat
 
-/// This node's standing for its handshakes, and what they have shown of other histories. It outlasts a repair.
-final class NodeStanding: Sendable {
+/// This node's history for its handshakes, and what they have shown of other histories. It outlasts a repair.
+final class KnownHistories: Sendable {
     private struct State {
-        var own: Standing?
+        var own: NodeHistory?
         /// The nodes in the cluster file; nil until the node has links.
         var listed: [NodeID]?
         var rivals: Rivals
@@ -17,7 +17,7 @@ final class NodeStanding: Sendable {
 
     init(of node: NodeID) { state = Mutex(State(rivals: Rivals(of: node))) }
 
-    var own: Standing? {
+    var own: NodeHistory? {
         get { state.withLock { $0.own } }
         set { state.withLock { $0.own = newValue } }
     }

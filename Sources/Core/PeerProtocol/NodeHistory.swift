@@ -2,7 +2,7 @@ package import Consensus
 package import WireFormat
 
 /// Where a node with a log stands in its cluster's history. Nodes compare theirs in each handshake.
-package struct Standing: Sendable, Equatable {
+package struct NodeHistory: Sendable, Equatable {
     package var history: ClusterHistory
     /// The index of the newest configuration in the log, and its voters.
     package var latest: LogIndex
