@@ -58,10 +58,12 @@ import WireFormat
         empty.openings.opened(nil, met: [:], origin: FolderOrigin(isEmpty: true))
         // 0.1.0 compares only the digests.
         #expect(old.facts.membership != restored.facts.membership && old.facts.membership == empty.facts.membership)
-        #expect(restored.refusal(of: NodeID(1), old.facts)?.contains("node 1 has older data") == true)
-        #expect(old.refusal(of: NodeID(2), restored.facts)?.contains("this node has older data") == true)
-        #expect(empty.refusal(of: NodeID(2), restored.facts, isCheck: true) == nil)
-        #expect(empty.refusal(of: NodeID(2), restored.facts) != nil && empty.agreement.otherCluster?.generation == 77)
+        #expect(restored.refusal(of: NodeID(1), old.facts, isDialled: true)?.contains("node 1 has older data") == true)
+        #expect(old.refusal(of: NodeID(2), restored.facts, isDialled: true)?.contains("this node has older data") == true)
+        #expect(empty.refusal(of: NodeID(2), restored.facts, isDialled: true, isCheck: true) == nil)
+        #expect(
+            empty.refusal(of: NodeID(2), restored.facts, isDialled: true) != nil && empty.agreement.otherCluster?.generation == 77
+        )
     }
 
     @Test func `both sides find out that the dialler's folder is an old copy`() throws {
