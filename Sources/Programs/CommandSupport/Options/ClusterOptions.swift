@@ -2,6 +2,7 @@ package import ArgumentParser
 import BoardRules
 import FoundationEssentials
 package import Jobboard
+import Logging
 package import NIOCore
 import NIOPosix
 import NodeServer
