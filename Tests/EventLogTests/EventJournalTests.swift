@@ -94,7 +94,7 @@ import Testing
         let changed = try copy(of: disk) { $0 == name ? change($1) : $1 }
         let journal = EventJournal(on: changed, cluster: tag, options: small)
         let notes = try journal.open()
-        let firsts = try files(disk).sorted().compactMap(FileNames.journalPosition) + [501]
+        let firsts = try files(disk).sorted().compactMap { FileNames.journalPosition($0, .events) } + [501]
         for (first, end) in zip(firsts, firsts.dropFirst()) where FileNames.journal(first) != name {
             for position in first..<min(end, journal.next) {
                 #expect(try journal.block(at: position) == block((position - 1) / 10), "event \(position), \(name)")
@@ -107,7 +107,7 @@ import Testing
         let disk = SimulatedDisk()
         try filled(disk, 50, small)
         let names = try files(disk).sorted()
-        let firsts = names.compactMap(FileNames.journalPosition)
+        let firsts = names.compactMap { FileNames.journalPosition($0, .events) }
         try #require(names.count > 3)
         let (middle, next) = (names[1], firsts[2])
 

@@ -132,6 +132,7 @@ struct LoneEngine {
                 case .journal(.write(let page)):
                     journal?.write(page)
                     inputs.append(.journal(.oldest(journal?.oldest)))
+                case .journal(.store(let page)): journal?.store(page)
                 case .journal(.read(let number, let question)): journalReads.append((number, question))
                 case .halt(let reason): throw JobboardError(.unavailable, "the engine halts: \(reason)")
                 default: break

@@ -16,6 +16,6 @@ extension BoardMachine {
     }
 
     private var flowBytes: Int {
-        format == .one ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending
+        format == .one ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending + batches.bytes + deletions.bytes
     }
 }

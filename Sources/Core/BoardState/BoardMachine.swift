@@ -20,7 +20,11 @@ package struct BoardMachine: Sendable {
         var groups = GroupTable()
         var schedules = ScheduleTable()
         var dependencies = Dependencies()
+        var kin = Kin()
+        var batches = BatchTable()
+        var deletions = Deletions()
         var format = DataFormat.one
+        var lastPositionOfOldFormats: UInt64 = 0
     }
 
     /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
@@ -39,7 +43,7 @@ package struct BoardMachine: Sendable {
     var lastFence: UInt64 = 0
 
     var slots = JobSlots()
-    var completed = CompletedMemory()
+    var completed = SharedMemory()
     var boards = BoardTable()
     /// The slots of the jobs that hold a key while they are on the board.
     var keys = SplitDictionary<BoardKey, Int32>()
@@ -53,6 +57,8 @@ package struct BoardMachine: Sendable {
     private var rare: ContiguousArray<RareState> = [RareState()]
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
     var newlyReadySlots: [Int32] = []
+    /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
+    package var finished: [FinishedJob]?
 
     package init(limits: BoardLimits = BoardLimits()) {
         sharedLimits = SharedLimits(limits)
@@ -64,7 +70,32 @@ package struct BoardMachine: Sendable {
     package var format: DataFormat { rare[0].format }
 
     /// A format never falls.
-    package mutating func raise(to format: DataFormat) { rare[0].format = max(rare[0].format, format) }
+    package mutating func raise(to format: DataFormat) {
+        let old = rare[0].format
+        rare[0].format = max(old, format)
+        if old < .three, format >= .three { enterFormatThree() }
+    }
+
+    /// Events up to here happened under the rules of format 1 or 2.
+    var lastPositionOfOldFormats: UInt64 {
+        get { rare[0].lastPositionOfOldFormats }
+        set { rare[0].lastPositionOfOldFormats = newValue }
+    }
+
+    var kin: Kin {
+        _read { yield rare[0].kin }
+        _modify { yield &rare[0].kin }
+    }
+
+    var batches: BatchTable {
+        _read { yield rare[0].batches }
+        _modify { yield &rare[0].batches }
+    }
+
+    var deletions: Deletions {
+        _read { yield rare[0].deletions }
+        _modify { yield &rare[0].deletions }
+    }
 
     /// The sessions that own claims. Their numbers are out of the same row as those of the sessions that number requests.
     var owningSessions: OwningSessions {
@@ -106,7 +137,7 @@ package struct BoardMachine: Sendable {
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
         if rare[0].dependencies.visited > 0 { dependencies.visited = 0 }
-        if !rare[0].dependencies.endings.isEmpty { visitDependants(into: &events) }
+        if !rare[0].dependencies.endings.isEmpty { continueEndings(into: &events) }
     }
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
@@ -125,7 +156,7 @@ package struct BoardMachine: Sendable {
 
     @inline(__always)
     private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
-        defer { if !rare[0].dependencies.endings.isEmpty { visitDependants(into: &events) } }
+        defer { if !rare[0].dependencies.endings.isEmpty { continueEndings(into: &events) } }
         switch call.command {
         case .openSession(let key, let ttl): return .other(openSession(key, ttlMilliseconds: ttl, call))
         case .expireSession(let number): return .other(expireOwningSession(number, events: &events))
@@ -189,8 +220,10 @@ package struct BoardMachine: Sendable {
             return .claimed(slot, [])
         case .claimNext(let want):
             return try claimNext(want, events: &events)
-        case .extend(let credential, let lease, let progress):
-            return .changed(extend(try held(credential), leaseMilliseconds: lease, progress: progress, events: &events))
+        case .extend(let credential, let lease, let progress, let checkpoint):
+            let slot = try held(credential)
+            if let checkpoint { changeFlow(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
+            return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))
         case .abandon(let credential, let delay, let failure):
             return .changed(abandon(try held(credential), delayMilliseconds: delay, failure: failure, events: &events))
         case .consume(let credential, let result, let followUps):

@@ -10,6 +10,8 @@ package struct AppliedState: Sendable {
     /// The last configuration applied; nil in format 1.
     package private(set) var configuration: Configuration?
     private var events: [JobEvent] = []
+    /// The journal was given the finished jobs before this position.
+    private var unstored: UInt64 = 0
 
     package init(limits: BoardLimits = BoardLimits(), rememberedEvents: Int = 1) {
         machine = BoardMachine(limits: limits)
@@ -100,12 +102,15 @@ package struct AppliedState: Sendable {
     /// Gives the journal all full pages that it lacks, beginning with what a snapshot contained.
     package mutating func record(in journal: any EventRecorder) {
         if !history.hasJournal { history.beginRecording(at: journal.next) }
+        if machine.finished == nil, journal.storesFinishedJobs { beginStoring() }
         while let page = history.takePage() { journal.write(page) }
+        if let page = takeFinished(atLeast: 1) { journal.store(page) }
     }
 
     /// The log is applied. If the journal has later events, they are cut off: the node will apply these entries again.
     package mutating func endReplay(into journal: any EventRecorder) {
         record(in: journal)
+        journal.cutFinished(at: history.nextPosition)
         guard journal.next > history.nextPosition else { return }
         journal.cut(at: history.nextPosition)
         history.beginRecording(at: history.nextPosition)
@@ -114,8 +119,22 @@ package struct AppliedState: Sendable {
     /// The next events for the journal; see `EventHistory.takePage`.
     mutating func takePage() -> EventPage? { history.takePage() }
 
+    private mutating func beginStoring() { (machine.finished, unstored) = ([], machine.lastPosition + 1) }
+
+    /// The jobs that were consumed since the last page; nil if they are fewer, or if nothing has happened.
+    mutating func takeFinished(atLeast count: Int) -> FinishedPage? {
+        guard machine.finished?.count ?? -1 >= count, machine.storesFinished, unstored <= machine.lastPosition else { return nil }
+        let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished ?? [])
+        beginStoring()
+        machine.finished?.reserveCapacity(count)
+        return page
+    }
+
     /// This state replaces the one with that history, whose journal continues.
-    mutating func continueRecording(of former: EventHistory) { history.continueRecording(of: former) }
+    mutating func continueRecording(of former: EventHistory, storesFinished: Bool) {
+        history.continueRecording(of: former)
+        if storesFinished { beginStoring() }
+    }
 
     /// Continues to build indexes of names; see `BoardMachine.buildNameIndexes`.
     package mutating func buildNameIndexes(records: Int) {

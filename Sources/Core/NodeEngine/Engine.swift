@@ -177,6 +177,7 @@ package struct Engine: Sendable {
 
     private mutating func tick() {
         tendMembers()
+        storeFinished(atLeast: 0)
         drive(.tick)
         expireSilentSessions()
         proposeTickWhenDue()

@@ -82,7 +82,7 @@ extension JournalIndex {
 
 extension JobID {
     /// The same in all versions, since it is in files. Jobs may share it.
-    fileprivate var journalHash: UInt32 {
+    var journalHash: UInt32 {
         var mixed = high ^ (low &* 0x9e37_79b9_7f4a_7c15)
         mixed = (mixed ^ (mixed >> 32)) &* 0xd6e8_feb8_6659_fd93
         return UInt32(mixed >> 32)

@@ -14,6 +14,8 @@ package final class JournalService: EventRecorder {
     private static let answerBytes = 256 << 10
 
     let journal: EventJournal
+    /// Nil if the node stores no finished jobs.
+    package let finished: FinishedStore?
     /// Pages that can't be written while descriptors or memory are short.
     private var waiting: [EventPage] = []
     private var waitingBytes = 0
@@ -32,8 +34,10 @@ package final class JournalService: EventRecorder {
     private var failure: String?
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
-    package init(on disk: any Disk, cluster: String, options: JournalOptions, budgets: Budgets = Budgets()) throws(EventLogError)
-    {
+    package init(
+        on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil, budgets: Budgets = Budgets()
+    ) throws(EventLogError) {
+        self.finished = try finished.map { options throws(EventLogError) in try FinishedStore(on: disk, cluster: cluster, options: options) }
         mostWaitingBytes = budgets[.journalQueueBytes]
         journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options)
         do throws(EventLogError) {
@@ -42,7 +46,12 @@ package final class JournalService: EventRecorder {
             guard error.code != .transient else { throw error }
             beginAgain(error)
         }
+        notes += self.finished?.notes ?? []
     }
+
+    package var storesFinishedJobs: Bool { finished != nil }
+    package func store(_ page: FinishedPage) { finished?.store(page) }
+    package func cutFinished(at position: UInt64) { finished?.cut(at: position) }
 
     package var next: UInt64 { journal.next }
     /// The position of the oldest event behind the last gap; nil if there is none.
@@ -113,6 +122,7 @@ package final class JournalService: EventRecorder {
         let position: UInt64
         switch question {
         case .forward(let from, _, _, _), .back(let from, _), .last(_, _, let from): position = from
+        case .finished(let query): return finished?.answer(query) ?? .finished([], FinishedReach())
         }
         // It may be in a page that waits.
         if position >= next, !waiting.isEmpty { return .unavailable }
@@ -121,6 +131,7 @@ package final class JournalService: EventRecorder {
             case .forward(let from, let end, let board, let filter): return try forward(from: from, to: end, board, filter)
             case .back(let from, let limit): return try back(from: from, limit)
             case .last(let job, let board, let position): return try last(of: job, on: board, before: position)
+            case .finished: return .missing
             }
         } catch {
             if error.code == .transient { return .unavailable }

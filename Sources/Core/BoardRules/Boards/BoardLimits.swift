@@ -12,6 +12,7 @@ package struct BoardLimits: Sendable, Equatable {
     package var tagBytes = 64
     /// The maximum length of the JSON text that tells a job's progress, in bytes.
     package var progressBytes = 1024
+    package var checkpointBytes = 64 << 10
     /// The maximum number of jobs in one post, or of follow-ups in one consume.
     package var postJobs = 4096
     /// The maximum total length of the texts and details of all jobs in a post, in bytes.
@@ -48,6 +49,16 @@ package struct BoardLimits: Sendable, Equatable {
     /// The maximum number and total size of complete jobs that are remembered.
     package var completedJobs = 16_384
     package var completedBytes = 64 << 20
+    /// The number and total size of further complete jobs that one board keeps for its dependants before it refuses posts.
+    package var pinnedJobs = 1 << 20
+    package var pinnedBytes = 1 << 30
+    /// The maximum number of groups without jobs for which one board keeps the count of their parts.
+    package var idleBatches = 16_384
+    /// The maximum number of purged jobs that one board remembers, so that no node serves them from its disk. The cluster has
+    /// room for four times as many.
+    package var tombstones = 8192
+    /// If a change of a policy concerns at most this many groups, it takes effect at once. Otherwise they follow in turn.
+    package var groupsAtOnce = 2000
     /// The maximum number of timers that fire at the start of a block; the others fire in the next blocks.
     package var timersPerBlock = 4096
     package var jobs = 1 << 30
@@ -58,7 +69,7 @@ package struct BoardLimits: Sendable, Equatable {
     package var pausedNames = 64
     /// The maximum length of the name of a group, in bytes.
     package var groupBytes = 128
-    /// The maximum number of groups in the cluster. A change of a policy or a pause visits all groups of its board at once.
+    /// The number of groups that all boards share; see `BoardMachine.hasShare`.
     package var groups = 1 << 18
     /// The maximum number of group policies on one board.
     package var groupRules = 64

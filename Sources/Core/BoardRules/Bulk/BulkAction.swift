@@ -1,4 +1,4 @@
-/// What a bulk operation does with each job that its filter selects. Jobs that are claimed are never touched.
+/// What a bulk operation does with each job that its filter selects. Only `cancel` touches jobs that are claimed.
 @nonexhaustive public enum BulkAction: Sendable, Equatable {
     /// Puts jobs from the trash back on the board, like `restore` of a single job.
     case restore
@@ -11,9 +11,11 @@
     case purge
     /// Changes unclaimed jobs.
     case set(JobChanges)
+    /// Cancels jobs, whether they wait or run.
+    case cancel
 
     /// The actions that need no further words, in the order in which people are told of them.
-    package static let plain: [BulkAction] = [.restore, .retry, .trash, .purge]
+    package static let plain: [BulkAction] = [.restore, .retry, .trash, .purge, .cancel]
 
     /// The action of this name, unless it needs to be told what to change.
     package init?(name: String) {
@@ -29,6 +31,7 @@
         case .trash: "trash"
         case .purge: "purge"
         case .set: "set"
+        case .cancel: "cancel"
         }
     }
 }

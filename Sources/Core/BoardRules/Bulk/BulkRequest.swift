@@ -10,6 +10,8 @@ public struct BulkRequest: Sendable, Equatable {
     public var worker: String?
     /// Why; told with the operation, and kept as the `lastFailure` of jobs that it trashes.
     public var reason: String?
+    /// For `restore` and `retry`: also restores the jobs that were trashed because of those that it restores.
+    public var includesDependants = false
     package var mostJobs: UInt64?
     package var perSecond: UInt32?
 
@@ -41,6 +43,7 @@ extension BulkRequest {
         case .retry: [.trashed, .unclaimed]
         case .trash, .set: [.unclaimed]
         case .purge: [.trashed, .complete]
+        case .cancel: [.unclaimed, .claimed]
         }
     }
 
@@ -51,7 +54,7 @@ extension BulkRequest {
         return switch action {
         case .trash, .set: [.unclaimed, .claimed]
         case .purge: [.trashed]
-        case .restore, .retry: possibleStates
+        case .restore, .retry, .cancel: possibleStates
         }
     }
 
@@ -59,6 +62,9 @@ extension BulkRequest {
     package var refusal: JobboardError? {
         if let named = filter.board, named != board {
             return JobboardError(.invalidArgument, "the filter names board \(named), but the operation is for board \(board)")
+        }
+        guard !includesDependants || action == .restore || action == .retry else {
+            return JobboardError(.invalidArgument, "only 'restore' and 'retry' can include dependants")
         }
         let possible = possibleStates
         guard let wrong = JobState.allCases.first(where: { filter.states.contains($0) && !possible.contains($0) }) else {
@@ -73,7 +79,7 @@ extension BulkRequest {
     /// The most that an operation, begun at `time`, adds to the size of each job that it changes, in bytes.
     package func growthPerJob(from time: JobTimestamp) -> Int {
         switch action {
-        case .restore, .retry, .purge: return 0
+        case .restore, .retry, .purge, .cancel: return 0
         case .trash: return reason.map { StateCost.rareFields + $0.utf8.count } ?? 0
         case .set(let changes):
             // A delay that is over takes no field.

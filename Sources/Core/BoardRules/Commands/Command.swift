@@ -15,7 +15,8 @@ package indirect enum Command: Sendable, Equatable {
     case claim(board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil)
     case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
-    case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil)
+    /// `checkpoint`: JSON text that stays with the job; empty to remove it.
+    case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
     case abandon(ClaimCredential, delayMilliseconds: UInt64?, failure: String?)
     case consume(ClaimCredential, result: [UInt8]?, followUps: [NewJob])
     /// Moves a job to the trash: an unclaimed one, or one that the caller has claimed.

@@ -65,8 +65,12 @@ extension Command {
         case .claimNext(let want):
             CommandFacts(
                 answer: .claimed(Int(want.count)), table: .claimsOfSession, board: want.board, who: want.who, name: want.name)
-        case .extend(let credential, _, let progress):
+        case .extend(let credential, _, let progress, nil):
             CommandFacts(credential, jsonBytes: progress?.count, fixedGrowth: progress == nil ? 0 : StateCost.rareFields)
+        case .extend(let credential, _, let progress, let checkpoint?):
+            CommandFacts(
+                credential, jsonBytes: (progress?.count ?? 0) + checkpoint.count,
+                fixedGrowth: StateCost.rareFields + StateCost.flow)
         case .abandon(let credential, let delay, let failure):
             CommandFacts(
                 credential, textBytes: failure?.utf8.count, fixedGrowth: delay == nil && failure == nil ? 0 : StateCost.rareFields
@@ -139,7 +143,8 @@ extension CommandFacts {
         self.init(
             credential, newJobs: followUps, jsonBytes: result?.count,
             fixedGrowth: result == nil && followUps.isEmpty
-                ? 0 : StateCost.rareFields + FollowUps.bytes(of: followUps.count))
+                ? 0 : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
+                    + followUps.count * (StateCost.flow + StateCost.parent))
         if !followUps.isEmpty { answer = .consumed(followUps.count) }
     }
 
@@ -173,7 +178,10 @@ extension CommandFacts {
 extension NewJob {
     /// The most bytes that the job's key and group add to the state, apart from the job.
     fileprivate var indexGrowth: Int {
-        (hasTimedKey ? StateCost.timedKey + (key?.utf8.count ?? 0) : 0) + (group.map { StateCost.group + $0.utf8.count } ?? 0)
+        let key = hasTimedKey ? StateCost.timedKey + (key?.utf8.count ?? 0) : 0
+        guard let values = flow?.values else { return key }
+        return key + (values.group.map { StateCost.group + StateCost.batch + StateCost.part + 2 * $0.utf8.count } ?? 0)
+            + JobParents.cost(jobs: values.after.count, group: values.afterGroup)
     }
 }
 

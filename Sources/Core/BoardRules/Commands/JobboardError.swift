@@ -86,6 +86,10 @@ public struct JobboardError: Error, Sendable {
         public static let after = Reason(rawValue: "after")
         /// For `session_expired`: the session that owns claims, or was to own one, is gone.
         public static let owningSession = Reason(rawValue: "owning_session")
+        /// For `not_found`: the job is known to have existed, and the message names the setting that has removed it.
+        public static let forgotten = Reason(rawValue: "forgotten")
+        /// For `not_found`: the node lacks some of the finished jobs that other nodes may have on disk. The client asks those.
+        package static let askOthers = Reason(rawValue: "ask_others")
     }
 
     /// Whether the request was applied.
@@ -127,6 +131,8 @@ public struct JobboardError: Error, Sendable {
     public var underlying: (any Error)?
     /// For a call that timed out: why its last attempt failed. It is neither sent nor stored.
     package var cause: Cause?
+    /// What a session stores in place of the texts; nil for the refusals of formats 1 and 2.
+    package var stored: StoredRefusal?
 
     /// Creates an error with a code and a one-line description.
     public init(
@@ -162,7 +168,8 @@ extension JobboardError {
 
     /// The length of its texts.
     package var textBytes: Int {
-        code.rawValue.utf8.count + message.utf8.count + (owner?.utf8.count ?? 0) + (reason?.rawValue.utf8.count ?? 0)
+        if let stored { return stored.values.reduce(16) { $0 + $1.utf8.count } }
+        return code.rawValue.utf8.count + message.utf8.count + (owner?.utf8.count ?? 0) + (reason?.rawValue.utf8.count ?? 0)
     }
 }
 

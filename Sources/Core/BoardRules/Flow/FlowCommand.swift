@@ -10,6 +10,10 @@ package enum FlowCommand: Sendable, Equatable {
     case runSchedule(String)
     /// Restores a job, and then the jobs that were trashed because of it.
     case revive(JobID)
+    /// Moves a job to the trash, whether it waits or runs. Like the next, it needs format 3.
+    case cancel(JobID)
+    /// Purges a job that only the nodes' disks have.
+    case purgeFinished(FinishedJob)
 
     func facts(on board: String) -> CommandFacts {
         var facts = CommandFacts(answer: .done, board: board)
@@ -28,6 +32,8 @@ package enum FlowCommand: Sendable, Equatable {
             (facts.answer, facts.name, facts.onlyAddsWork) = (.posted(1), name, true)
             facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.flow
         case .revive(let job): (facts.answer, facts.job) = (.changed, job)
+        case .cancel(let job): (facts.answer, facts.job) = (.changed, job)
+        case .purgeFinished(let finished): (facts.answer, facts.job, facts.name) = (.changed, finished.job.id, finished.job.name)
         }
         return facts
     }
@@ -61,12 +67,24 @@ package enum FlowQuery: Sendable, Equatable {
     case schedules(from: String, limit: UInt32)
     case schedule(String)
     case times(Schedule.Timing, count: UInt32)
+    /// `from`: a page's cursor; empty for the first page.
+    case parents(JobID, from: String, limit: UInt32)
+    /// The jobs that were posted after a job or its batch, or as its follow-ups, and that the board still has in memory.
+    case dependants(JobID, from: String, limit: UInt32)
+
+    /// The job whose parents or dependants are wanted.
+    package var subject: JobID? {
+        switch self {
+        case .parents(let id, _, _), .dependants(let id, _, _): id
+        case .groups, .schedules, .schedule, .times: nil
+        }
+    }
 
     /// The length of the longest text, in bytes.
     package var longestName: Int {
         switch self {
         case .groups(let pattern, let name, _): max(pattern.utf8.count, name.utf8.count)
-        case .schedules(let name, _), .schedule(let name): name.utf8.count
+        case .schedules(let name, _), .schedule(let name), .parents(_, let name, _), .dependants(_, let name, _): name.utf8.count
         case .times(.cron(let text, let zone), _): max(text.utf8.count, zone.utf8.count)
         case .times: 0
         }
@@ -78,6 +96,7 @@ package enum FlowAnswer: Sendable, Equatable {
     /// Also for a single schedule.
     case schedules(SchedulesPage)
     case times(ScheduleTimes)
+    case related(RelatedJobs)
 
     /// The approximate size in a frame.
     package var byteCount: Int {
@@ -85,6 +104,7 @@ package enum FlowAnswer: Sendable, Equatable {
         case .groups(let page): 256 * (1 + page.rules.count + page.groups.count)
         case .schedules(let page): page.schedules.reduce(256) { $0 + $1.schedule.cost }
         case .times(let times): 256 + 16 * times.times.count
+        case .related(let page): page.jobs.reduce(256) { $0 + $1.answerBytes }
         }
     }
 }
@@ -102,4 +122,23 @@ extension Command {
             false
         }
     }
+
+    /// Whether the command has a tag or a field that format 2 lacks.
+    package var needsFormatThree: Bool {
+        switch self {
+        case .flow(_, .cancel), .flow(_, .purgeFinished): true
+        case .flow(_, .setSchedule(let schedule)): schedule.job.needsFormatThree
+        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].needsFormatThree }
+        case .extend(_, _, _, let checkpoint): checkpoint != nil
+        case .startBulk(let want): want.action == .cancel || want.includesDependants
+        case .flow, .stepSchedule, .configure, .openSession, .closeSession, .claim, .claimNext, .abandon, .trash, .restore,
+            .purge, .set, .release, .pause, .resume, .cancelBulk, .stepBulk, .openOwningSession, .closeOwningSession, .register,
+            .expireSession:
+            false
+        }
+    }
+}
+
+extension NewJob {
+    fileprivate var needsFormatThree: Bool { flow.map { $0.values.maxRunMilliseconds != nil || $0.values.parents != nil } ?? false }
 }

@@ -91,14 +91,19 @@ public struct GroupRule: Sendable, Equatable {
 
     /// The rule that applies to a group.
     package static func first(of rules: [GroupRule], for group: String) -> GroupRule? {
-        var best: GroupRule?
-        for rule in rules {
-            let pattern = rule.pattern.utf8
-            guard pattern.last == UInt8(ascii: "*") else {
-                if rule.pattern.hasSameBytes(as: group) { return rule }
-                continue
+        index(in: rules, for: group).map { rules[$0] }
+    }
+
+    package static func index(in rules: [GroupRule], for group: String) -> Int? {
+        var (best, longest): (Int?, Int) = (nil, 0)
+        for index in rules.indices {
+            var length = 0
+            let fits = rules[index].pattern.withBytes(and: group) { pattern, name in
+                let isPrefix = pattern.last == UInt8(ascii: "*")
+                length = isPrefix ? pattern.count : .max
+                return isPrefix ? name.starts(with: pattern.dropLast()) : name.elementsEqual(pattern)
             }
-            if pattern.count > best?.pattern.utf8.count ?? 0, group.utf8.starts(with: pattern.dropLast()) { best = rule }
+            if fits, length > longest { (best, longest) = (index, length) }
         }
         return best
     }

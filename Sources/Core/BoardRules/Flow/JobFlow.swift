@@ -12,10 +12,34 @@ package final class JobFlow: Sendable, Equatable {
         package var scheduledFor: JobTimestamp?
         /// The position at which a job lines up after a backoff, in place of its posting position.
         package var turn: UInt64?
+        // The rest needs format 3.
+        package var maxRunMilliseconds: UInt64?
+        /// When the current claim reaches that limit.
+        package var runUntil: JobTimestamp?
+        package var checkpoint: [UInt8]?
+        /// In a post, only the jobs of `after` that the leader has found on its disk.
+        package var parents: JobParents?
+        package var part: BatchPart?
+        package var marks: Marks = []
 
         package init() {}
 
         package var isWaiting: Bool { !after.isEmpty || afterGroup != nil }
+    }
+
+    package struct Marks: OptionSet, Sendable {
+        package let rawValue: UInt8
+
+        package init(rawValue: UInt8) { self.rawValue = rawValue }
+
+        /// The job is in the trash because a dependency is, and comes back with it.
+        package static var followsDependency: Marks { Marks(rawValue: 1) }
+        /// Its delay is no backoff, so it keeps its `turn`.
+        package static var keepsTurn: Marks { Marks(rawValue: 2) }
+        /// It is in the trash, and no longer keeps its parents in memory.
+        package static var hasLostPins: Marks { Marks(rawValue: 4) }
+        /// It is complete, and would be forgotten if no dependant needed it.
+        package static var isPinned: Marks { Marks(rawValue: 8) }
     }
 
     package struct Dependency: Sendable, Equatable {
@@ -43,7 +67,8 @@ package final class JobFlow: Sendable, Equatable {
     /// The accounted size in bytes, with the job's entries in the indexes.
     package var cost: Int {
         let texts = (values.group?.utf8.count ?? 0) + (values.afterGroup?.utf8.count ?? 0) + (values.schedule?.utf8.count ?? 0)
-        return StateCost.flow + texts + values.after.count * StateCost.dependency
+        return StateCost.flow + texts + values.after.count * StateCost.dependency + (values.checkpoint?.count ?? 0)
+            + (values.parents?.cost ?? 0) + (values.part == nil ? 0 : StateCost.part)
     }
 
     package static func == (left: JobFlow, right: JobFlow) -> Bool { left === right || left.values == right.values }
@@ -88,6 +113,15 @@ extension NewJob {
         get { maxDelayMilliseconds.map { .milliseconds($0) } }
         set { maxDelayMilliseconds = newValue?.clampedMilliseconds }
     }
+    /// A claim that has lasted this long ends as a failure, whatever its heartbeats and extensions say.
+    public var maxRun: Duration? {
+        get { maxRunMilliseconds.map { .milliseconds($0) } }
+        set { maxRunMilliseconds = newValue?.clampedMilliseconds }
+    }
+    package var maxRunMilliseconds: UInt64? {
+        get { flow?.values.maxRunMilliseconds }
+        set { flow = JobFlow.changing(flow) { $0.maxRunMilliseconds = newValue } }
+    }
     package var maxDelayMilliseconds: UInt64? {
         get { flow?.values.maxDelayMilliseconds }
         set { flow = JobFlow.changing(flow) { $0.maxDelayMilliseconds = newValue } }
@@ -107,6 +141,21 @@ extension Job {
     public var schedule: String? { flow?.values.schedule }
     /// The time for which that run was scheduled.
     public var scheduledFor: JobTimestamp? { flow?.values.scheduledFor }
+    /// How long a claim may last before it ends as a failure; nil for no limit.
+    public var maxRun: Duration? { maxRunMilliseconds.map { .milliseconds($0) } }
+    /// When the current claim reaches `maxRun`.
+    public var runUntil: JobTimestamp? { flow?.values.runUntil }
+    /// The JSON text that an owner last stored with `extend`. It stays until the job is complete or replaced.
+    public var checkpoint: [UInt8]? { flow?.values.checkpoint }
+    /// The jobs that this one was posted after, in the order given, also those that it no longer waits for.
+    public var parents: [JobID] { flow?.values.parents?.jobs.map(\.id) ?? [] }
+    /// The group that this job was posted after, also if it no longer waits for it.
+    public var parentGroup: String? { flow?.values.parents?.batch?.group }
+    /// The job that posted this one as a follow-up.
+    public var postedBy: JobID? { flow?.values.parents?.poster?.id }
+    /// Whether the job was posted after a group that had no jobs and was not known to have had any.
+    public var isAfterUnknownGroup: Bool { flow?.values.parents?.batch?.series == 0 }
 
+    package var maxRunMilliseconds: UInt64? { flow?.values.maxRunMilliseconds }
     package var flow: JobFlow? { rare?.values.flow }
 }

@@ -16,6 +16,10 @@ public struct ScheduleStatus: Sendable, Equatable {
     public package(set) var live = 0
     /// Why the node that answered can't compute its times, such as missing time zone data.
     public package(set) var problem: String?
+    /// How an attempt at one of its jobs last ended; nil if none has, and before format 3.
+    public package(set) var lastOutcome: ScheduleOutcome?
+    /// When one of its jobs was last consumed.
+    public package(set) var lastSuccess: JobTimestamp?
     /// The position of the event with which it was last set, paused or resumed.
     package var revision: UInt64
     /// All runs before this time are posted, missed or skipped.
@@ -29,6 +33,31 @@ public struct ScheduleStatus: Sendable, Equatable {
 
     /// The time of the next run; nil while the schedule is paused.
     public var next: JobTimestamp? { isPlanned && !isPaused && due <= BoardLimits.lastMoment ? due : nil }
+}
+
+/// The end of an attempt at a scheduled job.
+public struct ScheduleOutcome: Sendable, Equatable {
+    /// How an attempt has ended.
+    @nonexhaustive public enum Kind: UInt8, Sendable, CaseIterable {
+        /// The job was consumed.
+        case complete = 0
+        /// It has failed or lost its claim, and will be tried again.
+        case failed = 1
+        /// It was moved to the trash.
+        case trashed = 2
+
+        /// The name in the command line and in JSON.
+        public var name: String { ["complete", "failed", "trashed"][Int(rawValue)] }
+    }
+
+    /// How it has ended.
+    public let kind: Kind
+    /// The job, whose `lastFailure` says more.
+    public let job: JobID
+    /// When it has ended.
+    public let time: JobTimestamp
+
+    package init(_ kind: Kind, of job: JobID, at time: JobTimestamp) { (self.kind, self.job, self.time) = (kind, job, time) }
 }
 
 /// A page of a board's schedules.

@@ -7,5 +7,6 @@ extension NewJob {
         (leaseMilliseconds, failureLimit, lostClaimLimit) = (values.leaseMilliseconds, values.maxFailures, values.maxLostClaims)
         (tags, traceparent) = (values.tags, values.traceparent)
         (group, after, afterGroup, afterFailed) = (job.group, job.after, job.afterGroup, job.afterFailed)
+        maxRunMilliseconds = job.maxRunMilliseconds
     }
 }

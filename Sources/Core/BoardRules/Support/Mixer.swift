@@ -75,6 +75,7 @@ package struct Mixer {
         combine(values.schedule)
         combine(values.scheduledFor)
         combine(values.turn)
+        if let limit = values.maxRunMilliseconds { combine(limit) }
     }
 
     /// Starts with the length, so that moving bytes between adjacent texts changes the hash.

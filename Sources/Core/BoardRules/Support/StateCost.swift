@@ -10,6 +10,13 @@ package enum StateCost {
     /// A job's group, schedule or dependencies without their texts, and each dependency.
     static let flow = 256
     static let dependency = 64
+    /// A parent of a job, and a job's number in its group, each with its entries in the indexes.
+    static let parent = 128
+    static let part = 32
+    /// The count of a group's parts, without its name; a purged job; and a board that has such.
+    package static let batch = 256
+    package static let tombstone = 192
+    package static let deletions = 384
     /// A group, a pattern with its policy, and a schedule; the first and the last without their texts.
     package static let group = 512
     package static let groupRule = 512

@@ -25,9 +25,11 @@ struct Board: Sendable {
     var unpaused: NameIndex?
     /// Nil for most boards.
     var policy: BoardPolicy?
-    /// The complete jobs of a board with a memory of its own; nil if they are in the memory that boards share.
-    var completed: CompletedMemory?
-    /// When the board forgets some of these, in milliseconds of log time; nil if there is no reason yet.
+    /// Its complete jobs: those within its own or the shared limits, and those that only their dependants keep.
+    var (completed, pinned) = (CompletedMemory(), CompletedMemory())
+    /// The board is in `Dependencies.turns`.
+    var hasEndings = false
+    /// When a board with its own memory forgets some, in milliseconds of log time; nil if there is no reason yet.
     var memoryEnd: Int64?
     /// Nil if nothing is in the trash, or if it stays there for good.
     var sweep: TrashSweep?
@@ -40,7 +42,7 @@ struct Board: Sendable {
     /// it.
     var isEmpty: Bool {
         remembered == 0 && counts.unclaimed == 0 && counts.claimed == 0 && counts.trashed == 0
-            && timedKeys == 0 && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
+            && timedKeys == 0 && !hasEndings && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
     }
 
     /// The value at an unused index. No board has an empty name.

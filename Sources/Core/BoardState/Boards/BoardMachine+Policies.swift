@@ -85,6 +85,7 @@ extension BoardMachine {
         let board = boardForPost(name)
         if boards[Int(board)].policy != nil { setSweep(of: board, to: nil) }
         emit(.changed, ofBoard: board, into: &events)
+        keepForgotten(on: board)
         changePolicy(of: board) { values in
             values.settings = settings
             if settings.hasOwnMemory { values.hasOwnMemory = true }

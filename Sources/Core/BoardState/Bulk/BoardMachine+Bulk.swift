@@ -27,7 +27,8 @@ extension BoardMachine {
     /// The index of the board for a new operation. Throws `not_found` or `overloaded`.
     func boardForBulk(_ want: BulkRequest) throws(JobboardError) -> Int32 {
         let board = try existing(want.board)
-        guard bulk.running < limits.bulkOperations else {
+        let own = bulk.all.count { $0.isRunning && $0.request.board == want.board }
+        guard hasShare(of: limits.bulkOperations, all: bulk.running, own: own, adding: 1) else {
             throw JobboardError(
                 .overloaded, "\(bulk.running) bulk operations run, which is the limit; wait for one, or cancel it")
         }
@@ -43,6 +44,10 @@ extension BoardMachine {
     mutating func startBulk(_ want: BulkRequest, on board: Int32, into events: inout [JobEvent]) -> BulkOperation {
         let expected = recordCount(of: want, on: board)
         emit(.bulkStarted, of: want, id: lastPosition + 1, text: want.reason, into: &events)
+        let takesAll = want.mostJobs == nil && want.filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
+        if want.action == .purge, want.states.contains(.complete), takesAll {
+            deleteFinished(on: want.board, through: now.milliseconds)
+        }
         let operation = BulkOperation(id: lastPosition, want, startedOn: now, expected: expected)
         bulk.add(operation, remembered: limits.endedBulkOperations)
         return operation
@@ -90,7 +95,8 @@ extension BoardMachine {
             }
             // A job that this step restored before it may have taken the key.
             guard holderOfLostKey(slot) == nil else { return false }
-            _ = restore(slot, into: &events)
+            _ = want.includesDependants ? revive(slot, into: &events) : restore(slot, into: &events)
+        case .cancel: _ = cancel(slot, into: &events)
         case .trash: trashUnclaimed(slot, because: want.reason, into: &events)
         case .purge: _ = purge(slot, into: &events)
         case .set(let changes): _ = change(slot, changes, into: &events)
@@ -112,7 +118,14 @@ extension BoardMachine {
     // MARK: Questions
 
     /// The bulk operations that run, and those that ended last; the newest first.
-    package var bulkOperations: [BulkOperation] { bulk.all.reversed() }
+    package var bulkOperations: [BulkOperation] {
+        // Earlier clients refuse a longer list.
+        var surplus = bulk.all.count - limits.mostBulkOperations
+        return bulk.all.filter { operation in
+            if !operation.isRunning { surplus -= 1 }
+            return operation.isRunning || surplus < 0
+        }.reversed()
+    }
 
     package var runningBulkOperations: Int { bulk.running }
 

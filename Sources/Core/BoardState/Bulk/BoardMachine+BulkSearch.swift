@@ -32,7 +32,7 @@ extension BoardMachine {
         var orders: [JobOrder] = []
         for priority in JobPriority.allCases where priorities.isEmpty || priorities.contains(priority) {
             let lane = lane(board, priority)
-            if states.contains(.unclaimed) { orders.append(lanes[lane].onBoard) }
+            if states.contains(.unclaimed) || states.contains(.claimed) { orders.append(lanes[lane].onBoard) }
             if states.contains(.trashed) { orders.append(lanes[lane].trash) }
             if states.contains(.complete) { orders.append(lanes[lane].complete) }
         }
@@ -53,7 +53,7 @@ extension BoardMachine {
     /// False for a claimed job, and for one that can't come back from the trash since another has its key by now.
     private func canChange(_ slot: Int32, by action: BulkAction) -> Bool {
         switch (slots[slot].state, action) {
-        case (.claimed, _): false
+        case (.claimed, _): action == .cancel
         case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil
         default: true
         }

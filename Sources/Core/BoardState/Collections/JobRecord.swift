@@ -147,6 +147,7 @@ extension JobRecord {
     var progress: [UInt8]? { rare?.values.progress }
     var lastProgress: [UInt8]? { rare?.values.lastProgress }
     var flow: JobFlow? { rare?.values.flow }
+    func has(_ mark: JobFlow.Marks) -> Bool { flow?.values.marks.contains(mark) ?? false }
     /// Whether the job waits for other jobs. It then has no timer for its delay.
     var isDependent: Bool { flow?.values.isWaiting ?? false }
     /// The job's place among the ready ones.

@@ -12,19 +12,6 @@ extension BoardMachine {
 
     // MARK: Edges
 
-    /// A post's flow as its job has it: without the dependencies that are met already.
-    func resolved(_ flow: JobFlow, on board: Int32) -> JobFlow? {
-        var values = flow.values
-        (values.after, values.maxDelayMilliseconds) = ([], nil)
-        for dependency in flow.values.after where !values.after.contains(where: { $0.id == dependency.id }) {
-            guard let slot = slots.find(dependency.id, on: board), slots[slot].state != .complete else { continue }
-            values.after.append(JobFlow.Dependency(id: dependency.id, position: slots[slot].position))
-        }
-        if let name = values.afterGroup, fate(ofGroup: name, on: board) == .complete { values.afterGroup = nil }
-        if !values.isWaiting { values.afterFailed = .trash }
-        return JobFlow(values)
-    }
-
     /// What a job still waits for.
     func sources(of slot: Int32) -> [DependencySource] {
         guard let values = slots[slot].flow?.values else { return [] }
@@ -40,14 +27,23 @@ extension BoardMachine {
     mutating func link(_ slot: Int32, isNew: Bool) {
         for source in sources(of: slot) {
             dependencies.edges.insert(edge(from: source, to: slot))
-            guard isNew, fate(of: source, for: slot) != .pending, dependencies.ending(of: source) == nil else { continue }
-            dependencies.ended(source, .check, after: slots[slot].position - 1)
+            guard isNew, fate(of: source, for: slot) != .pending, ending(of: source, on: slots[slot].board) == nil else { continue }
+            ended(source, on: slots[slot].board, .check, after: slots[slot].position - 1)
         }
+        if slots[slot].isExposed { countExposed(slot, 1) }
+    }
+
+    /// Does nothing unless the job waits for a group.
+    mutating func countExposed(_ slot: Int32, _ step: Int) {
+        guard step != 0, slots[slot].isWaitingForGroup, let key = sources(of: slot).last?.rawValue else { return }
+        let count = dependencies.exposed[key, default: 0] + step
+        dependencies.exposed[key] = count == 0 ? nil : count
     }
 
     /// The job no longer waits for this source.
     mutating func unlink(_ slot: Int32, from source: DependencySource) {
         dependencies.edges.remove(edge(from: source, to: slot))
+        if source.isGroup, slots[slot].isExposed { countExposed(slot, -1) }
         let (board, awaited) = (slots[slot].board, slots[slot].flow?.values.afterGroup)
         changeFlow(of: slot) { values in
             if source.isGroup { values.afterGroup = nil } else { values.after.removeAll { $0.position == source.position } }
@@ -64,57 +60,79 @@ extension BoardMachine {
 
     func fate(of source: DependencySource, for dependant: Int32) -> Fate {
         let (board, values) = (slots[dependant].board, slots[dependant].flow?.values)
-        if source.isGroup { return fate(ofGroup: values?.afterGroup ?? "", on: board) }
+        if source.isGroup {
+            let fate = fate(ofGroup: values?.afterGroup ?? "", on: board)
+            return fate == .complete && hasLostPart(dependant) ? .failed(isFinal: true) : fate
+        }
         guard let id = values?.after.first(where: { $0.position == source.position })?.id, let slot = slots.find(id, on: board),
             slots[slot].position == source.position
         else { return .failed(isFinal: true) }
         return slots[slot].isOnBoard ? .pending : slots[slot].state == .trashed ? .failed(isFinal: false) : .complete
     }
 
-    private func fate(ofGroup name: String, on board: Int32) -> Fate {
+    func fate(ofGroup name: String, on board: Int32) -> Fate {
         guard let index = groups.indexes[board, name] else { return .complete }
         return groups[index].jobCount > 0 ? .pending : groups[index].trashed > 0 ? .failed(isFinal: false) : .complete
     }
 
-    /// Visits the dependants of jobs that have ended, as far as the block's limit allows. The newest source goes first, so that
-    /// a job with a million dependants does not hold up later ones.
-    mutating func visitDependants(into events: inout [JobEvent]) {
-        while dependencies.visited < limits.dependantsPerBlock, var ending = dependencies.endings.last {
-            dependencies.endings.remove(ending)
-            dependencies.visited += 1
-            guard let edge = dependencies.edge(of: ending.source, after: ending.cursor) else { continue }
-            let fate = ending.kind == .complete ? .complete : fate(of: ending.source, for: edge.slot)
-            guard ending.kind == .revive || fate != .pending else { continue }
-            ending.cursor = edge.position
-            if dependencies.edge(of: ending.source, after: edge.position) != nil { dependencies.endings.insert(ending) }
-            if ending.kind == .revive { revive(dependant: edge.slot, into: &events) } else { visit(edge, fate, into: &events) }
-        }
+    /// Visits the next dependant of a source that has ended, or was restored.
+    mutating func visitDependant(_ ending: DependencyEnding, into events: inout [JobEvent]) {
+        guard let edge = dependencies.edge(of: ending.source, after: ending.cursor) else { return }
+        let fate = ending.kind == .complete ? .complete : fate(of: ending.source, for: edge.slot)
+        let revives = ending.kind == .revive || ending.revives
+        guard revives || fate != .pending else { return }
+        var rest = ending
+        rest.cursor = edge.position
+        if dependencies.edge(of: ending.source, after: edge.position) != nil { begin(rest) }
+        if revives, mayRevive(edge, fate) { _ = revive(edge.slot, into: &events) }
+        if ending.kind != .revive, fate != .pending { visit(edge, fate, into: &events) }
     }
 
     private mutating func visit(_ edge: Dependencies.Edge, _ fate: Fate, into events: inout [JobEvent]) {
         let rule = slots[edge.slot].flow?.values.afterFailed
         if case .failed(let isFinal) = fate, rule != .run {
             if slots[edge.slot].state == .unclaimed, rule == .trash || isFinal {
+                if edge.source.isGroup { closeBatch(of: edge.slot) }
+                if !follows(.hasPlainCascades) { set(.followsDependency, true, of: edge.slot) }
                 trashUnclaimed(edge.slot, because: Self.dependencyFailed, into: &events)
             }
             guard isFinal else { return }
+            set(.followsDependency, false, of: edge.slot)
         }
+        if edge.source.isGroup { endBatch(of: edge.slot) }
         unlink(edge.slot, from: edge.source)
     }
 
     /// Restores a job, and later the dependants that were trashed because of it.
     mutating func revive(_ slot: Int32, into events: inout [JobEvent]) -> Job {
-        let job = restore(slot, into: &events)
-        dependencies.ended(.job(slots[slot].position), .revive)
-        if let index = group(of: slot) { dependencies.ended(.group(groups[index].serial), .revive) }
+        let (job, board) = (restore(slot, into: &events), slots[slot].board)
+        ended(.job(slots[slot].position), on: board, .revive)
+        if let index = group(of: slot), groups[index].trashed == 0 || follows(.hasPlainCascades) {
+            ended(.group(groups[index].serial), on: board, .revive)
+        }
         return job
     }
 
-    private mutating func revive(dependant slot: Int32, into events: inout [JobEvent]) {
-        guard slots[slot].state == .trashed, slots[slot].lastFailure == Self.dependencyFailed, holderOfLostKey(slot) == nil else {
-            return
-        }
-        _ = revive(slot, into: &events)
+    /// Whether a job is in the trash only because a dependency is, or was.
+    func followsDependency(_ slot: Int32) -> Bool {
+        let isUnmarked = follows(.hasPlainCascades) || slots[slot].lastEvent <= lastPositionOfOldFormats
+        return slots[slot].state == .trashed
+            && (isUnmarked ? slots[slot].lastFailure == Self.dependencyFailed : slots[slot].has(.followsDependency))
+    }
+
+    /// A dependant comes back with the last of its dependencies. `fate`: that of the edge's source.
+    private func mayRevive(_ edge: Dependencies.Edge, _ fate: Fate) -> Bool {
+        guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil else { return false }
+        return follows(.hasPlainCascades)
+            || sources(of: edge.slot).allSatisfy { source in
+                if source != edge.source, ending(of: source, on: slots[edge.slot].board)?.kind == .complete { return true }
+                if case .failed = source == edge.source ? fate : self.fate(of: source, for: edge.slot) { return false }
+                return !source.isGroup || !hasTrashedPart(awaitedBy: edge.slot)
+            }
+    }
+
+    private func hasTrashedPart(awaitedBy slot: Int32) -> Bool {
+        slots[slot].flow?.values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }.map { groups[$0].trashed > 0 } ?? false
     }
 
     // MARK: Explanations
@@ -132,5 +150,15 @@ extension BoardMachine {
             reasons.append(reason)
         }
         return reasons
+    }
+}
+
+extension JobRecord {
+    var isWaitingForGroup: Bool { flow?.values.afterGroup != nil }
+
+    /// Whether it would have an effect on the job if the group that it waits for failed.
+    var isExposed: Bool {
+        guard let values = flow?.values, values.afterGroup != nil else { return false }
+        return values.afterFailed == .run || values.afterFailed == .trash && state == .unclaimed
     }
 }

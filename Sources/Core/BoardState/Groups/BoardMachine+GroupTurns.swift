@@ -41,7 +41,8 @@ extension BoardMachine {
             setPass(of: index, priority, to: 0)
         } else if groups[index].passes[lane] == 0 {
             let now = groups.clocks[groups[index].board]?.now[lane] ?? 0
-            setPass(of: index, priority, to: now &+ groups[index].stride - 1)
+            let held = groups.heldTurn.flatMap { $0.group == index && $0.priority == priority ? $0.pass : nil }
+            setPass(of: index, priority, to: held ?? now &+ groups[index].stride - 1)
         }
     }
 

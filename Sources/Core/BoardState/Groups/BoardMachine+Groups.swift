@@ -12,8 +12,8 @@ extension BoardMachine {
     }
 
     private func sharedRule(for group: String, on board: Int32) -> Group.Rule? {
-        guard let pattern = rule(for: group, on: board)?.pattern else { return nil }
-        return boards[Int(board)].policy?.groupRules.first { $0.value.pattern.hasSameBytes(as: pattern) }
+        guard let policy = boards[Int(board)].policy else { return nil }
+        return GroupRule.index(in: policy.values.groups, for: group).map { policy.groupRules[$0] }
     }
 
     mutating func addGroup(_ name: String, on board: Int32, serial: UInt64) -> Int32 {
@@ -46,7 +46,12 @@ extension BoardMachine {
         }
         offer(index)
         guard old != nil, groups[index].jobCount == 0 else { return }
-        dependencies.ended(.group(groups[index].serial), .check)
+        let source = DependencySource.group(groups[index].serial)
+        // While a large batch is restored, its workers empty it again and again. That is no news to dependants in the trash.
+        let isNews =
+            groups[index].trashed == 0 || follows(.hasPlainCascades)
+            || new != nil && (dependencies.exposed[source.rawValue] != nil || ending(of: source, on: board)?.kind == .revive)
+        if isNews { ended(source, on: board, .check) }
         dropGroupIfUnused(index)
     }
 
@@ -59,6 +64,9 @@ extension BoardMachine {
     mutating func dropGroupIfUnused(_ index: Int32) {
         guard isUnused(group: index) else { return }
         let board = groups[index].board
+        if !follows(.keepsNoParents) {
+            batches.rest(GroupKey(board: board, name: groups[index].name), at: now, most: limits.idleBatches)
+        }
         groups.remove(index)
         boards[Int(board)].flow.groups -= 1
         if boards[Int(board)].flow.groups == 0 { groups.clocks[board] = nil }
@@ -127,12 +135,30 @@ extension BoardMachine {
         let board = boardForPost(name)
         emit(.changed, ofBoard: board, reason: "group \(pattern)", into: &events)
         changePolicy(of: board) { $0.groups = rules }
-        for entry in matching(pattern, on: board) {
-            groups[entry.index].rule = sharedRule(for: entry.name, on: board)
-            reconsider(group: entry.index)
-        }
+        let most = follows(.sharesLimitsFreely) ? .max : limits.groupsAtOnce
+        let matches = matching(pattern, on: board, limit: most)
+        for entry in matches { followPolicy(entry) }
+        if matches.count == most { begin(DependencyEnding(.whole, .regroup, on: board)) }
         reopen(board)
         dropIfEmpty(board)
+    }
+
+    private mutating func followPolicy(_ entry: SortedName) {
+        groups[entry.index].rule = sharedRule(for: entry.name, on: entry.board)
+        reconsider(group: entry.index)
+    }
+
+    /// Gives the next group of a board the policy that now applies to it. Returns what is left to do.
+    mutating func regroup(_ ending: DependencyEnding) -> DependencyEnding? {
+        let entries = matching("*", on: ending.board, from: ending.name, limit: 2)
+        guard let entry = entries.first else { return nil }
+        if groups[entry.index].rule?.value != rule(for: entry.name, on: entry.board) {
+            followPolicy(entry)
+            reopen(entry.board)
+        }
+        var rest = ending
+        rest.name = entries[entries.count - 1].name
+        return entries.count > 1 ? rest : nil
     }
 
     /// The groups that a pattern matches, by name.

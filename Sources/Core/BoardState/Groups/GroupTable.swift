@@ -20,6 +20,8 @@ struct GroupTable: Sendable {
     var byName = SplitDictionary<BoardKey, SortedPages<GroupTurn>>()
     /// For the boards on which a job was claimed while they had groups.
     var clocks: [Int32: GroupClock] = [:]
+    /// The turn of the group whose job is being changed. Nil between commands.
+    var heldTurn: GroupTurn?
 
     var count: Int { names.count }
 

@@ -26,7 +26,7 @@ extension BoardMachine {
         }
         try require(running == bulk.running && bytes == bulk.bytes, "the bulk operations differ from a recount")
         try require(
-            running <= limits.bulkOperations && bulk.all.count - running <= limits.endedBulkOperations,
+            running <= withReserve(limits.bulkOperations) && bulk.all.count - running <= limits.endedBulkOperations,
             "there are too many bulk operations")
     }
 }
@@ -49,6 +49,7 @@ extension Mixer {
             for tag in changes.tags ?? [] { combine(tag) }
             combine(changes.failureLimit)
         }
+        if operation.request.includesDependants { combine(1 as UInt64) }
         combine(operation.request.mostJobs)
         combine(operation.request.perSecond)
         combine(operation.request.worker)

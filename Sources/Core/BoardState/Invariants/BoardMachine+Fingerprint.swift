@@ -31,8 +31,7 @@ struct StateHash: Sendable {
 
     /// Of all jobs. Added up, since the order of the slots differs between nodes.
     private var (jobs, jobCount) = (0 as UInt64, 0)
-    /// Of the ids of the complete jobs, in the order in which they are forgotten: those of the shared memory, then those of
-    /// each board with a memory of its own.
+    /// Of the ids of the complete jobs, in the order of a snapshot.
     private var completed = Mixer()
     private var sessions = Mixer()
     private var keys = Mixer()
@@ -42,10 +41,7 @@ struct StateHash: Sendable {
     mutating func add(_ page: BoardMachine) {
         jobs &+= Self.sumOfJobs(page)
         jobCount += page.slots.count
-        page.completed.entries.forEach { completed.combine(page.slots[$0.slot].id) }
-        for board in page.boards.filter({ $0.completed != nil }).sorted(by: { $0.name < $1.name }) {
-            board.completed?.entries.forEach { completed.combine(page.slots[$0.slot].id) }
-        }
+        for memory in page.rememberedInOrder { memory.entries.forEach { completed.combine(page.slots[$0.slot].id) } }
         for slot in page.sessions.byLastUse { sessions.combine(page.sessions[slot]) }
         for offset in 0..<page.idempotencyKeys.count { keys.combine(page.idempotencyKeys[offset]) }
         if boards.isEmpty { boards = Array(repeating: Sums(), count: page.boards.count) }
@@ -131,6 +127,7 @@ extension Mixer {
         }
         combine(key.applied)
         combine(key.outcome)
+        if key.board != 0 { combine(UInt64(key.board)) }
     }
 
     /// Without the claims: each job says which session owns it.
@@ -188,6 +185,10 @@ extension Mixer {
             combine(8 as UInt64)
             combine(id)
         case .refused(let error):
+            if let stored = error.stored {
+                combine(UInt64(stored.kind.rawValue) << 8 | 9)
+                return stored.values.forEach { combine($0) }
+            }
             combine(6 as UInt64)
             combine(error.code.rawValue)
             combine(error.message)
@@ -245,7 +246,10 @@ extension Mixer {
         combine(rare.lastProgress == nil ? 0 : 1 as UInt64)
         if let progress = rare.lastProgress { combine(progress) }
         combine(rare.traceparent)
-        if let flow = rare.flow { combine(flow) }
+        if let flow = rare.flow {
+            combine(flow)
+            combineState(of: flow)
+        }
         guard let followUps = rare.followUps else { return }
         combine(followUps.content)
         for id in followUps.jobs { combine(id) }

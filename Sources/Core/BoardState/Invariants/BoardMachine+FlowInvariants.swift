@@ -4,7 +4,7 @@ extension BoardMachine {
         var members: [Int32: [Int32]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
         var live: [BoardKey: Set<Int32>] = [:]
-        var edges: [Dependencies.Edge] = []
+        var (edges, exposed) = ([Dependencies.Edge](), [UInt64: Int]())
         for slot in 0..<slots.capacity where slots[slot].position != 0 && slots[slot].state != .complete {
             guard let values = slots[slot].flow?.values else { continue }
             let job = slots[slot]
@@ -17,6 +17,7 @@ extension BoardMachine {
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
             if job.state == .unclaimed { counted[Int(job.board)].dependent += 1 }
             edges += sources(of: slot).map { edge(from: $0, to: slot) }
+            if job.isExposed { exposed[edges[edges.count - 1].source.rawValue, default: 0] += 1 }
         }
         var (open, serials, queues, listings) = ([GroupTurn](), Set<UInt64>(), 0, 0)
         for index in groups.names.all.map(\.index) {
@@ -39,6 +40,7 @@ extension BoardMachine {
         let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
         try require(isLive && live.count == schedules.live.count, "the live jobs of a schedule differ from a recount")
         try require(dependencies.edges.all == edges.sorted(), "the dependencies differ from what the jobs wait for")
+        try require(dependencies.exposed == exposed, "the exposed dependants differ from a recount")
         if isWhole { for edge in edges { try checkWillEnd(edge) } }
     }
 
@@ -55,7 +57,10 @@ extension BoardMachine {
             && Self.slots(of: group.claimed) == Set(jobs.filter { slots[$0].state == .claimed })
             && group.trashed == jobs.count { slots[$0].state == .trashed } && group.ready == jobs.count { slots[$0].isReady }
         try require(isRight && group.offered == offerable(in: index), "the jobs of group \(group.name) differ from a recount")
-        try require(group.rule?.value == rule(for: group.name, on: group.board), "group \(group.name) has the wrong policy")
+        let next = dependencies.ending(like: DependencyEnding(.whole, .regroup, on: group.board))?.name
+        let isDue = next.map { !group.name.utf8.lexicographicallyPrecedes($0.utf8) } ?? false
+        try require(
+            isDue || group.rule?.value == rule(for: group.name, on: group.board), "group \(group.name) has the wrong policy")
     }
 
     /// Returns the number of queues that are listed by name.
@@ -99,7 +104,7 @@ extension BoardMachine {
 
     /// No job waits for something that is complete or gone, unless it is about to be visited.
     private func checkWillEnd(_ edge: Dependencies.Edge) throws(BrokenInvariant) {
-        if let ending = dependencies.ending(of: edge.source), ending.cursor < edge.position { return }
+        if let ending = ending(of: edge.source, on: slots[edge.slot].board), ending.cursor < edge.position { return }
         let fate = fate(of: edge.source, for: edge.slot)
         try require(fate == .pending || fate == .failed(isFinal: false), "\(slots[edge.slot].id) would wait forever")
     }

@@ -23,39 +23,9 @@ extension BoardMachine {
         try checkSessions()
         try checkOwningSessions()
         try checkCompleted()
-        try idempotencyKeys.check(at: now, limits)
+        if format >= .three { try checkKin(isWhole: isWhole) }
+        try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
         try checkBulkOperations()
-    }
-
-    private func checkCompleted() throws(BrokenInvariant) {
-        try require(!completed.isOver(limits.sharedMemory), "too many complete jobs are remembered")
-        try check(completed) { boards[Int($0)].completed == nil }
-        var remembered = completed.count
-        for index in boards.indices {
-            guard let memory = boards[index].completed else { continue }
-            try check(memory) { Int($0) == index }
-            remembered += memory.count
-        }
-        var complete = 0
-        for slot in 0..<slots.capacity where slots[slot].state == .complete { complete += 1 }
-        try require(complete == remembered, "a complete job is not in the list of remembered ones")
-    }
-
-    private func check(_ memory: CompletedMemory, _ hasBoard: (Int32) -> Bool) throws(BrokenInvariant) {
-        var (bytes, last) = (0, Int64.min)
-        var entries: [CompletedMemory.Entry] = []
-        memory.entries.forEach { entries.append($0) }
-        for entry in entries {
-            let record = slots[entry.slot]
-            try require(record.state == .complete, "\(record.id) is remembered and not complete")
-            try require(hasBoard(record.board), "\(record.id) is in the memory of another board")
-            let time = record.lastModified.milliseconds
-            try require(entry == slots.completedEntry(entry.slot) && time >= last, "the remembered jobs are out of order")
-            bytes += CompletedMemory.cost(record)
-            last = time
-        }
-        try require(memory.bytes == bytes, "the bytes of the remembered jobs differ from a recount")
-        try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
     }
 
     private func checkJobs() throws(BrokenInvariant) {
@@ -213,6 +183,7 @@ extension BoardMachine {
         for slot in 0..<slots.capacity where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
+            if let end = record.flow?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
             if record.state == .unclaimed, !record.isReady, !record.isDependent {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(timer(.delay, end, of: slot))

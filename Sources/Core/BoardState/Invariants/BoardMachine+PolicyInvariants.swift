@@ -31,7 +31,7 @@ extension BoardMachine {
         let policy = board.policy
         try require(!(policy?.values.isEmpty ?? false), "board \(board.name) has a policy that says nothing")
         try require(
-            (policy?.values.hasOwnMemory ?? false) == (board.completed != nil), "board \(board.name): memory and policy differ")
+            (policy?.values.hasOwnMemory ?? false) == board.completed.isOwn, "board \(board.name): memory and policy differ")
         try require(
             (policy?.unclaimableNames.isEmpty ?? true) == (board.unpaused == nil), "board \(board.name): index and pauses differ")
         let keepsForGood = policy?.settings.trashedMilliseconds == nil
@@ -42,7 +42,8 @@ extension BoardMachine {
 
     /// Checks that the board forgets complete jobs when it must.
     private func checkMemory(of board: Board) throws(BrokenInvariant) {
-        guard let policy = board.policy, let memory = board.completed, memory.count > 0 else {
+        let memory = board.completed
+        guard let policy = board.policy, memory.isOwn, memory.count > 0 else {
             return try require(board.memoryEnd == nil, "board \(board.name) has nothing to forget, and a timer for it")
         }
         let mustForget = memory.isOver(limits.memory(of: policy.settings)) || policy.settings.completeMilliseconds != nil

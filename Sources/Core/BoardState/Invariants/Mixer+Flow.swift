@@ -31,8 +31,16 @@ extension Mixer {
             for number in [status.revision, status.runs, status.missed, status.skipped] { combine(number) }
             combine(status.due)
             combine(status.lastRun)
+            guard let outcome = status.lastOutcome else { return }
+            combine(UInt64(outcome.kind.rawValue))
+            combine(outcome.job)
+            for time in [outcome.time, status.lastSuccess] { combine(time) }
         case .ending(let ending):
             for number in [ending.source.rawValue, UInt64(ending.kind.rawValue), ending.cursor] { combine(number) }
+            guard ending.board != DependencyEnding.anyBoard else { return }
+            for number in [UInt64(ending.board), ending.end, ending.revives ? 1 : 0] { combine(number) }
+            combine(ending.name)
+        case .result(let result): combine(result)
         }
     }
 

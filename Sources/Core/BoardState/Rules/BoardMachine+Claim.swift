@@ -56,6 +56,7 @@ extension BoardMachine {
             slots[slot].claim(by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
+        if slots[slot].flow != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[Int(slots[slot].board)].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)

@@ -51,25 +51,29 @@ extension BoardMachine {
         let (board, name) = (slots[slot].board, boardName(of: slot))
         let steps = followUps.isEmpty ? [] : try plan(followUps, on: name, leaving: slot)
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
+        let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
         endClaim(slot, to: .complete)
         disarmExpiry(slot)
         freeKey(slot)
         emit(.consumed, slot, owner: slots[slot].owner, fence: slots[slot].fence, into: &events)
         let lane = lane(of: slot)
         lanes[lane].onBoard.remove(ordered(slot))
-        slots.bytes -= slots[slot].details.count
-        slots[slot].details = []
+        var details: [UInt8] = []
+        swap(&details, &slots[slot].details)
+        slots.bytes -= details.count
         if let result { changeRare(of: slot) { $0.result = result } }
         if !posted.isEmpty {
             let content = followUps.content(on: name)
             changeRare(of: slot) { $0.followUps = FollowUps(jobs: posted, content: content) }
         }
         let job = job(in: slot)
+        if finished != nil { keepOnDisk(job, details: details, slot) }
+        if slots[slot].flow != nil { note(.complete, of: slot) }
         lanes[lane].complete.insert(ordered(slot))
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {
             if steps[index].isNew {
-                _ = insert(followUps[index], on: board, events: &events)
+                _ = insert(followUps[index], on: board, poster: slot, holders: holders, events: &events)
             } else {
                 _ = carryOut(steps[index], followUps[index], on: name, [], &events)
             }
@@ -79,7 +83,7 @@ extension BoardMachine {
     }
 
     /// The jobs that a planned post will be answered with.
-    private func ids(after steps: [PostStep], _ jobs: [NewJob], on board: String) -> [JobID] {
+    func ids(after steps: [PostStep], _ jobs: [NewJob], on board: String) -> [JobID] {
         var ids: [JobID] = []
         ids.reserveCapacity(steps.count)
         for (step, job) in zip(steps, jobs) {

@@ -13,6 +13,10 @@ extension BoardMachine {
             pause(schedule: try knownSchedule(name, on: board).key, isPaused, into: &events)
         case .runSchedule(let name): return .posted(try runNow(name, on: board, into: &events), [])
         case .revive(let id): return .changed(revive(try restorable(id, on: board), into: &events))
+        case .cancel(let id): return .changed(cancel(try cancellable(id, on: board), into: &events))
+        case .purgeFinished(let job):
+            try checkPurgeable(job, on: board)
+            return .changed(purge(job, into: &events))
         }
         return .other(.done)
     }
@@ -28,6 +32,8 @@ extension BoardMachine {
         case .pauseSchedule(let name, let isPaused): return try knownSchedule(name, on: board).status.isPaused != isPaused
         case .runSchedule(let name): _ = try manualRun(of: name, on: board)
         case .revive(let id): _ = try restorable(id, on: board)
+        case .cancel(let id): _ = try cancellable(id, on: board)
+        case .purgeFinished(let job): try checkPurgeable(job, on: board)
         }
         return true
     }
@@ -36,7 +42,11 @@ extension BoardMachine {
     mutating func moveInFlow(_ slot: Int32, from old: JobState?, to new: JobState?) {
         guard let values = slots[slot].flow?.values else { return }
         let board = slots[slot].board
-        if values.isWaiting { boards[Int(board)].flow.dependent += (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0) }
+        let step = (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0)
+        if values.isWaiting { boards[Int(board)].flow.dependent += step }
+        if old != nil, values.afterFailed == .trash { countExposed(slot, step) }
+        if old == nil { enterKin(slot) }
+        if values.parents != nil { movePins(of: slot, from: old, to: new) }
         let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
         if let name = values.schedule, wasLive != isLive {
             let (key, entry) = (
@@ -55,7 +65,35 @@ extension BoardMachine {
     /// On a board whose `retryOrder` is `last`, the job lines up at the position of its next event. It must not be ready.
     mutating func sendToBack(_ slot: Int32) {
         guard boards[Int(slots[slot].board)].policy?.settings.retryOrder == .last else { return }
-        changeFlow(of: slot) { [turn = lastPosition + 1] in $0.turn = turn }
+        changeFlow(of: slot) { [turn = lastPosition + 1] values in
+            values.turn = turn
+            values.marks.remove(.keepsTurn)
+        }
+    }
+
+    mutating func set(_ mark: JobFlow.Marks, _ isSet: Bool, of slot: Int32) {
+        guard slots[slot].has(mark) != isSet else { return }
+        changeFlow(of: slot) { $0.marks.formSymmetricDifference(mark) }
+    }
+
+    // MARK: Time limits
+
+    /// The `last_failure` of a job whose claim has reached its `max_run`.
+    package static let ranTooLong = "max_run exceeded"
+
+    /// A claim of a job with a flow begins.
+    mutating func beginRun(_ slot: Int32) {
+        guard let limit = slots[slot].flow?.values.maxRunMilliseconds else { return }
+        let end = now.adding(milliseconds: Int64(clamping: limit))
+        changeFlow(of: slot) { $0.runUntil = end }
+        timers.insert(timer(.run, end, of: slot))
+    }
+
+    mutating func endRun(_ slot: Int32, isComplete: Bool) {
+        let end = slots[slot].flow?.values.runUntil
+        if let end { timers.remove(timer(.run, end, of: slot)) }
+        guard end != nil || isComplete && slots[slot].flow?.values.checkpoint != nil else { return }
+        changeFlow(of: slot) { ($0.runUntil, $0.checkpoint) = (nil, isComplete ? nil : $0.checkpoint) }
     }
 
     // MARK: Posts
@@ -67,8 +105,10 @@ extension BoardMachine {
         var earlier: Set<JobID> = []
         var added: [GroupKey: Int] = [:]
         var newGroups = 0
+        let holders = keyHolders(steps, jobs, on: name)
         for (index, job) in jobs.enumerated() where steps[index].isNew {
             for id in job.after where !earlier.contains(id) && board.flatMap({ slots.find(id, on: $0) }) == nil {
+                if holders[id].map({ $0.index < index }) == true || finishedParent(id, of: job) != nil { continue }
                 throw JobboardError(
                     .notFound,
                     "\(Self.which(index, of: jobs.count))after: there is no job \(id) on board \(name), or it is forgotten")
@@ -84,9 +124,11 @@ extension BoardMachine {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }
-        guard newGroups == 0 || groups.count + newGroups <= limits.groups else {
+        let own = board.map { boards[Int($0)].flow.groups } ?? 0
+        guard newGroups == 0 || hasShare(of: limits.groups, all: groups.count, own: own, adding: newGroups) else {
             throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
         }
+        if !earlier.isEmpty, leaving == nil, let board { try checkPins(of: board) }
         guard !earlier.isEmpty, let board, let most = boards[Int(board)].policy?.settings.maxJobs else { return }
         let counts = boards[Int(board)].counts
         guard counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count <= most else {
@@ -96,7 +138,7 @@ extension BoardMachine {
 
     @inline(__always)
     func hasQuota(_ board: Int32?) -> Bool {
-        guard let board, let policy = boards[Int(board)].policy else { return false }
-        return policy.settings.maxJobs != nil
+        guard let board else { return false }
+        return boards[Int(board)].policy?.settings.maxJobs != nil || boards[Int(board)].pinned.count > 0
     }
 }

@@ -63,7 +63,12 @@ extension BoardMachine {
             delay = delay ?? backoffMilliseconds(slot, failures: slots[slot].failureCount)
         }
         endClaim(slot, to: .unclaimed)
-        if failure != nil { sendToBack(slot) }
+        if failure != nil {
+            sendToBack(slot)
+            note(.failed, of: slot)
+        } else if slots[slot].flow?.values.turn != nil, !follows(.losesTurns) {
+            set(.keepsTurn, true, of: slot)
+        }
         if let delay {
             let moment = now.adding(milliseconds: Int64(clamping: delay))
             changeRare(of: slot) { $0.notBefore = moment }

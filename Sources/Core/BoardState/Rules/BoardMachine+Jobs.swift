@@ -34,6 +34,7 @@ extension BoardMachine {
         guard boards[Int(board)].isEmpty else { return }
         if boards[Int(board)].policy != nil { endPolicy(of: board) }
         for priority in JobPriority.allCases { lanes[lane(board, priority)] = Lane() }
+        batches.removeAll(on: board)
         boards.remove(board)
     }
 
@@ -49,7 +50,7 @@ extension BoardMachine {
         boards.totals.move(from: old, to: new)
         if slots[slot].flow != nil { moveInFlow(slot, from: old, to: new) }
         guard old != nil, new == .complete || new == .trashed, !dependencies.edges.isEmpty else { return }
-        dependencies.ended(.job(slots[slot].position), new == .complete ? .complete : .check)
+        ended(.job(slots[slot].position), on: slots[slot].board, new == .complete ? .complete : .check)
     }
 
     /// The job in the orders of its lane.
@@ -105,6 +106,7 @@ extension BoardMachine {
     mutating func endClaim(_ slot: Int32, to state: JobState) {
         move(slot, from: .claimed, to: state)
         disarmLease(slot)
+        if slots[slot].flow != nil { endRun(slot, isComplete: state == .complete) }
         if state == .complete {
             slots[slot].complete(at: now)
             guard slots[slot].progress != nil || slots[slot].lastProgress != nil else { return }
@@ -128,6 +130,7 @@ extension BoardMachine {
         changeRare(of: slot) { ($0.lostClaims, $0.notBefore) = (lost, pauseEnds) }
         endClaim(slot, to: .unclaimed)
         sendToBack(slot)
+        note(.failed, of: slot)
         becomeReadyOrWait(slot)
         emit(.leaseExpired, slot, owner: owner, fence: fence, into: &events)
         if most > 0, lost >= most {
@@ -153,6 +156,7 @@ extension BoardMachine {
 
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Int32) {
+        if slots[slot].flow != nil { leaveKin(slot) }
         slots.bytes -= slots[slot].cost
         slots.remove(slot)
     }

@@ -48,9 +48,10 @@ extension BoardMachine {
         }
         var answers: [Job] = []
         answers.reserveCapacity(jobs.count)
+        let holders = keyHolders(steps, jobs, on: name)
         for (step, job) in zip(steps, jobs) {
             if step.isNew {
-                let slot = insert(job, on: boardForPost(name), events: &events)
+                let slot = insert(job, on: boardForPost(name), holders: holders, events: &events)
                 answers.append(self.job(in: slot))
             } else {
                 answers.append(carryOut(step, job, on: name, answers, &events))
@@ -198,7 +199,8 @@ extension BoardMachine {
                 .invalidArgument, "\(Self.which(index, of: count))the key would be free already, since key_until is \(end)")
         }
         // Leaves room for a whole post.
-        guard !job.hasTimedKey || timedKeys.count <= limits.timedKeys - limits.postJobs else {
+        let (most, own) = (limits.timedKeys - limits.postJobs + 1, board.map { boards[Int($0)].timedKeys } ?? 0)
+        guard !job.hasTimedKey || hasShare(of: most, all: timedKeys.count, own: own, adding: 1) else {
             throw JobboardError(.overloaded, "\(timedKeys.count) keys are held until a certain time, which is nearly the limit")
         }
         return .new
@@ -227,12 +229,14 @@ extension BoardMachine {
     }
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
-    mutating func insert(_ new: NewJob, on board: Int32, events: inout [JobEvent]) -> Int32 {
+    ///
+    /// `poster`: the job whose follow-up it is. `holders`: see `keyHolders`.
+    mutating func insert(
+        _ new: NewJob, on board: Int32, poster: Int32? = nil, holders: KeyHolders = [:], events: inout [JobEvent]
+    ) -> Int32 {
         let content = new.content(on: boards[Int(board)].name)
         let position = lastPosition + 1
-        var rare = new.options == nil ? nil : RareFields(rareFields(of: new, on: board))
-        // Dependencies that are met already leave nothing behind.
-        if new.flow != nil, rare?.values == RareFields.Values() { rare = nil }
+        let rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
         let slot = slots.insert(JobRecord(new, rare: rare, content: content, board: board, position: position, at: now))
         slots.bytes += slots[slot].cost
         if let key = new.key { takeKey(key, for: slot) }
@@ -242,13 +246,17 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
         armExpiry(slot)
         emit(.posted, slot, into: &events)
+        if new.flow != nil, new.afterFailed != .run, !slots[slot].isWaitingForGroup, hasLostPart(slot) {
+            trashUnclaimed(slot, because: Self.dependencyFailed, into: &events)
+        }
         return slot
     }
 
-    private func rareFields(of new: NewJob, on board: Int32) -> RareFields.Values {
+    private mutating func rareFields(of new: NewJob, on board: Int32, _ poster: Int32?, _ holders: KeyHolders) -> RareFields? {
         var values = new.rareFields(at: now)
-        if let flow = new.flow { values.flow = resolved(flow, on: board) }
-        return values
+        if new.flow != nil || poster != nil { values.flow = flow(of: new, on: board, poster: poster, holders) }
+        // Under the old formats, dependencies that are met already leave nothing behind.
+        return (new.flow != nil || new.options == nil) && values == RareFields.Values() ? nil : RareFields(values)
     }
 }
 

@@ -75,7 +75,7 @@ extension BoardMachine {
         case .claimNext(let want):
             _ = try sessionToOwn(want.session)
             return mayClaim(want) ? nil : .claimed([])
-        case .extend(let credential, _, _), .abandon(let credential, _, _): _ = try held(credential)
+        case .extend(let credential, _, _, _), .abandon(let credential, _, _): _ = try held(credential)
         case .trash(let credential, _): _ = try trashable(credential)
         case .restore(let board, let id): _ = try restorable(id, on: board)
         case .purge(let board, let id): _ = try purgeable(id, on: board)

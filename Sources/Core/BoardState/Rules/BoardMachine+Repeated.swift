@@ -20,8 +20,18 @@ extension BoardMachine {
         let request = RepeatedRequest(call)
         if let earlier = try outcomeToRepeat(request) { return .other(answer(earlier, again: request)) }
         let applied = try perform(call.command, isChecked: isChecked, events: &events)
-        if let key = call.key, let retained = retained(of: applied) { idempotencyKeys.keep(retained, for: key, at: now, limits) }
+        guard let key = call.key, let retained = retained(of: applied) else { return applied }
+        var saved = SavedKey(name: key.name, content: key.content, applied: now, outcome: retained)
+        saved.board = shareholder(of: request)
+        idempotencyKeys.keep(saved, limits)
         return applied
+    }
+
+    /// See `SavedKey.board`.
+    private func shareholder(of request: RepeatedRequest) -> UInt32 {
+        var mixer = Mixer()
+        mixer.combine(request.board ?? "")
+        return follows(.sharesLimitsFreely) ? 0 : max(1, UInt32(truncatingIfNeeded: mixer.value))
     }
 
     /// The outcome of another request with the same idempotency key; nil if the key is new. Throws `idempotency_key_reused` if
@@ -51,7 +61,11 @@ extension BoardMachine {
             case .changed, .done, .bulk, .session: 1
             }
         let each = if case .claimed = request.answer { StateCost.retainedClaim } else { StateCost.retainedJob }
-        return idempotencyKeys.hasCapacity(jobs: jobs, each: each, at: now, limits)
+        if idempotencyKeys.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
+        let own = idempotencyKeys.bytesByBoard[shareholder(of: request)] ?? 0
+        let (all, bytes) = (idempotencyKeys.count, StateCost.idempotencyKey + max(0, jobs - 1) * each)
+        return hasShare(of: limits.idempotencyBytes, all: idempotencyKeys.bytes, own: own, adding: bytes)
+            && hasShare(of: limits.idempotencyKeys, all: all, own: own / StateCost.idempotencyKey, adding: 1)
     }
 
     /// Whether the request gets the answer of another one, in another session or with another number, that had the same key.

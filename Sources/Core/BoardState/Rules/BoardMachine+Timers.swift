@@ -40,7 +40,7 @@ extension BoardMachine {
         case .lease: endLease(timer.slot, into: &events)
         case .delay:
             disarmDelay(timer.slot)
-            if slots[timer.slot].flow?.values.turn != nil {
+            if slots[timer.slot].flow?.values.turn != nil, !slots[timer.slot].has(.keepsTurn) {
                 // The event gives the job a position behind all that were posted during its backoff.
                 sendToBack(timer.slot)
                 if slots[timer.slot].turn > lastPosition { emit(.changed, timer.slot, into: &events) }
@@ -55,6 +55,7 @@ extension BoardMachine {
         case .trash: return max(1, sweepTrash(of: timer.slot, into: &events))
         case .key: endKey(timer)
         case .group: reconsider(group: timer.slot)
+        case .run: _ = abandon(timer.slot, delayMilliseconds: nil, failure: Self.ranTooLong, events: &events)
         }
         return 1
     }

@@ -17,6 +17,27 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
+    /// The `last_failure` of a job that was cancelled.
+    package static let cancelled = "cancelled"
+
+    /// Throws `not_found`, or `unclaimable` for a complete job.
+    func cancellable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+        let slot = try find(id, on: board)
+        guard slots[slot].state != .complete else { throw StoredRefusal(.cancelComplete, ["\(id)"]).error }
+        return slot
+    }
+
+    /// A job that is in the trash already stays there, also when its dependency is restored.
+    mutating func cancel(_ slot: Int32, into events: inout [JobEvent]) -> Job {
+        guard slots[slot].state == .trashed else { return trash(slot, because: Self.cancelled, into: &events) }
+        if followsDependency(slot) {
+            set(.followsDependency, false, of: slot)
+            changeRare(of: slot) { $0.lastFailure = Self.cancelled }
+            emit(.changed, slot, failure: Self.cancelled, into: &events)
+        }
+        return job(in: slot).withoutBody
+    }
+
     mutating func trashClaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
         let (owner, fence) = (slots[slot].owner, slots[slot].fence)
         endClaim(slot, to: .trashed)
@@ -41,6 +62,7 @@ extension BoardMachine {
         let lane = lane(of: slot)
         lanes[lane].onBoard.remove(ordered(slot))
         lanes[lane].trash.insert(ordered(slot))
+        note(.trashed, of: slot)
         if boards[Int(slots[slot].board)].policy != nil { planSweep(of: slots[slot].board) }
     }
 
@@ -68,7 +90,7 @@ extension BoardMachine {
         slots[slot].failureCount = 0
         if slots[slot].rare != nil {
             changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
-            if slots[slot].flow != nil { changeFlow(of: slot) { $0.turn = nil } }
+            if slots[slot].flow != nil { restoreFlow(of: slot) }
         }
         takeKeyAgain(slot)
         let lane = lane(of: slot)
@@ -77,6 +99,15 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
         emit(.restored, slot, into: &events)
         return job(in: slot).withoutBody
+    }
+
+    private mutating func restoreFlow(of slot: Int32) {
+        let hadLostPins = slots[slot].has(.hasLostPins)
+        changeFlow(of: slot) { [lastPosition] values in
+            (values.turn, values.marks) = (nil, [])
+            values.parents?.batch?.restoredAt = lastPosition
+        }
+        if hadLostPins { movePins(of: slot, from: nil, to: .unclaimed) }
     }
 
     /// The slot of a job that can be deleted: a trashed or a complete one. Throws `not_found` or `not_trashed`.
@@ -91,6 +122,7 @@ extension BoardMachine {
         var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
+        if !follows(.keepsNoParents) { bury(slot) }
         emit(.purged, slot, into: &events)
         if let remembered {
             forgetRemembered(remembered)
@@ -98,7 +130,7 @@ extension BoardMachine {
             let board = slots[slot].board
             lanes[lane(of: slot)].trash.remove(ordered(slot))
             moveInFlow(slot, from: .trashed, to: nil)
-            dependencies.ended(.job(job.position), .check)
+            ended(.job(job.position), on: board, .check)
             if format >= .two, !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
             boards[Int(board)].counts.trashed -= 1

@@ -13,6 +13,7 @@ extension BoardMachine {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
+        if format < .three, command.needsFormatThree { throw Self.needsFormatThree }
         if format == .one, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
@@ -42,10 +43,11 @@ extension BoardMachine {
                 throw Self.outside("the number of jobs to claim", 1...limits.claimCount, unit: "")
             }
             if let name = want.name { try check(name, "a job's name") }
-        case .extend(let credential, let lease, let progress):
+        case .extend(let credential, let lease, let progress, let checkpoint):
             try check(credential)
             try check(lease: lease)
             if let progress { try check(json: progress, "the progress", atMost: limits.progressBytes) }
+            if let checkpoint { try check(json: checkpoint, "the checkpoint", atMost: limits.checkpointBytes) }
         case .abandon(let credential, let delay, let failure):
             try check(credential)
             try check(delay: delay, "the delay")

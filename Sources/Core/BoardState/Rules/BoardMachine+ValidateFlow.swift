@@ -14,7 +14,11 @@ extension BoardMachine {
         case .deleteGroup(let pattern): try check(pattern: pattern)
         case .setSchedule(let schedule): try check(schedule)
         case .deleteSchedule(let name), .pauseSchedule(let name, _), .runSchedule(let name): try check(schedule: name)
-        case .revive: break
+        case .revive, .cancel: break
+        case .purgeFinished(let finished):
+            try check(finished.job.name, "a job's name")
+            try check(finished.job.lastModified, "the time of a finished job")
+            try Self.demand(finished == finished.outline, "a finished job is purged by its outline")
         }
     }
 
@@ -26,6 +30,12 @@ extension BoardMachine {
         try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
         try Self.demand(
             job.afterFailed == .trash || job.flow?.values.isWaiting == true, "after_failed requires after or after_group")
+        try check(delay: job.maxRunMilliseconds, "max_run")
+        try Self.demand(job.maxRunMilliseconds != 0, "max_run must be at least 1 ms")
+        if let found = job.flow?.values.parents {
+            let isPlain = found.batch == nil && found.poster == nil && !found.jobs.isEmpty
+            try Self.demand(isPlain && found.jobs.count <= job.after.count, "a post can name only the positions of after")
+        }
         try check(delay: job.maxDelayMilliseconds, "max_delay")
         try Self.demand(
             job.maxDelayMilliseconds == nil || job.onConflict == .replace || job.onConflict == .extendDelay,

@@ -17,6 +17,8 @@ struct Timer: Sendable, Comparable {
         case key = 7
         /// A group may claim again, or has paid for its claims.
         case group = 8
+        /// A claim has reached its job's `max_run`.
+        case run = 9
     }
 
     /// In milliseconds of log time.

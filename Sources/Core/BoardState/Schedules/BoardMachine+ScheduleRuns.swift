@@ -14,6 +14,7 @@ extension BoardMachine {
     }
 
     mutating func apply(_ step: ScheduleStep, into events: inout [JobEvent]) {
+        if !step.runs.isEmpty, let (key, status) = schedule(of: step) { supersedeFailingRun(of: status, key, into: &events) }
         guard case (let key, var status)? = schedule(of: step) else { return }
         var (refused, skipped, refusal) = (0 as UInt64, 0 as UInt64, "")
         for time in step.runs {
@@ -33,6 +34,29 @@ extension BoardMachine {
         status.missed &+= UInt64(step.missed) + refused
         status.skipped &+= skipped
         (status.due, status.isPlanned) = (step.next, true)
+        schedules[key] = status
+    }
+
+    /// The `last_failure` of a failing job that was in the way of its schedule's next run.
+    package static let superseded = "superseded by a later run"
+
+    /// A job with `max_failures` ends on its own, so it stays unless the schedule has changed since.
+    private mutating func supersedeFailingRun(of status: ScheduleStatus, _ key: BoardKey, into events: inout [JobEvent]) {
+        guard !follows(.ignoresRunOutcomes), let slot = schedules.live[key]?.first(.normal)?.slot,
+            slots[slot].state == .unclaimed, slots[slot].failureCount > 0,
+            status.schedule.overlap != .allow || slots[slot].key != nil && !slots[slot].keyIsFree,
+            slots[slot].maxFailures == nil || slots[slot].position < status.revision
+        else { return }
+        trashUnclaimed(slot, because: Self.superseded, into: &events)
+    }
+
+    /// An attempt at a job has ended. Does nothing unless a schedule has posted it.
+    mutating func note(_ kind: ScheduleOutcome.Kind, of slot: Int32) {
+        guard let name = slots[slot].flow?.values.schedule, !follows(.ignoresRunOutcomes) else { return }
+        let key = BoardKey(board: slots[slot].board, key: name)
+        guard var status = schedules[key] else { return }
+        status.lastOutcome = ScheduleOutcome(kind, of: slots[slot].id, at: now)
+        if kind == .complete { status.lastSuccess = now }
         schedules[key] = status
     }
 

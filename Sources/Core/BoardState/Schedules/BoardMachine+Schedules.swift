@@ -14,7 +14,8 @@ extension BoardMachine {
     /// Whether setting the schedule changes anything. Throws `overloaded`.
     func isChange(_ schedule: Schedule, on board: String) throws(JobboardError) -> Bool {
         if let old = try? knownSchedule(schedule.name, on: board) { return old.status.schedule != schedule.normalized }
-        guard schedules.count < limits.schedules else {
+        let own = boards.indexes[board].map { boards[Int($0)].flow.schedules } ?? 0
+        guard hasShare(of: limits.schedules, all: schedules.count, own: own, adding: 1) else {
             throw JobboardError(.overloaded, "the cluster has \(schedules.count) schedules, which is the limit")
         }
         if boards.indexes[board] == nil { try checkRoomForBoard() }

@@ -7,6 +7,8 @@ struct IdempotencyKeys: Sendable {
     private var numbers = SplitDictionary<IdempotencyKey.Name, Int>()
     /// The accounted size of all entries.
     private(set) var bytes = 0
+    /// The same by `SavedKey.board`.
+    private(set) var bytesByBoard: [UInt32: Int] = [:]
 
     var count: Int { entries.count }
     var isEmpty: Bool { entries.count == 0 }
@@ -31,15 +33,20 @@ struct IdempotencyKeys: Sendable {
         return true
     }
 
-    /// Precondition: the name is new, and `hasCapacity` was true.
-    mutating func keep(_ outcome: RetainedOutcome, for key: IdempotencyKey, at now: JobTimestamp, _ limits: BoardLimits) {
-        append(SavedKey(name: key.name, content: key.content, applied: now, outcome: outcome))
-        while count > limits.idempotencyKeys || bytes > limits.idempotencyBytes { forgetFirst() }
+    /// Precondition: the name is new. Young keys stay, also if they are beyond the limits.
+    mutating func keep(_ key: SavedKey, _ limits: BoardLimits) {
+        append(key)
+        while count > limits.idempotencyKeys || bytes > limits.idempotencyBytes,
+            key.board == 0 || entries[entries.start].applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= key.applied
+        {
+            forgetFirst()
+        }
     }
 
     mutating func append(_ entry: SavedKey) {
         numbers[entry.name] = entries.end
         bytes += entry.cost
+        if entry.board != 0 { bytesByBoard[entry.board, default: 0] += entry.cost }
         entries.append(entry)
     }
 
@@ -57,13 +64,14 @@ struct IdempotencyKeys: Sendable {
         let first = entries[entries.start]
         numbers[first.name] = nil
         bytes -= first.cost
+        if let own = bytesByBoard[first.board] { bytesByBoard[first.board] = own == first.cost ? nil : own - first.cost }
         entries.removeFirst()
     }
 
     /// Throws if index, order or counts are wrong.
-    func check(at now: JobTimestamp, _ limits: BoardLimits) throws(BrokenInvariant) {
+    func check(at now: JobTimestamp, most: (keys: Int, bytes: Int)) throws(BrokenInvariant) {
         try require(numbers.count == count, "idempotency keys and their index differ in number")
-        try require(count <= limits.idempotencyKeys && bytes <= limits.idempotencyBytes, "too many idempotency keys are kept")
+        try require(count <= most.keys && bytes <= most.bytes, "too many idempotency keys are kept")
         var (sum, last) = (0, JobTimestamp(milliseconds: .min))
         for number in entries.start..<entries.end {
             let entry = entries[number]

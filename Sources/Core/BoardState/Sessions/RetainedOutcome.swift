@@ -138,7 +138,7 @@ extension Job {
         return job
     }
 
-    /// The job without details, result and follow-ups, as in the answers to extend, abandon and others.
+    /// The job without details, checkpoint, result and follow-ups, as in the answers to extend, abandon and others.
     var withoutBody: Job {
         var job = self
         job.dropBody()
@@ -147,6 +147,7 @@ extension Job {
 
     mutating func dropBody() {
         if !details.isEmpty { details = [] }
+        if checkpoint != nil { changeRare { $0.flow = JobFlow.changing($0.flow) { $0.checkpoint = nil } } }
         guard let rare = rare?.values, rare.result != nil || rare.followUps != nil else { return }
         changeRare { ($0.result, $0.followUps) = (nil, nil) }
     }

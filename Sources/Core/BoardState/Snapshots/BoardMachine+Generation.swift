@@ -16,6 +16,7 @@ extension BoardMachine {
         precondition(generation > highestCounter, "generation \(generation) is not above \(highestCounter)")
         lastPosition = generation
         lastFence = generation
+        if storesFinished { deletions.storedAfter = generation }
         for slot in sessions.byLastUse { closeSession(slot) }
         for var operation in bulk.all where operation.isRunning {
             operation.end(.cancelled, at: now)

@@ -16,6 +16,9 @@ package struct BoardRestorer: Sendable {
     private var session: Int32 = -1
     /// The number of the last session that owns claims.
     private var lastOwningSession: UInt64 = 0
+    /// The last batch, and the last complete job of the shared memory.
+    var lastSeries: UInt64 = 0
+    private var lastShared: UInt64 = 0
     /// The accounted size of the whole state according to the snapshot. Larger states are refused.
     let accountedBytes: Int
 
@@ -89,7 +92,7 @@ package struct BoardRestorer: Sendable {
             machine.boards[Int(board)].unpaused = .complete(without: policy.unclaimableNames)
         }
         for pause in values.pauses { machine.arm(pause, of: board) }
-        if values.hasOwnMemory { machine.boards[Int(board)].completed = CompletedMemory() }
+        machine.boards[Int(board)].completed.isOwn = values.hasOwnMemory
         for end in [saved.memoryEnd, saved.sweep?.due] {
             if let end { try require(end >= 0 && end < .max, "a board forgets jobs at an impossible time") }
         }
@@ -120,7 +123,8 @@ package struct BoardRestorer: Sendable {
     /// Adds a key that is held until a certain time to the last board.
     package mutating func add(_ saved: SavedTimedKey) throws(BrokenInvariant) {
         guard let board = machine.boards.indices.last.map({ Int32($0) }) else { throw BrokenInvariant("a key without a board") }
-        try require(machine.timedKeys.count < machine.limits.timedKeys, "too many keys are held until a certain time")
+        let most = machine.withReserve(machine.limits.timedKeys)
+        try require(machine.timedKeys.count < most, "too many keys are held until a certain time")
         try require((1...machine.limits.nameBytes).contains(saved.key.utf8.count), "a key is longer than the limits allow")
         try require(saved.position >= 1 && saved.position <= machine.lastPosition, "the key of a job that was never posted")
         try require(saved.end >= 0 && saved.end < .max, "a key is held until an impossible time")
@@ -165,6 +169,7 @@ package struct BoardRestorer: Sendable {
         let job = saved.job
         if job.state == .claimed {
             try require(!saved.isReady, "\(job.id) is claimed and ready")
+            if let end = job.runUntil { try start(.run, end, slot) }
             switch job.claimEnd {
             case .lease(let end): try start(.lease, end, slot)
             case .session(let number):
@@ -202,15 +207,14 @@ package struct BoardRestorer: Sendable {
         let board = Int(machine.slots[slot].board)
         machine.boards[board].remembered += 1
         machine.lanes[machine.lane(of: slot)].complete.insert(machine.ordered(slot))
-        let entry = machine.slots.completedEntry(slot)
-        let last = (machine.boards[board].completed ?? machine.completed).entries.last
-        try require(last.map { $0 < entry } ?? true, "the remembered jobs are out of order")
-        if machine.boards[board].completed != nil {
-            machine.boards[board].completed?.insert(entry)
-        } else {
-            machine.completed.insert(entry)
-            try require(!machine.completed.isOver(machine.limits.sharedMemory), "too many complete jobs are remembered")
-        }
+        machine.enterKin(slot)
+        let (entry, isPinned) = (machine.slots.completedEntry(slot), machine.slots[slot].has(.isPinned))
+        let isShared = !isPinned && !machine.boards[board].completed.isOwn
+        let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
+        try require(isShared ? lastShared < entry.consumed : last ?? 0 < entry.consumed, "the remembered jobs are out of order")
+        if isShared { lastShared = entry.consumed }
+        if isPinned { machine.boards[board].pinned.insert(entry) } else { machine.enterMemory(entry, of: Int32(board)) }
+        try require(!machine.completed.isOver(machine.limits.sharedMemory), "too many complete jobs are remembered")
     }
 
     private mutating func insert(_ saved: SavedJob) throws(BrokenInvariant) -> Int32 {
@@ -314,7 +318,8 @@ package struct BoardRestorer: Sendable {
     /// Adds a bulk operation. They must be added by id, and before the jobs.
     package mutating func add(_ operation: BulkOperation) throws(BrokenInvariant) {
         // Checked here too, so that what a damaged snapshot adds stays within bounds.
-        try require(machine.bulk.all.count < machine.limits.mostBulkOperations, "there are too many bulk operations")
+        let most = machine.withReserve(machine.limits.bulkOperations) + machine.limits.endedBulkOperations
+        try require(machine.bulk.all.count < most, "there are too many bulk operations")
         machine.bulk.add(operation, remembered: machine.limits.endedBulkOperations)
         try requireWithinCount()
     }

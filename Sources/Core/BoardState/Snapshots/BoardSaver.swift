@@ -14,8 +14,7 @@ package struct BoardSaver: Sendable {
     private let numbers: [UInt32]
     /// The slots of the sessions, by last use.
     private let sessions: [Int32]
-    /// The complete jobs in the order in which they are saved: those of the shared memory, then those of each board with its
-    /// own.
+    /// The complete jobs in the order in which they are saved.
     private let completed: [CompletedMemory]
     /// How many of these memories were saved.
     private var memoriesDone = 0
@@ -29,8 +28,8 @@ package struct BoardSaver: Sendable {
     private var owningLocation = SortedPages<UInt64>.Location(page: 0, index: 0)
     private var (owningSlot, entitiesDone) = (-1 as Int32, 0)
     private var (keysDone, operationsDone) = (0, 0)
-    /// The parts of groups, schedules and dependencies that are left; nil before the first one.
-    private var flow: ArraySlice<SavedFlow>?
+    /// The parts of groups, schedules and dependencies that are left.
+    private var flow: ArraySlice<SavedFlow>
     /// Where to continue with the jobs: the board's number, the priority, whether in the trash, and the position in that order.
     private var (jobBoard, jobPriority, jobTrashed) = (0, 0, false)
     private var jobLocation: JobOrder.Location?
@@ -42,7 +41,8 @@ package struct BoardSaver: Sendable {
         for (number, index) in boards.enumerated() { numbers[Int(index)] = UInt32(number) }
         self.numbers = numbers
         sessions = machine.sessions.byLastUse
-        completed = [machine.completed] + boards.compactMap { machine.boards[Int($0)].completed }
+        completed = machine.rememberedInOrder
+        flow = machine.savedFlow(of: boards)[...]
         owningLocation = machine.owningSessions.numbers.location(after: 0)
     }
 
@@ -186,12 +186,9 @@ package struct BoardSaver: Sendable {
         return machine.idempotencyKeys[keysDone]
     }
 
-    package var flowCount: Int { machine.savedFlowCount }
+    package var flowCount: Int { flow.endIndex }
 
-    package mutating func nextFlow() -> SavedFlow? {
-        if flow == nil { flow = machine.savedFlow(of: boards)[...] }
-        return flow?.popFirst()
-    }
+    package mutating func nextFlow() -> SavedFlow? { flow.popFirst() }
 
     package mutating func nextBulk() -> BulkOperation? {
         guard operationsDone < bulkCount else { return nil }

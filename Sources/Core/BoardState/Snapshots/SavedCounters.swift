@@ -190,6 +190,8 @@ package struct SavedKey: Sendable, Equatable {
     package var content: ContentDigest
     package var applied: JobTimestamp
     package var outcome: RetainedOutcome
+    /// A hash of the name of the board on whose share the key counts; 0 before format 3.
+    package var board: UInt32 = 0
 
     package init(name: IdempotencyKey.Name, content: ContentDigest, applied: JobTimestamp, outcome: RetainedOutcome) {
         self.name = name

@@ -1,3 +1,4 @@
+import DequeModule
 import Primitives
 
 /// A part of the state of groups, schedules and dependencies in a snapshot. Queues, counters and edges follow from the jobs.
@@ -6,13 +7,14 @@ package enum SavedFlow: Sendable, Equatable {
     case group(board: UInt32, name: String, serial: UInt64, passes: SIMD8<UInt64>, GroupPace)
     case clock(board: UInt32, GroupClock)
     case schedule(board: UInt32, ScheduleStatus)
+    /// Its board is a number, too.
     case ending(DependencyEnding)
+    case result(SavedResult)
 }
 
 extension BoardMachine {
-    var savedFlowCount: Int { groups.count + groups.clocks.count + schedules.count + dependencies.endings.count }
-
-    /// For each board its groups, its clock and its schedules; then the endings. `order`: the indexes of the boards by name.
+    /// For each board its groups, its clock and its schedules; then the endings, by the turns of their boards; then what
+    /// results need. `order`: the indexes of the boards by name.
     func savedFlow(of order: [Int32]) -> [SavedFlow] {
         var parts: [SavedFlow] = []
         for (number, board) in zip(UInt32(0)..., order) {
@@ -27,8 +29,13 @@ extension BoardMachine {
                 }
             }
         }
-        dependencies.endings.forEach { parts.append(.ending($0)) }
-        return parts
+        let numbers = Dictionary(uniqueKeysWithValues: zip(order, Int32(0)...))
+        let endings = Dictionary(grouping: dependencies.endings.all, by: \.board)
+        for var ending in ([DependencyEnding.anyBoard] + dependencies.turns).flatMap({ endings[$0] ?? [] }) {
+            ending.board = numbers[ending.board] ?? DependencyEnding.anyBoard
+            parts.append(.ending(ending))
+        }
+        return parts + savedResults(of: order, numbers).map { .result($0) }
     }
 }
 
@@ -40,7 +47,7 @@ extension BoardRestorer {
         case .group(let number, let name, let serial, let passes, let pace):
             let board = try board(number)
             try Self.accept { [machine] () throws(JobboardError) in try machine.check(group: name, "group") }
-            try require(machine.groups.count < machine.limits.groups, "there are too many groups")
+            try require(machine.groups.count < machine.withReserve(machine.limits.groups), "there are too many groups")
             try require(machine.groups.indexes[board, name] == nil, "there are two groups \(name)")
             try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
             try require(Self.arePasses(passes), "group \(name) has an impossible turn")
@@ -58,7 +65,7 @@ extension BoardRestorer {
         case .schedule(let number, let status):
             let key = BoardKey(board: try board(number), key: status.schedule.name)
             try Self.accept { [machine] () throws(JobboardError) in try machine.check(status.schedule) }
-            try require(machine.schedules.count < machine.limits.schedules, "there are too many schedules")
+            try require(machine.schedules.count < machine.withReserve(machine.limits.schedules), "there are too many schedules")
             try require(machine.schedules[key] == nil, "there are two schedules \(key.key)")
             let isStored = status.live == 0 && status.problem == nil && status.schedule == status.schedule.normalized
             try require(isStored && status.due.milliseconds >= 0, "schedule \(key.key) is not as a board stores it")
@@ -66,9 +73,14 @@ extension BoardRestorer {
             machine.schedules[key] = status
             machine.boards[Int(key.board)].flow.schedules += 1
         case .ending(let ending):
+            let isOld = ending.board == DependencyEnding.anyBoard
+            try require(isOld == machine.follows(.hasPlainCascades), "the end of a dependency is of another format")
+            if !isOld { _ = try board(UInt32(truncatingIfNeeded: ending.board)) }
             try require(
-                machine.dependencies.endings.last.map { $0 < ending } ?? true, "the ends of dependencies are out of order")
-            machine.dependencies.endings.insert(ending)
+                machine.dependencies.nextEnding(on: ending.board).map { $0 < ending } ?? true,
+                "the ends of dependencies are out of order")
+            machine.begin(ending)
+        case .result(let part): try add(part)
         }
         try requireWithinCount()
     }
@@ -87,6 +99,7 @@ extension BoardRestorer {
     func checkFlow(of saved: SavedJob) throws(BrokenInvariant) {
         guard let values = saved.job.flow?.values else { return }
         let (job, board) = (saved.job, Int32(saved.board))
+        try checkKin(of: job)
         try require(machine.format >= .two && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
@@ -105,7 +118,7 @@ extension BoardRestorer {
         try require(pass != nil && (pass != 0 || !saved.isReady), "the group of \(job.id) is missing, or has no turn")
     }
 
-    private func board(_ number: UInt32) throws(BrokenInvariant) -> Int32 {
+    func board(_ number: UInt32) throws(BrokenInvariant) -> Int32 {
         try require(Int(number) < machine.boards.count, "a group or schedule is on an unknown board")
         return Int32(number)
     }

@@ -43,6 +43,7 @@ struct TimeRewind {
                 if !keepsStart { values.notBefore = values.notBefore.map { moved($0) } }
                 if old.createdOn > right || !saved.expiryArmed { values.expiresOn = values.expiresOn.map { moved($0) } }
                 if case .time(let end)? = values.keyEnd { values.keyEnd = .time(moved(end)) }
+                if let end = old.runUntil { values.flow = JobFlow.changing(values.flow) { $0.runUntil = moved(end) } }
             }
         }
         var saved = saved
@@ -68,9 +69,29 @@ struct TimeRewind {
             return .group(board: board, name: name, serial: serial, passes: passes, pace)
         case .schedule(let board, var status):
             if status.due > right { (status.due, status.isPlanned) = (right.adding(milliseconds: 1), false) }
-            status.lastRun = status.lastRun.map { moved($0) }
+            (status.lastRun, status.lastSuccess) = (status.lastRun.map { moved($0) }, status.lastSuccess.map { moved($0) })
+            status.lastOutcome = status.lastOutcome.map { ScheduleOutcome($0.kind, of: $0.job, at: moved($0.time)) }
             return .schedule(board: board, status)
+        case .result(let result): return .result(moved(result))
         case .clock, .ending: return part
+        }
+    }
+
+    private func moved(_ part: SavedResult) -> SavedResult {
+        switch part {
+        case .batch(let board, let group, var batch):
+            batch.idleSince = batch.idleSince.map { moved(milliseconds: $0) }
+            return .batch(board: board, group: group, batch)
+        case .losses(let board, var losses):
+            (losses.open, losses.any) = (moved(milliseconds: losses.open), moved(milliseconds: losses.any))
+            return .losses(board: board, losses)
+        case .positions(let old, let stored, let floor):
+            return .positions(ofOldFormats: old, storedAfter: stored, floor: moved(milliseconds: floor))
+        case .deletions(let board, let floor): return .deletions(board: board, floor: moved(milliseconds: floor))
+        case .tombstone(let board, var stone):
+            stone.completedOn = stone.completedOn.map { moved(milliseconds: $0) }
+            return .tombstone(board: board, stone)
+        case .formerRule: return part
         }
     }
 

@@ -1,6 +1,8 @@
+import BoardRules
+
 /// What the node's event journal takes, and those who read old events from it.
 extension Budget {
-    static let journal = [journalBytes, journalQueueBytes, journalReads, journalHistories]
+    static let journal = [journalBytes, finishedBytes, pinnedJobs, journalQueueBytes, journalReads, journalHistories]
 
     package static let journalBytes = Budget(
         "journal_bytes", per: .node, 1 << 30, .bytes,
@@ -9,9 +11,21 @@ extension Budget {
             + "events were lost.",
         whenExceeded: "The oldest events are removed.")
 
+    package static let finishedBytes = Budget(
+        "finished_bytes", per: .node, 1 << 30, .bytes,
+        meaning:
+            "Size of the finished jobs on disk (`finished_bytes` in the cluster file). `refused` counts how often "
+            + "some were lost.",
+        whenExceeded: "The oldest jobs are removed.")
+
+    package static let pinnedJobs = Budget(
+        "pinned_jobs", per: .cluster, BoardLimits().pinnedJobs, .count,
+        meaning: "Complete jobs that stay in memory only for their dependants, on the board that has the most; at most 1 GiB.",
+        whenExceeded: "Trashed dependants lose theirs; then that board's posts are refused as `quota_exceeded`.")
+
     package static let journalQueueBytes = Budget(
         "journal_queue_bytes", per: .node, 32 << 20, .bytes,
-        meaning: "Events waiting to be written to the journal; twice as many while descriptors or memory are low.",
+        meaning: "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
         whenExceeded: "Events are dropped, and watches can only start after them.")
 
     package static let journalReads = Budget(
@@ -20,6 +34,6 @@ extension Budget {
         whenExceeded: "Watches and history requests are queued.")
 
     package static let journalHistories = Budget(
-        "journal_histories", per: .node, 256, .count, meaning: "History requests waiting for the journal.",
+        "journal_histories", per: .node, 256, .count, meaning: "Requests for histories and finished jobs that wait for the disk.",
         whenExceeded: "The request is refused as `overloaded`.")
 }

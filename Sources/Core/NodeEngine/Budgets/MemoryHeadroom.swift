@@ -6,7 +6,7 @@ import BoardRules
 /// The state has the same calculated size on each node (`StateCost`), and each node reports how many bytes it can hold; the
 /// smallest limit counts. Posts are refused at nine tenths of it. The rest is a reserve for commands that work jobs off:
 /// follow-up jobs, results and failures are refused only when it is used up; claims, extensions, and plain abandons and
-/// consumes never are.
+/// consumes never are. Boards with hardly any jobs may post into half of that reserve, so that one board can't stop the others.
 struct MemoryHeadroom: Sendable {
     /// The bytes that each node can hold; nil for no limit.
     private(set) var limit: UInt64?
@@ -26,9 +26,9 @@ struct MemoryHeadroom: Sendable {
     }
 
     /// Why a command that can add `growth` bytes is refused; nil if it is accepted, and then it counts as in flight.
-    mutating func refusal(of command: CommandFacts, growth: UInt64) -> JobboardError? {
+    mutating func refusal(of command: CommandFacts, growth: UInt64, isOfSmallBoard: Bool = false) -> JobboardError? {
         guard growth > 0 else { return nil }
-        if let limit, let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit) {
+        if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true), let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit) {
             if command.onlyAddsWork { isShort = true }
             return JobboardError(.readOnly, reason)
         }
@@ -50,7 +50,10 @@ struct MemoryHeadroom: Sendable {
     func hasRoom(for growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= $0 } ?? true }
 
     /// The same for jobs that the leader posts, which must leave room to work others off.
-    func hasRoomForPost(of growth: UInt64) -> Bool { growth == 0 || limit.map { total + growth <= Self.part($0, 900) } ?? true }
+    func hasRoomForPost(of growth: UInt64, isOfSmallBoard: Bool) -> Bool {
+        guard let limit, growth > 0 else { return true }
+        return isOfSmallBoard ? total + growth <= Self.part(limit, 950) : !isShort && total + growth <= Self.part(limit, 900)
+    }
 
     /// A command that can add `growth` bytes was applied, or will not be.
     mutating func settled(_ growth: UInt64) {

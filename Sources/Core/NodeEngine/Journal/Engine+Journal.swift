@@ -7,6 +7,7 @@ extension Engine {
     /// Gives the journal the events that it lacks.
     mutating func recordEvents() {
         while let page = state.takePage() { effects.append(.journal(.write(page))) }
+        storeFinished(atLeast: 64)
     }
 
     /// The oldest position that a watch can begin with.
@@ -16,6 +17,7 @@ extension Engine {
     mutating func startJournalReads() {
         while let reader = parked.journal.nextReader(limit: settings.journalReads) {
             guard let question = question(of: reader) else { continue }
+            if case .finished = question { storeFinished(atLeast: 1) }
             effects.append(.journal(.read(parked.journal.begin(reader), question)))
         }
     }
@@ -39,17 +41,20 @@ extension Engine {
         case .search(let walk, let position):
             guard connections.contains(walk.client.connection) else { return nil }
             return .last(of: walk.job, board: walk.board, before: position)
+        case .finished(let read): return connections.contains(read.client.connection) ? .finished(read.query) : nil
         }
     }
 
     mutating func take(_ report: JournalReport) {
         switch report {
         case .oldest(let position): parked.journal.oldest = position
+        case .reach(let reach): parked.journal.finished = reach
         case .answer(let number, let answer):
             switch parked.journal.end(number) {
             case .watch(let ticket): take(answer, forWatch: ticket)
             case .history(let walk): take(answer, for: walk)
             case .search(let walk, _): take(answer, forSearch: walk)
+            case .finished(let read): take(answer, for: read)
             case nil: break
             }
         }
@@ -65,7 +70,7 @@ extension Engine {
             parked.watches.stopAwaitingJournal(ticket, isQueued: !canReceive)
             if canReceive { send(events, next: next, records: events.count, to: slice) }
         case .missing, .unfinished: end(slice, compacted(slice.from))
-        case .unavailable: end(slice, Self.unreadable)
+        case .unavailable, .finished: end(slice, Self.unreadable)
         }
     }
 
@@ -78,7 +83,7 @@ extension Engine {
             }
             follow(walk)
         case .missing, .unfinished: answerHistory(walk, isLast: true)
-        case .unavailable: effects.append(.reply(walk.client, .failed(Self.unreadable)))
+        case .unavailable, .finished: effects.append(.reply(walk.client, .failed(Self.unreadable)))
         }
     }
 
@@ -90,11 +95,11 @@ extension Engine {
             follow(walk)
         case .unfinished(let position): parked.journal.add(.search(walk, before: position))
         case .missing: effects.append(.reply(walk.client, .failed(BoardMachine.noJob(walk.job, on: walk.board))))
-        case .unavailable: effects.append(.reply(walk.client, .failed(Self.unreadable)))
+        case .unavailable, .finished: effects.append(.reply(walk.client, .failed(Self.unreadable)))
         }
     }
 
-    private static let unreadable = JobboardError(
+    static let unreadable = JobboardError(
         .unavailable, "this node can't read its event journal right now; try again shortly")
 
     // MARK: Histories
@@ -128,10 +133,10 @@ extension Engine {
         if isNew { wait(.history(walk), walk.client) } else { parked.journal.add(.history(walk)) }
     }
 
-    /// Adds a history that waits for the journal, or refuses it if there are too many.
-    private mutating func wait(_ reader: JournalReads.Reader, _ client: ClientReference) {
+    /// Adds a request that waits for the journal, or refuses it if there are too many.
+    mutating func wait(_ reader: JournalReads.Reader, _ client: ClientReference) {
         guard parked.journal.historyCount < settings.journalHistories else {
-            let error = JobboardError(.overloaded, "too many history requests on this node; try again shortly")
+            let error = JobboardError(.overloaded, "too many requests for histories and old jobs on this node; try again shortly")
             return refuse(client, error, over: .journalHistories)
         }
         parked.journal.add(reader)

@@ -6,4 +6,9 @@ package protocol EventRecorder: AnyObject {
     func write(_ page: EventPage)
     /// Removes the events from this position on.
     func cut(at position: UInt64)
+    var storesFinishedJobs: Bool { get }
+    /// Skips the jobs that it has already.
+    func store(_ page: FinishedPage)
+    /// Removes the finished jobs from this position on.
+    func cutFinished(at position: UInt64)
 }

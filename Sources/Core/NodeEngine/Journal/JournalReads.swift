@@ -10,6 +10,7 @@ struct JournalReads: Sendable {
         case history(HistoryWalk)
         /// Looks for the last event of a job that the board has forgotten, among those before a position.
         case search(HistoryWalk, before: UInt64)
+        case finished(FinishedRead)
 
         var isHistory: Bool {
             if case .watch = self { false } else { true }
@@ -24,6 +25,7 @@ struct JournalReads: Sendable {
     private(set) var historyCount = 0
     /// The position of the journal's oldest event behind the last gap; nil if there is none. Histories reach further back.
     var oldest: UInt64?
+    var finished = FinishedReach()
 
     var runningCount: Int { running.count }
 

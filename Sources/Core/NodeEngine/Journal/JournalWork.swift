@@ -1,14 +1,23 @@
-package import BoardRules
+package import BoardState
 
 /// What the engine asks of the node's event journal, in order.
 package enum JournalWork: Sendable {
     /// Append consecutive events. If they do not follow the last one, there is a gap.
     case write(EventPage)
+    case store(FinishedPage)
     /// `JournalReport.answer` answers under the same number.
     case read(UInt64, JournalQuestion)
 }
 
-/// Asks for events that are no longer in memory. An answer is limited in bytes and in the number of blocks read.
+/// The jobs that were consumed at some consecutive positions.
+package struct FinishedPage: Sendable {
+    package var positions: Range<UInt64>
+    package var jobs: [FinishedJob]
+
+    package var byteCount: Int { jobs.indices.reduce(64) { $0 + jobs[$1].job.answerBytes } }
+}
+
+/// Asks for events or jobs that are no longer in memory. An answer is limited in bytes and in the number of blocks read.
 package enum JournalQuestion: Sendable, Equatable {
     /// The events of one board or of all (nil) that meet a filter, from a position on, and before `end`.
     case forward(from: UInt64, end: UInt64, board: String?, JobFilter)
@@ -16,11 +25,26 @@ package enum JournalQuestion: Sendable, Equatable {
     case back(from: UInt64, limit: Int)
     /// The last event before a position that ended a job, after which its board may have forgotten it.
     case last(of: JobID, board: String, before: UInt64)
+    case finished(FinishedQuery)
+}
+
+/// How far a node's finished jobs reach back.
+package struct FinishedReach: Sendable, Equatable {
+    /// It has stored all that were consumed from this position on; nil if it has stored nothing.
+    package var position: UInt64?
+    /// When the oldest of them was consumed.
+    package var time: JobTimestamp?
+    /// Older ones were removed for their age or size, as on the other nodes.
+    package var isFull = false
+
+    package init() {}
 }
 
 package enum JournalAnswer: Sendable, Equatable {
     /// `next`: where to continue. When going back: 0 after a job's first event.
     case events([JobEvent], next: UInt64)
+    /// Those of the wanted jobs that the node has, from the first one on as far as they fit.
+    case finished([FinishedJob], FinishedReach)
     /// The journal does not have the first event that was asked for.
     case missing
     /// The search is to go on with the events before this position.
@@ -33,5 +57,6 @@ package enum JournalAnswer: Sendable, Equatable {
 package enum JournalReport: Sendable, Equatable {
     /// The position of its oldest event behind the last gap, when that has changed; nil if there is none.
     case oldest(UInt64?)
+    case reach(FinishedReach)
     case answer(UInt64, JournalAnswer)
 }

@@ -27,13 +27,16 @@ extension Engine {
     mutating func park(
         _ kind: ParkedWaits.Kind, deadline: UInt64, _ client: ClientReference
     ) {
-        if let response = response(to: kind) {
-            turn.bytes -= response.byteCount
-            return effects.append(.reply(client, response))
-        }
+        if let response = response(to: kind) { return end(kind, with: response, client) }
         guard connections.contains(client.connection) else { return }
         guard !tooManyParked(client, bytes: ParkedWaits.bytes(of: kind)) else { return }
         parked.waits.park(kind, client, deadline: deadline)
+    }
+
+    private mutating func end(_ wait: ParkedWaits.Kind, with response: Response, _ client: ClientReference) {
+        if case .end(let board, let id) = wait, case .failed = response { return findFinished(id, on: board, client) }
+        turn.bytes -= response.byteCount
+        effects.append(.reply(client, response))
     }
 
     private func response(to wait: ParkedWaits.Kind) -> Response? {
@@ -84,9 +87,7 @@ extension Engine {
             }
             guard let client = parked.waits.popFirstDue() else { continue }
             turn.answers -= 1
-            guard connections.contains(client.connection) else { continue }
-            turn.bytes -= response.byteCount
-            effects.append(.reply(client, response))
+            if connections.contains(client.connection) { end(kind, with: response, client) }
         }
     }
 
@@ -102,10 +103,7 @@ extension Engine {
         while turn.answers > 0, turn.bytes > 0, parked.waits.hasExpired(at: turn.now.monotonic) {
             guard let (client, kind) = parked.waits.popExpired(at: turn.now.monotonic) else { break }
             turn.answers -= 1
-            guard connections.contains(client.connection) else { continue }
-            let response = finalAnswer(on: kind)
-            turn.bytes -= response.byteCount
-            effects.append(.reply(client, response))
+            if connections.contains(client.connection) { end(kind, with: finalAnswer(on: kind), client) }
         }
     }
 

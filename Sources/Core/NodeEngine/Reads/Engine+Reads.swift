@@ -80,8 +80,14 @@ extension Engine {
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
         case .query(.history(let query)): startHistory(query, read.client)
+        case .query(.flow(let board, let query)) where query.subject != nil:
+            if let id = query.subject { startRelated(query, of: id, on: board, read.client) }
         case .query(let query):
             let response = response(to: query)
+            if case .job(let board, let id) = query, case .failed(let error) = response, error.code == .notFound {
+                turn.records -= records(for: query, response)
+                return findFinished(id, on: board, read.client)
+            }
             turn.bytes -= response.byteCount
             turn.records -= records(for: query, response)
             effects.append(.reply(read.client, response))
@@ -201,7 +207,7 @@ extension Engine {
         (status.formats.cluster, status.formats.newest) = (state.machine.format.rawValue, settings.newestFormat.rawValue)
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort
-        status.budgets = budgetReadings
+        (status.budgets, status.finishedSince) = (budgetReadings, parked.journal.finished.time)
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }
         return status
     }

@@ -14,9 +14,7 @@ extension Engine {
     mutating func proposeScheduleSteps() {
         guard leader.term > 0, let due = state.machine.nextScheduleTime, leader.schedules.entry <= state.index else { return }
         let now = JobTimestamp(milliseconds: Int64(clamping: replica.stamp()))
-        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort,
-            !headroom.memory.isShort
-        else { return }
+        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort else { return }
         if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
             leader.schedules = ScheduleSteps(
                 planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)
@@ -32,12 +30,13 @@ extension Engine {
         var (planner, stuck, notices) = (planner, leader.schedules.stuck, [Notice]())
         var (steps, work, growth) = ([ScheduleStep](), 0, 0)
         state.machine.forEachSchedule(dueBy: now) { board, status in
-            guard !stuck.contains(status.revision) else { return true }
+            let isSmall = state.machine.isSmall(board: board)
+            guard !stuck.contains(status.revision), isSmall || !headroom.memory.isShort else { return true }
             do throws(JobboardError) {
                 let step = try planner.step(of: status, on: board, at: now)
                 let bytes = step.runs.count * status.schedule.costOfRun
                 work += 1 + step.runs.count + Int(step.missed) / 20
-                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes)) {
+                if headroom.memory.hasRoomForPost(of: UInt64(growth + bytes), isOfSmallBoard: isSmall) {
                     growth += bytes
                     steps.append(step)
                 }

@@ -6,6 +6,8 @@ private enum SavedFlowTag: UInt8 {
     case clock = 2
     case schedule = 3
     case ending = 4
+    case boardEnding = 5
+    case result = 6
 }
 
 extension ByteWriter {
@@ -27,10 +29,17 @@ extension ByteWriter {
             begin(.schedule, on: board)
             scheduleStatus(status)
         case .ending(let ending):
-            u8(SavedFlowTag.ending.rawValue)
+            if ending.board < 0 { u8(SavedFlowTag.ending.rawValue) } else { begin(.boardEnding, on: UInt32(ending.board)) }
             varint(ending.source.rawValue)
             u8(ending.kind.rawValue)
             varint(ending.cursor)
+            guard ending.board >= 0 else { return }
+            varint(ending.end)
+            string(ending.name)
+            bool(ending.revives)
+        case .result(let result):
+            u8(SavedFlowTag.result.rawValue)
+            saved(result)
         }
     }
 
@@ -61,10 +70,22 @@ extension ByteReader {
             return .clock(board: board, clock)
         case .schedule: return .schedule(board: try varint32(), try scheduleStatus())
         case .ending:
-            var ending = DependencyEnding(DependencySource(rawValue: try varint()), try tag("end of a dependency"))
-            ending.cursor = try varint()
+            let ending = try ending()
+            guard [.complete, .check, .revive].contains(ending.kind) else { throw WireError("an ending without its board") }
             return .ending(ending)
+        case .boardEnding:
+            guard let board = Int32(exactly: try varint()) else { throw WireError("an ending on an impossible board") }
+            var ending = try ending()
+            (ending.board, ending.end, ending.name, ending.revives) = (board, try varint(), try string(), try bool())
+            return .ending(ending)
+        case .result: return .result(try savedResult())
         }
+    }
+
+    private mutating func ending() throws(WireError) -> DependencyEnding {
+        var ending = DependencyEnding(DependencySource(rawValue: try varint()), try tag("end of a dependency"))
+        ending.cursor = try varint()
+        return ending
     }
 
     private mutating func passes() throws(WireError) -> SIMD8<UInt64> {

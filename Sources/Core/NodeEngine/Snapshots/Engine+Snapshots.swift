@@ -32,6 +32,7 @@ extension Engine {
     /// An entry was applied.
     mutating func countForSnapshots(_ entry: Entry) {
         guard snapshots.schedule.applied(entry) else { return }
+        storeFinished(atLeast: 0)
         effects.append(.takeSnapshot(state, upTo: entry.summary))
     }
 
@@ -156,8 +157,10 @@ extension Engine {
         invariant(!leader.writes.hasProposed, "a leader holds all that is committed")
         let next = state.history.nextPosition
         let (history, format, configuration) = (state.history, state.machine.format, state.configuration)
+        let storesFinished = state.machine.finished != nil
+        storeFinished(atLeast: 1)
         state = fetched
-        state.continueRecording(of: history)
+        state.continueRecording(of: history, storesFinished: storesFinished)
         recordEvents()
         snapshots.fetchedState = nil
         snapshots.schedule.installed()

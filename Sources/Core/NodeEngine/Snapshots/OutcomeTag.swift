@@ -11,6 +11,7 @@ private enum OutcomeTag: UInt8 {
     case refused = 6
     case done = 7
     case bulk = 8
+    case storedRefusal = 9
 }
 
 extension ByteWriter {
@@ -120,6 +121,12 @@ extension ByteWriter {
             u8(OutcomeTag.bulk.rawValue)
             varint(id)
         case .refused(let refusal):
+            if let stored = refusal.stored {
+                u8(OutcomeTag.storedRefusal.rawValue)
+                u8(stored.kind.rawValue)
+                varint(UInt64(stored.values.count))
+                return stored.values.forEach { string($0) }
+            }
             u8(OutcomeTag.refused.rawValue)
             error(refusal)
         }
@@ -130,6 +137,7 @@ extension ByteWriter {
         digest(key.content)
         timestamp(key.applied)
         retained(key.outcome)
+        if key.board != 0 { u32(key.board) }
     }
 
     private mutating func retained(_ job: RetainedOutcome.Posted) {
@@ -231,9 +239,13 @@ extension ByteReader {
     }
 
     package mutating func savedKey() throws(WireError) -> SavedKey {
-        SavedKey(
+        var key = SavedKey(
             name: IdempotencyKey.Name(text: try digest()), content: try digest(), applied: try timestamp(),
             outcome: try retainedOutcome())
+        guard remaining > 0 else { return key }
+        key.board = try u32()
+        guard key.board != 0 else { throw WireError("a field for no board") }
+        return key
     }
 
     private mutating func retainedOutcome() throws(WireError) -> RetainedOutcome {
@@ -263,6 +275,11 @@ extension ByteReader {
         case .bulk: return .bulk(try varint())
         case .refused:
             return .refused(try error())
+        case .storedRefusal:
+            let kind: StoredRefusal.Kind = try tag("refusal")
+            var values: [String] = []
+            for _ in 0..<(try count(minimumSize: 1, maximum: StoredRefusal.mostValues)) { values.append(try string()) }
+            return .refused(StoredRefusal(kind, values).error)
         }
     }
 

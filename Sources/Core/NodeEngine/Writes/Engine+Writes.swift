@@ -22,6 +22,7 @@ extension Engine {
         // A write that would change nothing is answered like a read and costs no log entry.
         switch state.machine.precheck(write.call) {
         case .effect: break
+        case .none(.refused(let error)) where error.code == .notFound && looksUpJobs(of: write): return
         case .none(let outcome): return answerNoOp(write, outcome)
         case .answered: return answerAgain(write)
         }
@@ -37,7 +38,8 @@ extension Engine {
             return answerNoOp(write, .refused(refusal))
         }
         let growth = UInt64(facts.growth)
-        if let refusal = headroom.memory.refusal(of: facts, growth: growth) {
+        let isSmall = headroom.memory.isShort && facts.board.map(state.machine.isSmall(board:)) == true
+        if let refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall) {
             report.refused(over: .memory)
             return answerNoOp(write, .refused(refusal))
         }

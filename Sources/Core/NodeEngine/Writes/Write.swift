@@ -14,4 +14,6 @@ struct Write: Sendable {
     var isIdentified = false
     /// Refuse to open the session if it does not exist.
     var resumes = false
+    /// The leader has looked on its disk for the jobs that the command names.
+    var isLookedUp = false
 }

@@ -8,10 +8,13 @@ package struct AccessRoles: OptionSet, Sendable, Hashable {
     package static let post = AccessRoles(rawValue: 2)
     package static let work = AccessRoles(rawValue: 4)
     package static let admin = AccessRoles(rawValue: 8)
-    package static let all: AccessRoles = [.read, .post, .work, .admin]
+    /// 0.2.0 refuses an access file with one of these two.
+    package static let cancel = AccessRoles(rawValue: 16)
+    package static let schedule = AccessRoles(rawValue: 32)
+    package static let all: AccessRoles = [.read, .post, .work, .admin, .cancel, .schedule]
 
     /// In the order of the bits.
-    private static let allNames = ["read", "post", "work", "admin"]
+    private static let allNames = ["read", "post", "work", "admin", "cancel", "schedule"]
 
     package init?(name: String) {
         guard let bit = Self.allNames.firstIndex(of: name) else { return nil }

@@ -56,7 +56,12 @@ extension Query {
         case .history(let query): AccessRule("read histories", .read, .board(query.board))
         case .bulkPreview(let want, _): AccessRule("preview bulk operations", .read, .board(want.board))
         case .entities(let board, _, _): AccessRule("list workers", .read, board.map { .board($0) } ?? .callersBoards)
-        case .flow(let board, _): AccessRule("read groups and schedules", .read, .board(board))
+        // `Grant.redacted` hides the parents of jobs that a worker does not hold.
+        case .flow(let board, .parents): AccessRule("read parents", [.read, .work], .board(board))
+        case .flow(let board, .dependants): AccessRule("list dependants", .read, .board(board))
+        case .flow(let board, .schedule), .flow(let board, .schedules), .flow(let board, .times):
+            AccessRule("read groups and schedules", [.read, .schedule], .board(board))
+        case .flow(let board, .groups): AccessRule("read groups and schedules", .read, .board(board))
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
         case .bulkOperations: AccessRule("list bulk operations", .read, .callersBoards)
@@ -73,7 +78,7 @@ extension Command {
         case .post(let board, _): AccessRule("post jobs", .post, .board(board))
         case .claim(let board, _, let who, _, _): AccessRule("claim jobs", .work, .board(board), who: who)
         case .claimNext(let want): AccessRule("claim jobs", .work, .board(want.board), who: want.who)
-        case .extend(let claim, _, _), .abandon(let claim, _, _), .consume(let claim, _, _):
+        case .extend(let claim, _, _, _), .abandon(let claim, _, _), .consume(let claim, _, _):
             AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
         // With a fence, the board itself checks that the caller holds the job.
         case .trash(let claim, _):
@@ -90,9 +95,10 @@ extension Command {
         case .pause(let want): AccessRule("pause boards", .admin, .board(want.board))
         case .resume(let board, _, _): AccessRule("resume boards", .admin, .board(board))
         case .configure(let board, _, _): AccessRule("configure boards", .admin, .board(board))
+        case .startBulk(let want) where want.action == .cancel: AccessRule("cancel jobs", .cancel, .board(want.board))
         case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
-        case .flow(let board, let command): AccessRule(command.action, .admin, .board(board))
+        case .flow(let board, let command): AccessRule(command.action, command.roles, .board(board))
         case .stepBulk, .stepSchedule, .expireSession: AccessRule("send internal commands", .admin, .cluster)
         }
     }
@@ -109,6 +115,16 @@ extension FlowCommand {
         case .pauseSchedule(_, isPaused: false): "resume schedules"
         case .runSchedule: "run schedules"
         case .revive: "restore jobs with their dependants"
+        case .cancel: "cancel jobs"
+        case .purgeFinished: "purge jobs"
+        }
+    }
+
+    fileprivate var roles: AccessRoles {
+        switch self {
+        case .setSchedule, .deleteSchedule, .pauseSchedule, .runSchedule: .schedule
+        case .cancel: .cancel
+        case .setGroup, .deleteGroup, .revive, .purgeFinished: .admin
         }
     }
 }

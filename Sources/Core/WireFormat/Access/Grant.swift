@@ -12,7 +12,7 @@ package struct Grant: Sendable, Equatable {
 
     package static let anonymous = "anonymous"
     package static let mostBoards = 1024
-    package static let unrestricted = Grant(principal: nil, roles: .all)
+    package static let unrestricted = Grant(principal: nil, roles: [.read, .post, .work, .admin])
 
     package init(principal: String?, roles: AccessRoles, boards: [String]? = nil, whoPrefix: String? = nil) {
         (self.principal, self.roles, self.boards, self.whoPrefix) = (principal, roles, boards, whoPrefix)
@@ -48,6 +48,10 @@ package struct Grant: Sendable, Equatable {
         switch response {
         case .job(let job) where job.state != .claimed || !owns(job.owner ?? ""):
             return .failed(forbidden("read jobs that it does not hold: that needs the role read"))
+        case .flow(.related(let page)) where !(page.owner.map(owns) ?? false):
+            return .failed(forbidden("read the parents of jobs that it does not hold: that needs the role read"))
+        case .outcome(.changed(let job)) where !roles.contains(.work): return .outcome(.changed(Self.forPoster(job, sent: nil)))
+        case .replayed(.changed(let job)) where !roles.contains(.work): return .replayed(.changed(Self.forPoster(job, sent: nil)))
         case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted))
         case .replayed(let outcome): return .replayed(Self.redacted(outcome, posted))
         default: return response
@@ -92,6 +96,7 @@ package struct Grant: Sendable, Equatable {
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
             if rare.tags != sent?.tags { rare.tags = [] }
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
+            if rare.flow?.values.checkpoint != nil { rare.flow = JobFlow.changing(rare.flow) { $0.checkpoint = nil } }
             if sent == nil { (rare.book, rare.flow) = (nil, nil) }
         }
         (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)

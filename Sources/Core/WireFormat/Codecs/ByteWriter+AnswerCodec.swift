@@ -111,7 +111,7 @@ extension ByteWriter {
         let later =
             flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
             | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4) | flag(status.history != nil, 5)
-            | flag(!status.rivals.isEmpty, 6)
+            | flag(!status.rivals.isEmpty, 6) | flag(status.finishedSince != nil, 7)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -127,6 +127,7 @@ extension ByteWriter {
             varint(rival.node)
             u8(rival.isServing ? 1 : 0)
         }
+        if let time = status.finishedSince { timestamp(time) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -254,6 +255,7 @@ extension ByteReader {
         for _ in 0..<(later.has(6) ? try count(minimumSize: 2, maximum: AnswerBounds.members) : 0) {
             status.rivals.append(Rival(node: try varint(), isServing: try bool()))
         }
+        if later.has(7) { status.finishedSince = try timestamp() }
         return status
     }
 

@@ -25,7 +25,7 @@ extension ByteWriter {
     mutating func bulkRequest(_ want: BulkRequest) {
         varint(
             flag(want.mostJobs != nil, 0) | flag(want.perSecond != nil, 1) | flag(want.worker != nil, 2)
-                | flag(want.reason != nil, 3))
+                | flag(want.reason != nil, 3) | flag(want.action == .cancel, 4) | flag(want.includesDependants, 5))
         string(want.board)
         filter(want.filter)
         action(want.action)
@@ -39,7 +39,8 @@ extension ByteWriter {
         switch action {
         case .restore: u8(ActionTag.restore.rawValue)
         case .retry: u8(ActionTag.retry.rawValue)
-        case .trash: u8(ActionTag.trash.rawValue)
+        // A flag tells them apart, since earlier clients skip unknown flags, but fail on an unknown action.
+        case .trash, .cancel: u8(ActionTag.trash.rawValue)
         case .purge: u8(ActionTag.purge.rawValue)
         case .set(let changes):
             u8(ActionTag.set.rawValue)
@@ -105,8 +106,11 @@ extension ByteReader {
     }
 
     mutating func bulkRequest() throws(WireError) -> BulkRequest {
-        let flags = try flags(known: 0b1111)
+        let flags = try flags(known: 0b11_1111)
         var want = BulkRequest(board: try name(), filter: try filter(), action: try action())
+        guard !flags.has(4) || want.action == .trash else { throw WireError("a bulk operation with two actions") }
+        if flags.has(4) { want.action = .cancel }
+        want.includesDependants = flags.has(5)
         if flags.has(0) { want.mostJobs = try varint() }
         if flags.has(1) { want.perSecond = try varint32() }
         if flags.has(2) { want.worker = try name() }

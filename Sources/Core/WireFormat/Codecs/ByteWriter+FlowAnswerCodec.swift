@@ -7,12 +7,15 @@ private enum FlowQueryTag: UInt8 {
     case schedules = 2
     case schedule = 3
     case times = 4
+    case parents = 5
+    case dependants = 6
 }
 
 private enum FlowAnswerTag: UInt8 {
     case groups = 1
     case schedules = 2
     case times = 4
+    case related = 5
 }
 
 extension ByteWriter {
@@ -34,7 +37,16 @@ extension ByteWriter {
             u8(FlowQueryTag.times.rawValue)
             timing(value)
             varint(UInt64(count))
+        case .parents(let job, let cursor, let limit): related(.parents, job, cursor, limit)
+        case .dependants(let job, let cursor, let limit): related(.dependants, job, cursor, limit)
         }
+    }
+
+    private mutating func related(_ tag: FlowQueryTag, _ job: JobID, _ cursor: String, _ limit: UInt32) {
+        u8(tag.rawValue)
+        jobID(job)
+        string(cursor)
+        varint(UInt64(limit))
     }
 
     mutating func flowAnswer(_ answer: FlowAnswer) {
@@ -56,6 +68,13 @@ extension ByteWriter {
                 timestamp(time)
                 signedVarint(Int64(offset))
             }
+        case .related(let page):
+            u8(FlowAnswerTag.related.rawValue)
+            optionalString(page.cursor)
+            optionalString(page.owner)
+            bool(page.total != nil)
+            if let total = page.total { varint(UInt64(total)) }
+            jobs(page.jobs)
         }
     }
 
@@ -79,12 +98,20 @@ extension ByteWriter {
     }
 
     package mutating func scheduleStatus(_ status: ScheduleStatus) {
-        varint(flag(status.isPaused, 0) | flag(status.isPlanned, 1) | flag(status.lastRun != nil, 2))
+        varint(
+            flag(status.isPaused, 0) | flag(status.isPlanned, 1) | flag(status.lastRun != nil, 2)
+                | flag(status.lastOutcome != nil, 3) | flag(status.lastSuccess != nil, 4))
         for number in [status.revision, status.runs, status.missed, status.skipped, UInt64(status.live)] { varint(number) }
         timestamp(status.due)
         if let time = status.lastRun { timestamp(time) }
         optionalString(status.problem)
         schedule(status.schedule)
+        if let outcome = status.lastOutcome {
+            u8(outcome.kind.rawValue)
+            jobID(outcome.job)
+            timestamp(outcome.time)
+        }
+        if let time = status.lastSuccess { timestamp(time) }
     }
 
     mutating func flowCounts(_ counts: BoardsPage.FlowCounts) {
@@ -99,6 +126,8 @@ extension ByteReader {
         case .schedules: .schedules(from: try name(), limit: try varint32())
         case .schedule: .schedule(try name())
         case .times: .times(try timing(), count: try varint32())
+        case .parents: .parents(try jobID(), from: try name(), limit: try varint32())
+        case .dependants: .dependants(try jobID(), from: try name(), limit: try varint32())
         }
     }
 
@@ -119,6 +148,11 @@ extension ByteReader {
                 offsets.append(Int(try signedVarint()))
             }
             return .times(ScheduleTimes(times: times, offsets: offsets, warning: text))
+        case .related:
+            let (owner, total) = (try optionalString(), try bool() ? number() : nil)
+            var page = RelatedJobs(jobs: try jobs(), cursor: text)
+            (page.owner, page.total) = (owner, total)
+            return .related(page)
         }
     }
 
@@ -143,12 +177,14 @@ extension ByteReader {
     }
 
     package mutating func scheduleStatus() throws(WireError) -> ScheduleStatus {
-        let (flags, revision) = (try flags(known: 0b111), try varint())
+        let (flags, revision) = (try flags(known: 0b1_1111), try varint())
         let counts = (try varint(), try varint(), try varint(), try number())
         let (due, lastRun, problem) = (try timestamp(), try flags.has(2) ? timestamp() : nil, try optionalString())
         var status = ScheduleStatus(try schedule(), revision: revision, due: due)
         (status.runs, status.missed, status.skipped, status.live) = counts
         (status.isPaused, status.isPlanned, status.lastRun, status.problem) = (flags.has(0), flags.has(1), lastRun, problem)
+        if flags.has(3) { status.lastOutcome = ScheduleOutcome(try tag("outcome of a run"), of: try jobID(), at: try timestamp()) }
+        if flags.has(4) { status.lastSuccess = try timestamp() }
         return status
     }
 

@@ -10,6 +10,8 @@ private enum FlowTag: UInt8 {
     case pauseSchedule = 5
     case runSchedule = 6
     case revive = 7
+    case cancel = 8
+    case purgeFinished = 9
 }
 
 extension ByteWriter {
@@ -19,7 +21,9 @@ extension ByteWriter {
         varint(
             flag(values.group != nil, 0) | flag(!values.after.isEmpty, 1) | flag(values.afterGroup != nil, 2)
                 | flag(values.afterFailed != .trash, 3) | flag(values.maxDelayMilliseconds != nil, 4)
-                | flag(values.schedule != nil, 5) | flag(values.scheduledFor != nil, 6) | flag(values.turn != nil, 7))
+                | flag(values.schedule != nil, 5) | flag(values.scheduledFor != nil, 6) | flag(values.turn != nil, 7)
+                | flag(values.maxRunMilliseconds != nil, 8) | flag(values.parents != nil, 9) | flag(values.runUntil != nil, 10)
+                | flag(values.checkpoint != nil, 11) | flag(values.part != nil, 12) | flag(!values.marks.isEmpty, 13))
         if let value = values.group { string(value) }
         if !values.after.isEmpty { varint(UInt64(values.after.count)) }
         for dependency in values.after {
@@ -32,6 +36,12 @@ extension ByteWriter {
         if let value = values.schedule { string(value) }
         if let value = values.scheduledFor { timestamp(value) }
         if let value = values.turn { varint(value) }
+        if let value = values.maxRunMilliseconds { varint(value) }
+        if let value = values.parents { parents(value) }
+        if let value = values.runUntil { timestamp(value) }
+        if let value = values.checkpoint { byteString(value) }
+        if let value = values.part { part(value) }
+        if !values.marks.isEmpty { u8(values.marks.rawValue) }
     }
 
     mutating func flowCommand(_ command: FlowCommand) {
@@ -52,6 +62,12 @@ extension ByteWriter {
         case .revive(let job):
             u8(FlowTag.revive.rawValue)
             jobID(job)
+        case .cancel(let job):
+            u8(FlowTag.cancel.rawValue)
+            jobID(job)
+        case .purgeFinished(let job):
+            u8(FlowTag.purgeFinished.rawValue)
+            finished(job)
         }
     }
 
@@ -94,7 +110,7 @@ extension ByteWriter {
         }
     }
 
-    /// The job comes last, so that a reader can skip what a newer version adds to it.
+    /// The job comes last, so that 0.2.0 can skip what format 3 adds to it.
     mutating func schedule(_ schedule: Schedule) {
         string(schedule.name)
         timing(schedule.timing)
@@ -118,7 +134,7 @@ extension ByteWriter {
 
 extension ByteReader {
     mutating func jobFlow(isPosted: Bool) throws(WireError) -> JobFlow? {
-        let flags = try flags(known: isPosted ? 0b1_1111 : 0b1110_1111)
+        let flags = try flags(known: isPosted ? 0b11_0001_1111 : 0b11_1111_1110_1111)
         var values = JobFlow.Values()
         if flags.has(0) { values.group = try name() }
         for _ in 0..<(flags.has(1) ? try count(minimumSize: 16, maximum: RequestBounds.dependencies) : 0) {
@@ -130,6 +146,13 @@ extension ByteReader {
         if flags.has(5) { values.schedule = try name() }
         if flags.has(6) { values.scheduledFor = try timestamp() }
         if flags.has(7) { values.turn = try varint() }
+        if flags.has(8) { values.maxRunMilliseconds = try varint() }
+        if flags.has(9) { values.parents = try parents() }
+        if flags.has(10) { values.runUntil = try timestamp() }
+        if flags.has(11) { values.checkpoint = try byteString() }
+        if flags.has(12) { values.part = try part() }
+        if flags.has(13) { values.marks = JobFlow.Marks(rawValue: try u8()) }
+        guard flags.has(13) != values.marks.isEmpty else { throw WireError("a field for no marks") }
         guard flags != 0, flags.has(1) != values.after.isEmpty, flags.has(3) == (values.afterFailed != .trash) else {
             throw WireError("a field for no group, no dependency or the default rule")
         }
@@ -147,6 +170,8 @@ extension ByteReader {
         case .pauseSchedule: return .pauseSchedule(try name(), isPaused: try bool())
         case .runSchedule: return .runSchedule(try name())
         case .revive: return .revive(try jobID())
+        case .cancel: return .cancel(try jobID())
+        case .purgeFinished: return .purgeFinished(try finished())
         }
     }
 

@@ -89,10 +89,12 @@ package enum CommandCodec {
             if let session { writer.sessionKey(session) }
         case .claimNext(let claim):
             append(claim, to: &writer)
-        case .extend(let credential, let leaseMilliseconds, let progress):
-            append(credential, flag(leaseMilliseconds != nil, 1) | flag(progress != nil, 2), to: &writer)
+        case .extend(let credential, let leaseMilliseconds, let progress, let checkpoint):
+            let flags = flag(leaseMilliseconds != nil, 1) | flag(progress != nil, 2) | flag(checkpoint != nil, 3)
+            append(credential, flags, to: &writer)
             if let leaseMilliseconds { writer.varint(UInt64(leaseMilliseconds)) }
             if let progress { writer.byteString(progress) }
+            if let checkpoint { writer.byteString(checkpoint) }
         case .abandon(let credential, let delayMilliseconds, let failure):
             append(credential, flag(delayMilliseconds != nil, 1) | flag(failure != nil, 2), to: &writer)
             if let delayMilliseconds { writer.varint(delayMilliseconds) }
@@ -210,11 +212,11 @@ package enum CommandCodec {
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
-            let flags = try reader.flags(known: 0b111)
+            let flags = try reader.flags(known: 0b1111)
             let credential = try decodeCredential(flags, &reader)
             return .extend(
                 credential, leaseMilliseconds: try flags.has(1) ? reader.varint32() : nil,
-                progress: try flags.has(2) ? reader.byteString() : nil)
+                progress: try flags.has(2) ? reader.byteString() : nil, checkpoint: try flags.has(3) ? reader.byteString() : nil)
         case .abandon:
             let flags = try reader.flags(known: 0b111)
             let credential = try decodeCredential(flags, &reader)

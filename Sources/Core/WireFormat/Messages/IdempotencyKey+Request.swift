@@ -50,8 +50,10 @@ extension Command {
     fileprivate var compacted: Command {
         switch self {
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.compacted))
-        case .extend(let credential, let lease, let progress):
-            return .extend(credential, leaseMilliseconds: lease, progress: progress.map(JSONSyntax.compacted))
+        case .extend(let credential, let lease, let progress, let checkpoint):
+            return .extend(
+                credential, leaseMilliseconds: lease, progress: progress.map(JSONSyntax.compacted),
+                checkpoint: checkpoint.map(JSONSyntax.compacted))
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result.map(JSONSyntax.compacted), followUps: followUps.map(\.compacted))
         case .flow(let board, .setSchedule(var schedule)):

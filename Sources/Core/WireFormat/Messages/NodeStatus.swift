@@ -98,6 +98,8 @@ package struct NodeStatus: Sendable, Equatable {
     package var history: ClusterHistory?
     /// The nodes of other histories that this one has met in the last seconds.
     package var rivals: [Rival] = []
+    /// The node has on its disk all jobs that were consumed since then; nil if it has none.
+    package var finishedSince: JobTimestamp?
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

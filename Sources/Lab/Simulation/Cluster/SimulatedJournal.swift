@@ -25,7 +25,8 @@ struct SimulatedJournal {
     mutating func open() throws {
         guard isKept else { return }
         disk.kill()
-        service = try JournalService(on: disk, cluster: "simulated", options: JournalOptions(maxBytes: 1 << 20))
+        let options = JournalOptions(maxBytes: 1 << 20)
+        service = try JournalService(on: disk, cluster: "simulated", options: options, finished: options)
     }
 
     /// The process ends. If power fails too, writes are lost: none of them was synced.

@@ -55,7 +55,7 @@ struct ReferenceBoard {
             count(call, &coverage)
             flow.take(call.command, at: before + 1)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
-            if case .extend(_, let lease?, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
+            if case .extend(_, let lease?, _, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
                 end.milliseconds != Int64(entry.time) + Int64(lease)
             {
                 throw Violation("entry \(entry.index) extends a lease by \(lease) ms, but it ends at \(end)")

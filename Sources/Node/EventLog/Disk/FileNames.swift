@@ -31,12 +31,18 @@ enum FileNames {
     static func partialSnapshotIndex(_ name: String) -> UInt64? { number(name, after: "fetching-", atMost: .max) }
     /// Limited so that the next patch file's number fits in 32 bits too.
     static func patchNumber(_ name: String) -> UInt64? { number(name, after: "patch-", atMost: UInt64(Int32.max)) }
-    /// The file of the event journal whose first event has this position.
-    static func journal(_ position: UInt64) -> String { "events-" + padded(position) }
-    static func journalPosition(_ name: String) -> UInt64? { number(name, after: "events-", atMost: .max) }
+    /// The file of a journal that begins at this position.
+    static func journal(_ position: UInt64, _ kind: JournalOptions.Kind = .events) -> String { kind.prefix + padded(position) }
+    static func journalPosition(_ name: String, _ kind: JournalOptions.Kind) -> UInt64? {
+        number(name, after: kind.prefix, atMost: .max)
+    }
     /// The index of that file.
-    static func journalIndex(_ position: UInt64) -> String { "index-" + padded(position) }
-    static func journalIndexPosition(_ name: String) -> UInt64? { number(name, after: "index-", atMost: .max) }
+    static func journalIndex(_ position: UInt64, _ kind: JournalOptions.Kind = .events) -> String {
+        kind.indexPrefix + padded(position)
+    }
+    static func journalIndexPosition(_ name: String, _ kind: JournalOptions.Kind) -> UInt64? {
+        number(name, after: kind.indexPrefix, atMost: .max)
+    }
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }

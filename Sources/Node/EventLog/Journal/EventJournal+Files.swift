@@ -22,9 +22,9 @@ extension EventJournal {
         var headers: [UInt64: JournalHeader] = [:]
         do {
             let names = try disk.list()
-            let all = names.compactMap(FileNames.journalPosition).sorted()
+            let all = names.compactMap({ FileNames.journalPosition($0, options.kind) }).sorted()
             for first in all {
-                let name = FileNames.journal(first)
+                let name = FileNames.journal(first, options.kind)
                 switch try look(at: name, first) {
                 case .segment(let segment, let header):
                     segments.append(segment)
@@ -88,7 +88,7 @@ extension EventJournal {
             let isNext = header.former?.first == last.first
             if isNext, let bytes = header.former?.bytes, bytes <= last.bytes { continue }
             whole = next.first
-            if isNext { notes.append("\(FileNames.journal(last.first)): truncated, so its last events are lost") }
+            if isNext { notes.append("\(FileNames.journal(last.first, options.kind)): truncated, so its last events are lost") }
         }
         return notes
     }
@@ -98,7 +98,7 @@ extension EventJournal {
         let slot = segments.count - 1
         let first = segments[slot].first
         do {
-            let file = try disk.open(FileNames.journal(first), create: false)
+            let file = try disk.open(FileNames.journal(first, options.kind), create: false)
             segments[slot].file = file
             var (locations, end, bytes) = try blocks(in: file, of: segments[slot])
             // The end of the file may never have reached the disk, so read it.
@@ -116,11 +116,11 @@ extension EventJournal {
             if error.reason == .transient { throw error }
             close(first)
             segments.removeLast()
-            return "\(FileNames.journal(first)): skipped: \(error.description)"
+            return "\(FileNames.journal(first, options.kind)): skipped: \(error.description)"
         }
         close(first)
         segments.removeLast()
-        try? disk.remove(FileNames.journal(first))
+        try? disk.remove(FileNames.journal(first, options.kind))
         return nil
     }
 
@@ -173,7 +173,7 @@ extension EventJournal {
     private func removeOldest() throws(EventLogError) -> Bool {
         if let file = foreign.first {
             foreign.removeFirst()
-            try remove(FileNames.journal(file.first))
+            try remove(FileNames.journal(file.first, options.kind))
             return true
         }
         guard segments.count > 1 else { return false }
@@ -185,7 +185,7 @@ extension EventJournal {
         forgetCached()
         close(segments[slot].first)
         removeIndex(slot)
-        try remove(FileNames.journal(segments[slot].first))
+        try remove(FileNames.journal(segments[slot].first, options.kind))
         segments.remove(at: slot)
     }
 

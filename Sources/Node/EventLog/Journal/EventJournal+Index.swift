@@ -16,6 +16,15 @@ extension EventJournal {
         case unknown
     }
 
+    /// The time of the first file after the last gap, in milliseconds since the Unix epoch.
+    package var oldestTime: UInt64? { segments.first { $0.first >= whole }?.time }
+
+    /// Whether it has removed files for their size or age, or soon will. `time`: that of its newest block.
+    package func isFull(at time: UInt64) -> Bool {
+        guard let first = segments.first, whole <= first.first else { return false }
+        return bytes + 3 * options.reservedBytes > options.maxBytes || first.time + options.maxAge < time
+    }
+
     /// The newest file with events before a position.
     package func file(before position: UInt64) -> File? {
         guard let slot = segments.lastIndex(where: { $0.first < position }) else { return nil }
@@ -29,7 +38,7 @@ extension EventJournal {
             return .unknown
         }
         do {
-            let file = try disk.open(FileNames.journalIndex(first), create: false)
+            let file = try disk.open(FileNames.journalIndex(first, options.kind), create: false)
             defer { disk.close(file) }
             let count = Int(segments[slot].indexBytes) / JournalIndexPage.byteCount
             let bound = UInt64(job) << 32 | min(position - first, UInt64(UInt32.max))
@@ -55,10 +64,14 @@ extension EventJournal {
         }
         // The first page without a smaller entry.
         var (low, high) = (0, pages)
+        // Hashes are spread evenly, so the entry is mostly in this page or next to it.
+        var (guess, guesses) = (Int(((bound >> 32) * UInt64(pages)) >> 32), 3)
         while low < high {
-            let middle = (low + high) / 2
+            let middle = guesses > 0 ? min(max(guess, low), high - 1) : (low + high) / 2
             guard let page = try entries(middle) else { return .unknown }
+            if page[0] < bound, page[page.count - 1] >= bound { return page.last { $0 < bound }.map { .at($0) } ?? .absent }
             if page[0] < bound { low = middle + 1 } else { high = middle }
+            (guess, guesses) = (middle, guesses - 1)
         }
         guard low > 0 else { return .absent }
         guard let page = try entries(low - 1) else { return .unknown }
@@ -68,7 +81,7 @@ extension EventJournal {
     /// Writes the index of a complete file.
     package func write(_ index: JournalIndex) throws(EventLogError) {
         guard let slot = segments.firstIndex(where: { $0.first == index.first }) else { return }
-        let (name, bytes) = (FileNames.journalIndex(index.first), index.file(to: end(of: slot), cluster: cluster))
+        let (name, bytes) = (FileNames.journalIndex(index.first, options.kind), index.file(to: end(of: slot), cluster: cluster))
         do {
             let file = try disk.open(name, create: true)
             defer { disk.close(file) }
@@ -84,23 +97,23 @@ extension EventJournal {
     func removeIndex(_ slot: Int) {
         guard segments[slot].indexBytes > 0 else { return }
         segments[slot].indexBytes = 0
-        try? disk.remove(FileNames.journalIndex(segments[slot].first))
+        try? disk.remove(FileNames.journalIndex(segments[slot].first, options.kind))
     }
 
     /// Finds the indexes of complete files, and removes all others.
     func findIndexes(_ names: [String]) {
-        for first in names.compactMap(FileNames.journalIndexPosition).sorted() {
+        for first in names.compactMap({ FileNames.journalIndexPosition($0, options.kind) }).sorted() {
             if let slot = segments.dropLast().firstIndex(where: { $0.first == first }), let bytes = sizeOfIndex(first), bytes > 0
             {
                 segments[slot].indexBytes = bytes
             } else {
-                try? disk.remove(FileNames.journalIndex(first))
+                try? disk.remove(FileNames.journalIndex(first, options.kind))
             }
         }
     }
 
     private func sizeOfIndex(_ first: UInt64) -> UInt64? {
-        guard let file = try? disk.open(FileNames.journalIndex(first), create: false) else { return nil }
+        guard let file = try? disk.open(FileNames.journalIndex(first, options.kind), create: false) else { return nil }
         defer { disk.close(file) }
         return try? disk.size(file)
     }

@@ -68,7 +68,7 @@ package final class EventJournal {
     }
 
     private func beginSegment(with block: JournalBlock) throws(EventLogError) {
-        let name = FileNames.journal(block.first)
+        let name = FileNames.journal(block.first, options.kind)
         let file: FileID
         // What has the name can't be one of `segments`. Nothing of it may remain behind the new blocks.
         foreign.removeAll { $0.first == block.first }
@@ -158,7 +158,7 @@ package final class EventJournal {
     package func lose(_ position: UInt64, because reason: String) throws(EventLogError) {
         guard position >= whole, position < next, let slot = segments.lastIndex(where: { $0.first <= position }) else { return }
         whole = positionAfterBlock(with: position)
-        let name = FileNames.journal(segments[slot].first)
+        let name = FileNames.journal(segments[slot].first, options.kind)
         throw EventLogError(.damaged, "\(name): events \(position) to \(whole - 1) are lost: \(reason)")
     }
 
@@ -177,7 +177,7 @@ package final class EventJournal {
         }
         if opened.count >= Self.openFiles - 1 { close(opened[0]) }
         do {
-            let file = try disk.open(FileNames.journal(first), create: false)
+            let file = try disk.open(FileNames.journal(first, options.kind), create: false)
             segments[slot].file = file
             opened.append(first)
             segments[slot].blocks = try blocks(in: file, of: segments[slot]).locations

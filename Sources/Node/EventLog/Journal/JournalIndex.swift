@@ -22,6 +22,11 @@ package struct JournalIndex: Sendable, Equatable {
         if let job, position - first < UInt32.max { entries.append(UInt64(job) << 32 | (position - first)) }
     }
 
+    /// Adds an entry for a position from that of the last one on. `skip` must follow.
+    package mutating func insert(_ hash: UInt32, at position: UInt64) {
+        if position >= next, position - first < UInt32.max { entries.append(UInt64(hash) << 32 | (position - first)) }
+    }
+
     /// Leaves out events that can't be read.
     package mutating func skip(to position: UInt64) { next = max(next, position) }
 

@@ -1,5 +1,14 @@
 /// How much an event journal keeps.
 package struct JournalOptions: Sendable, Equatable {
+    package enum Kind: Sendable {
+        case events
+        /// A block covers consecutive positions too, but holds only the jobs that were consumed at them.
+        case finished
+
+        var prefix: String { self == .events ? "events-" : "finished-" }
+        var indexPrefix: String { self == .events ? "index-" : "finished-index-" }
+    }
+
     /// Ages can be added to times up to this one.
     package static let latestTime: UInt64 = 1 << 62
 
@@ -9,6 +18,7 @@ package struct JournalOptions: Sendable, Equatable {
     package var maxAge: UInt64
     /// Free space that the journal leaves to the log, in bytes. Twice the size of the newest snapshot is left in addition.
     package var freeBytes: UInt64
+    package var kind = Kind.events
 
     package init(maxBytes: UInt64 = 1 << 30, maxAge: UInt64 = 30 * 86_400_000, freeBytes: UInt64 = 0) {
         self.maxBytes = maxBytes

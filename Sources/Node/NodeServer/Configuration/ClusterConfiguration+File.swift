@@ -44,6 +44,12 @@ extension ClusterConfiguration {
         guard configuration.journalBytes == 0 || configuration.journalBytes >= 1 << 20 else {
             throw ConfigurationError("\"journal_bytes\" must be 0 or at least 1048576")
         }
+        let finished = try section.number("finished_bytes", in: 0...1 << 38, otherwise: configuration.journalBytes)
+        guard finished == 0 || finished >= 1 << 20 else { throw ConfigurationError("\"finished_bytes\" must be 0 or at least 1048576") }
+        guard finished == 0 || configuration.journalBytes > 0 else {
+            throw ConfigurationError("\"finished_bytes\" requires a journal, but \"journal_bytes\" is 0")
+        }
+        configuration.finishedBytes = finished == configuration.journalBytes ? nil : finished
         configuration.journalDays = try section.number("journal_days", in: 1...36_500, otherwise: configuration.journalDays)
         let memory = try section.number("memory_bytes", in: 0...1 << 50, otherwise: 0)
         guard memory == 0 || memory >= 64 << 20 else { throw ConfigurationError("\"memory_bytes\" must be at least 67108864") }

@@ -68,7 +68,9 @@ package struct ClusterConfiguration: Sendable, Equatable {
 
     /// How much old events may take on disk; 0 for no event journal.
     package var journalBytes = UInt64(Budget.journalBytes.limit)
-    /// How long old events are kept.
+    /// The same for finished jobs, which need the journal; nil for as much as `journalBytes`.
+    package var finishedBytes: UInt64?
+    /// How long old events and finished jobs are kept.
     package var journalDays: UInt64 = 30
 
     /// The most memory that a node's state may use, in bytes; nil for a share of the machine's memory.
@@ -122,6 +124,13 @@ package struct ClusterConfiguration: Sendable, Equatable {
     var journalOptions: JournalOptions? {
         guard journalBytes > 0 else { return nil }
         return JournalOptions(maxBytes: journalBytes, maxAge: journalDays * 86_400_000, freeBytes: 4 * segmentBytes)
+    }
+
+    /// Nil if the node is to store no finished jobs. On a full disk they give way before the events do.
+    var finishedOptions: JournalOptions? {
+        guard var options = journalOptions, finishedBytes != 0 else { return nil }
+        (options.maxBytes, options.freeBytes) = (finishedBytes ?? journalBytes, 2 * options.freeBytes)
+        return options
     }
 
     package func engineSettings() -> EngineSettings {

@@ -88,6 +88,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         if count % 10 == 1 { clients.announce(turns.engine.memberAddresses, history) }
         if count % 100 == 0 {
             storage.snapshots.scrub()
+            if count % 500 == 0 { storage.journal?.writeFinished(isThorough: false) }
             connections.sweep()
         }
         peers.tick()

@@ -13,29 +13,32 @@ final class JournalWorker: @unchecked Sendable {
     /// Pages are written together once they have this size: waking the queue for each would cost as much as writing it.
     private static let gatheredBytes = 512 << 10
 
-    private let gathered = NIOLockedValueBox((pages: [EventPage](), bytes: 0))
+    private let gathered = NIOLockedValueBox((pages: [EventPage](), bytes: 0, finished: [FinishedPage](), finishedBytes: 0))
     private let queue = DispatchQueue(label: "jobboard.journal", qos: .utility)
     private let service: JournalService
     /// Events that wait to be written, in bytes.
     private let unwritten: BudgetMeter
-    private let size: NIOLockedValueBox<BudgetReading>
+    /// The same for finished jobs, which must not cost events their place.
+    private let unstored: BudgetMeter
+    private let size: NIOLockedValueBox<(events: BudgetReading, finished: BudgetReading)>
     private let logger: Logger
     private let report: @Sendable (EngineInput) -> Void
-    /// The oldest position that the engine was told.
-    private var reported: UInt64?
+    /// What the engine was told.
+    private var reported: (oldest: UInt64?, reach: FinishedReach) = (nil, FinishedReach())
     private var messages = LineLimit(atOnce: 1)
 
     /// `report` is called on the queue.
     init(
-        _ service: JournalService, maxBytes: UInt64, budgets: Budgets = Budgets(), logger: Logger,
+        _ service: JournalService, maxBytes: UInt64, finishedBytes: UInt64 = 0, budgets: Budgets = Budgets(), logger: Logger,
         report: @escaping @Sendable (EngineInput) -> Void
     ) {
         self.service = service
         self.logger = logger
         self.report = report
         unwritten = BudgetMeter(.journalQueueBytes, budgets)
-        size = NIOLockedValueBox(
-            BudgetReading(name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures))
+        unstored = BudgetMeter(.journalQueueBytes, budgets)
+        let events = BudgetReading(name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures)
+        size = NIOLockedValueBox((events, BudgetReading(name: Budget.finishedBytes.name, used: 0, limit: finishedBytes, refused: 0)))
     }
 
     /// Tells the engine how far the journal reaches back.
@@ -43,25 +46,37 @@ final class JournalWorker: @unchecked Sendable {
 
     /// Waits until all queued work is done.
     func stop() {
-        flush()
+        writeFinished(isThorough: true)
         queue.sync {}
     }
 
-    /// Queues the pages that were gathered. To be called a few times a second.
-    func flush() {
-        let (pages, bytes) = gathered.withLockedValue { gathered in
-            defer { gathered = ([], 0) }
-            return gathered
-        }
-        guard !pages.isEmpty else { return }
+    /// Writes the finished jobs that fill no block yet. To be called every few seconds, and thoroughly before a snapshot: a node
+    /// that is killed gets back only those after its last snapshot.
+    func writeFinished(isThorough: Bool) {
+        flush()
         queue.async { [self] in
-            for page in pages { service.write(page) }
-            unwritten.giveBack(bytes)
+            service.finished?.flush(isThorough: isThorough)
             tell()
         }
     }
 
-    var readings: [BudgetReading] { [size.withLockedValue { $0 }, unwritten.reading] }
+    /// Queues the pages that were gathered. To be called a few times a second.
+    func flush() {
+        let (pages, bytes, finished, finishedBytes) = gathered.withLockedValue { gathered in
+            defer { gathered = ([], 0, [], 0) }
+            return gathered
+        }
+        guard !pages.isEmpty || !finished.isEmpty else { return }
+        queue.async { [self] in
+            for page in pages { service.write(page) }
+            unwritten.giveBack(bytes)
+            for page in finished { service.store(page) }
+            unstored.giveBack(finishedBytes)
+            tell()
+        }
+    }
+
+    var readings: [BudgetReading] { size.withLockedValue { [$0.events, $0.finished] } + [unwritten.reading] }
 
     /// If too many events wait already, these are left out, and the journal has a gap.
     func carryOut(_ work: JournalWork) {
@@ -73,6 +88,15 @@ final class JournalWorker: @unchecked Sendable {
                 gathered.pages.append(page)
                 gathered.bytes += bytes
                 return gathered.bytes >= Self.gatheredBytes
+            }
+            if isEnough { flush() }
+        case .store(let page):
+            let bytes = page.byteCount
+            guard unstored.take(bytes) else { return flush() }
+            let isEnough = gathered.withLockedValue { gathered in
+                gathered.finished.append(page)
+                gathered.finishedBytes += bytes
+                return gathered.finishedBytes >= Self.gatheredBytes
             }
             if isEnough { flush() }
         case .read(let number, let question):
@@ -87,12 +111,19 @@ final class JournalWorker: @unchecked Sendable {
 
     /// Tells the engine how far the journal reaches back, and the operator of failures.
     private func tell() {
-        size.withLockedValue { ($0.used, $0.refused) = (service.bytes, service.failures) }
-        if service.oldest != reported {
-            reported = service.oldest
-            report(.journal(.oldest(reported)))
+        size.withLockedValue { size in
+            (size.events.used, size.events.refused) = (service.bytes, service.failures)
+            size.finished.used = service.finished?.bytes ?? 0
+            size.finished.refused = (service.finished?.failures ?? 0) + unstored.reading.refused
         }
-        guard let failure = service.takeFailure(), messages.take() != nil else { return }
-        logger.warning("old events were lost", metadata: [LogKey.reason: "\(failure)"])
+        let (oldest, reach) = (service.oldest, service.finished?.reach ?? FinishedReach())
+        if oldest != reported.oldest { report(.journal(.oldest(oldest))) }
+        if reach != reported.reach { report(.journal(.reach(reach))) }
+        reported = (oldest, reach)
+        if let failure = service.takeFailure(), messages.take() != nil {
+            logger.warning("old events were lost", metadata: [LogKey.reason: "\(failure)"])
+        }
+        guard let failure = service.finished?.takeFailure(), messages.take() != nil else { return }
+        logger.warning("finished jobs were lost on this node", metadata: [LogKey.reason: "\(failure)"])
     }
 }

@@ -49,7 +49,9 @@ struct StorageWorkers {
             if queues.questions.take() { work.append(.answer(peer, question)) }
         case .answer(let peer, let question):
             if queues.questions.take() { snapshots.answer(question, to: peer) { queues.questions.giveBack() } }
-        case .takeSnapshot(let state, let last): snapshots.take(state, upTo: last)
+        case .takeSnapshot(let state, let last):
+            journal?.writeFinished(isThorough: true)
+            snapshots.take(state, upTo: last)
         case .computeDigest(let state): snapshots.computeDigest(of: state)
         case .journal(let work): journal?.carryOut(work)
         case .openSnapshot(let snapshot, let table): snapshots.open(snapshot, table: table)

@@ -1,31 +1,54 @@
 /// How long complete jobs are remembered, and how long trashed ones are kept.
 extension BoardMachine {
-    /// Remembers a complete job, and forgets the oldest ones if there are too many.
+    /// Remembers a complete job, and forgets others if there are too many.
     mutating func remember(_ slot: Int32) {
-        let (board, entry) = (slots[slot].board, slots.completedEntry(slot))
+        let board = slots[slot].board
         boards[Int(board)].remembered += 1
-        if boards[Int(board)].completed != nil {
-            boards[Int(board)].completed?.insert(entry)
-            tendMemory(of: board)
-            return
-        }
-        completed.insert(entry)
-        while completed.isOver(limits.sharedMemory) { forgetComplete(completed.removeFirst()) }
+        enterMemory(slots.completedEntry(slot), of: board)
+        guard !boards[Int(board)].completed.isOwn else { return _ = tendMemory(of: board) }
+        while completed.isOver(limits.sharedMemory) { forgetOldest(on: greatestHolder(likely: board)) }
+    }
+
+    @inline(__always)
+    mutating func enterMemory(_ entry: CompletedMemory.Entry, of board: Int32) {
+        boards[Int(board)].completed.insert(entry)
+        countShared(entry, of: board, 1)
+    }
+
+    @inline(__always)
+    private mutating func leaveMemory(_ entry: CompletedMemory.Entry, of board: Int32) {
+        boards[Int(board)].completed.remove(entry)
+        countShared(entry, of: board, -1)
+    }
+
+    @inline(__always)
+    private mutating func countShared(_ entry: CompletedMemory.Entry, of board: Int32, _ sign: Int) {
+        guard !boards[Int(board)].completed.isOwn else { return }
+        completed.count += sign
+        completed.bytes += sign * Int(entry.cost)
+        noteSharedChange(of: board)
+    }
+
+    /// The job stays if a dependant needs it.
+    private mutating func forgetOldest(on board: Int32) {
+        guard let entry = boards[Int(board)].completed.entries.first else { fatalError("no complete job is remembered") }
+        leaveMemory(entry, of: board)
+        if !kin.pins.isEmpty, isNeeded(entry.slot) { pin(entry.slot) } else { forgetComplete(entry.slot) }
     }
 
     /// Forgets a complete job out of turn.
     mutating func forgetRemembered(_ entry: CompletedMemory.Entry) {
         let (slot, board) = (entry.slot, slots[entry.slot].board)
-        if boards[Int(board)].completed != nil {
-            boards[Int(board)].completed?.remove(entry)
-            armMemory(of: board)
+        if slots[slot].has(.isPinned) {
+            boards[Int(board)].pinned.remove(entry)
         } else {
-            completed.remove(entry)
+            leaveMemory(entry, of: board)
+            if boards[Int(board)].completed.isOwn { armMemory(of: board) }
         }
         forgetComplete(slot)
     }
 
-    /// Forgets a job that is no longer in `completed`.
+    /// Forgets a job that is in no memory any more.
     private mutating func forgetComplete(_ slot: Int32) {
         lanes[lane(of: slot)].complete.remove(ordered(slot))
         let board = slots[slot].board
@@ -36,10 +59,13 @@ extension BoardMachine {
 
     // MARK: Boards with a memory of their own
 
-    /// Moves the board's complete jobs out of the memory that it shared with others.
+    /// Takes the board's complete jobs out of the memory that it shared with others.
     mutating func startOwnMemory(of board: Int32) {
-        guard boards[Int(board)].completed == nil else { return }
-        boards[Int(board)].completed = completed.split { [slots] in slots[$0].board == board }
+        guard !boards[Int(board)].completed.isOwn else { return }
+        completed.count -= boards[Int(board)].completed.count
+        completed.bytes -= boards[Int(board)].completed.bytes
+        boards[Int(board)].completed.isOwn = true
+        noteSharedChange(of: board)
     }
 
     /// Forgets complete jobs that are too many or too old for the board, but only some at once. The board's timer sees to the
@@ -47,10 +73,8 @@ extension BoardMachine {
     @discardableResult
     mutating func tendMemory(of board: Int32) -> Int {
         var forgotten = 0
-        while forgotten < limits.forgottenAtOnce, let end = endOfOldest(on: board), end <= now.milliseconds,
-            let slot = boards[Int(board)].completed?.removeFirst()
-        {
-            forgetComplete(slot)
+        while forgotten < limits.forgottenAtOnce, let end = endOfOldest(on: board), end <= now.milliseconds {
+            forgetOldest(on: board)
             forgotten += 1
         }
         armMemory(of: board)
@@ -59,9 +83,8 @@ extension BoardMachine {
 
     /// When the board's oldest complete job is to be forgotten; nil if there is none, or no reason yet.
     private func endOfOldest(on board: Int32) -> Int64? {
-        guard let memory = boards[Int(board)].completed, let oldest = memory.entries.first,
-            let policy = boards[Int(board)].policy
-        else { return nil }
+        let memory = boards[Int(board)].completed
+        guard memory.isOwn, let oldest = memory.entries.first, let policy = boards[Int(board)].policy else { return nil }
         if memory.isOver(limits.memory(of: policy.settings)) { return 0 }
         return policy.settings.completeMilliseconds.map {
             Self.moment(slots[oldest.slot].lastModified.milliseconds, plus: $0)

@@ -1,6 +1,4 @@
-/// Complete jobs that are remembered, oldest first: those of one board, or of all boards without a memory of their own. They
-/// are kept without details, for look-ups and repeated posts. Their number and total size are limited; the oldest one is
-/// forgotten first.
+/// Complete jobs that are remembered, oldest first. They are kept without details, for look-ups and repeated posts.
 struct CompletedMemory: Sendable {
     struct Entry: Sendable, Comparable {
         /// The position of the job's CONSUMED event.
@@ -13,6 +11,10 @@ struct CompletedMemory: Sendable {
 
     private(set) var entries = SortedPages<Entry>()
     private(set) var bytes = 0
+    /// The board has limits of its own, and takes nothing of the memory that boards share.
+    var isOwn = false
+    /// The board is in `SharedMemory.changed`.
+    var isChanged = false
 
     var count: Int { entries.count }
 
@@ -25,24 +27,9 @@ struct CompletedMemory: Sendable {
         entries.count > limits.jobs || bytes > limits.bytes
     }
 
-    /// Removes the oldest job. The caller frees its slot.
-    mutating func removeFirst() -> Int32 {
-        guard let entry = entries.first else { fatalError("no complete job is remembered") }
-        remove(entry)
-        return entry.slot
-    }
-
     mutating func remove(_ entry: Entry) {
         entries.remove(entry)
         bytes -= Int(entry.cost)
-    }
-
-    /// Takes out some of the jobs, in their order. Takes time in proportion to all of them.
-    mutating func split(_ belongs: (Int32) -> Bool) -> CompletedMemory {
-        var (kept, taken) = (CompletedMemory(), CompletedMemory())
-        entries.forEach { if belongs($0.slot) { taken.insert($0) } else { kept.insert($0) } }
-        self = kept
-        return taken
     }
 
     /// The approximate memory for a remembered job, in bytes.

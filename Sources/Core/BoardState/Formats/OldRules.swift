@@ -1,0 +1,43 @@
+import Primitives
+
+/// What formats 1 and 2 did differently. Their logs are replayed under these rules, and a cluster keeps them until it is
+/// finalized. `Docs/Compatibility.md` describes each for users.
+enum OldRule {
+    /// The oldest complete job of any board is forgotten first, and none is pinned or stored on disk.
+    case forgetsOldestResult
+    /// Jobs keep no parents, groups count no parts, and a purged part is no longer a failure.
+    case keepsNoParents
+    /// The newest cascade of any board goes first; each event replaces the cascade of its source; and a restore brings back
+    /// every dependant whose last failure was a dependency.
+    case hasPlainCascades
+    /// A change to a group's only ready job costs the group its turn, and any delay after a failure counts as a backoff.
+    case losesTurns
+    /// `after` can't name a job of the same post whose key another job holds.
+    case ignoresKeyHolders
+    /// One board can use up a limit that all share, and a policy changes all groups at once.
+    case sharesLimitsFreely
+    /// Schedules keep no outcome, and wait for a failing job forever.
+    case ignoresRunOutcomes
+}
+
+extension BoardMachine {
+    @inline(__always)
+    func follows(_ rule: OldRule) -> Bool { format < .three }
+
+    static let needsFormatThree = JobboardError(
+        .unsupported,
+        "cancel, max_run, checkpoints, parents and bulk operations with dependants need format 3; "
+            + "upgrade all nodes and run 'jobboard upgrade finalize'")
+
+    mutating func enterFormatThree() {
+        (lastPositionOfOldFormats, deletions.storedAfter) = (lastPosition, lastPosition)
+        for board in boards.indexes.unorderedIndexes { noteSharedChange(of: board) }
+        let endings = dependencies.endings.all
+        dependencies.endings = SortedPages()
+        for var ending in endings {
+            guard let edge = dependencies.edge(of: ending.source, after: ending.cursor) else { continue }
+            ending.board = slots[edge.slot].board
+            begin(ending)
+        }
+    }
+}

@@ -1,0 +1,75 @@
+import DequeModule
+
+/// Recounts from the jobs which complete ones are remembered, and what keeps them.
+extension BoardMachine {
+    func checkCompleted() throws(BrokenInvariant) {
+        try require(!completed.isOver(limits.sharedMemory), "too many complete jobs are remembered")
+        var (remembered, shared) = (0, CompletedLimits())
+        for index in boards.indices {
+            let (memory, pinned) = (boards[index].completed, boards[index].pinned)
+            try check(memory, of: index, isPinned: false)
+            try check(pinned, of: index, isPinned: true)
+            remembered += memory.count + pinned.count
+            if !memory.isOwn { (shared.jobs, shared.bytes) = (shared.jobs + memory.count, shared.bytes + memory.bytes) }
+        }
+        try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared memory differs from a recount")
+        var complete = 0
+        for slot in 0..<slots.capacity where slots[slot].state == .complete { complete += 1 }
+        try require(complete == remembered, "a complete job is not in the list of remembered ones")
+    }
+
+    private func check(_ memory: CompletedMemory, of board: Int, isPinned: Bool) throws(BrokenInvariant) {
+        var (bytes, last) = (0, Int64.min)
+        let entries = memory.entries.all
+        for entry in entries {
+            let record = slots[entry.slot]
+            try require(record.state == .complete, "\(record.id) is remembered and not complete")
+            try require(record.board == board && record.has(.isPinned) == isPinned, "\(record.id) is in the wrong memory")
+            let time = record.lastModified.milliseconds
+            try require(entry == slots.completedEntry(entry.slot) && time >= last, "the remembered jobs are out of order")
+            bytes += CompletedMemory.cost(record)
+            last = time
+        }
+        try require(memory.bytes == bytes, "the bytes of the remembered jobs differ from a recount")
+        try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
+    }
+
+    func checkKin(isWhole: Bool) throws(BrokenInvariant) {
+        var (ties, pins, parts, trashed) = ([Kin.Tie](), [Kin.Tie](), [Kin.Part](), 0)
+        for slot in 0..<slots.capacity {
+            guard let values = slots[slot].flow?.values else { continue }
+            if let part = values.part { parts.append(Kin.Part(part: part, slot: slot)) }
+            if isWhole, values.marks.contains(.isPinned) { try checkWillBeReleased(slot) }
+            guard values.parents != nil else { continue }
+            ties += self.ties(of: slot)
+            guard slots[slot].state != .complete, !values.marks.contains(.hasLostPins) else { continue }
+            pins += self.ties(of: slot)
+            if slots[slot].state == .trashed { trashed += 1 }
+            let isOpen = values.parents?.batch.map { $0.through == nil } ?? false
+            try require(!isOpen || batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
+        }
+        try require(kin.ties.all == ties.sorted() && kin.parts.all == parts.sorted(), "ties or parts differ from a recount")
+        try require(kin.pins.all == pins.sorted() && kin.trashed.count == trashed, "the pins differ from a recount")
+        var areRight = true
+        batches.records.forEach { key, batch in
+            areRight = areRight && (batch.idleSince == nil) == (groups.indexes[key] != nil)
+            areRight = areRight && batches.idleCount(on: key.board) <= limits.idleBatches
+        }
+        try require(areRight, "a batch is idle although its group exists, or the reverse, or too many are")
+        let busy = Set(dependencies.endings.all.map(\.board)).sorted()
+        let marked = boards.indices.filter { boards[$0].hasEndings }.map { Int32($0) }
+        try require(dependencies.turns.sorted() == busy && marked == busy, "a board with endings has no turn, or two")
+    }
+
+    /// No job stays pinned without a dependant that needs it.
+    private func checkWillBeReleased(_ slot: Int32) throws(BrokenInvariant) {
+        func release(of source: DependencySource) -> DependencyEnding? {
+            dependencies.ending(like: DependencyEnding(source, .release, on: slots[slot].board))
+        }
+        if isNeeded(slot, most: .max) || release(of: .job(slots[slot].position)) != nil { return }
+        if let part = slots[slot].flow?.values.part, let ending = release(of: .group(part.series)) {
+            if ending.cursor < part.number, part.number <= ending.end { return }
+        }
+        throw BrokenInvariant("\(slots[slot].id) would stay pinned forever")
+    }
+}

@@ -1,0 +1,118 @@
+/// What a new job is posted after, and the batches of groups.
+extension BoardMachine {
+    /// By the ids of a post's jobs that are not added because another job holds their key: their place in the post, and that job.
+    /// Its position is 0 unless it is gone.
+    typealias KeyHolders = [JobID: (index: Int, job: JobFlow.Dependency)]
+
+    func keyHolders(_ steps: [PostStep], _ jobs: [NewJob], on board: String) -> KeyHolders {
+        guard !follows(.ignoresKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else { return [:] }
+        var holders: KeyHolders = [:]
+        for (index, id) in ids(after: steps, jobs, on: board).enumerated() where id != jobs[index].id {
+            var position: UInt64 = 0
+            if case .gone = steps[index] {
+                let gone = goneHolder(of: jobs[index].key, on: board)
+                guard gone.state == .complete else { continue }
+                position = gone.position
+            }
+            if holders[jobs[index].id] == nil { holders[jobs[index].id] = (index, JobFlow.Dependency(id: id, position: position)) }
+        }
+        return holders
+    }
+
+    /// A job of `after` that the leader has found on its disk.
+    func finishedParent(_ id: JobID, of job: NewJob) -> JobFlow.Dependency? {
+        job.flow?.values.parents?.jobs.first { $0.id == id && $0.position >= 1 && $0.position <= lastPosition }
+    }
+
+    /// The flow of a job that is posted now. It waits only for the dependencies that are not met yet.
+    mutating func flow(of new: NewJob, on board: Int32, poster: Int32?, _ holders: KeyHolders) -> JobFlow? {
+        var (values, parents) = (new.flow?.values ?? JobFlow.Values(), JobParents())
+        (values.after, values.maxDelayMilliseconds, values.parents) = ([], nil, nil)
+        for named in new.after {
+            let id = holders[named]?.job.id ?? named
+            guard !parents.jobs.contains(where: { $0.id == id }) else { continue }
+            let slot = slots.find(id, on: board)
+            let known = slot.map { JobFlow.Dependency(id: id, position: slots[$0].position) }
+            guard let parent = known ?? holders[named]?.job ?? finishedParent(id, of: new) else { continue }
+            parents.jobs.append(parent)
+            if let slot, slots[slot].state != .complete { values.after.append(parent) }
+        }
+        let awaited = values.afterGroup
+        if let awaited, fate(ofGroup: awaited, on: board) == .complete { values.afterGroup = nil }
+        if !values.isWaiting { values.afterFailed = .trash }
+        guard !follows(.keepsNoParents) else { return JobFlow(values) }
+        parents.batch = awaited.map { range(of: GroupKey(board: board, name: $0), isMet: values.afterGroup == nil) }
+        parents.poster = poster.map { JobFlow.Dependency(id: slots[$0].id, position: slots[$0].position) }
+        if parents != JobParents() { values.parents = parents }
+        values.part = values.group.map { nextPart(of: GroupKey(board: board, name: $0)) }
+        return JobFlow(values)
+    }
+
+    /// A group that exists without a count is from before format 3.
+    private func newBatch(_ key: GroupKey, series: UInt64) -> Batch {
+        var batch = Batch(series: series)
+        batch.isUncertain = groups.indexes[key] != nil || batches.mayHaveLost(on: key.board, isOpen: true, at: now)
+        return batch
+    }
+
+    private mutating func nextPart(of key: GroupKey) -> BatchPart {
+        var batch = batches[key] ?? newBatch(key, series: (lastPosition + 1) << 1)
+        if batch.isClosed { (batch.after, batch.isClosed, batch.isUncertain) = (batch.posted, false, false) }
+        (batch.posted, batch.idleSince) = (batch.posted + 1, nil)
+        batches[key] = batch
+        return BatchPart(series: batch.series, number: batch.posted)
+    }
+
+    private mutating func range(of key: GroupKey, isMet: Bool) -> BatchRange {
+        var range = BatchRange(group: key.name)
+        // An odd series, since the same job may begin that of its own group.
+        guard var batch = batches[key] ?? groups.indexes[key].map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) }) else {
+            (range.through, range.isUncertain) = (0, batches.mayHaveLost(on: key.board, isOpen: false, at: now))
+            return range
+        }
+        (range.series, range.after, range.isUncertain) = (batch.series, batch.after, batch.isUncertain)
+        if isMet { (range.through, batch.isClosed) = (batch.posted, true) }
+        batches[key] = batch
+        return range
+    }
+
+    /// The count of the group that a job was posted after.
+    func batch(awaitedBy slot: Int32) -> (key: GroupKey, batch: Batch)? {
+        guard let range = slots[slot].flow?.values.parents?.batch else { return nil }
+        let key = GroupKey(board: slots[slot].board, name: range.group)
+        return batches[key].flatMap { $0.series == range.series ? (key, $0) : nil }
+    }
+
+    /// Whether one of the parts that a job was posted after has failed for good.
+    func hasLostPart(_ slot: Int32) -> Bool {
+        guard let range = slots[slot].flow?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else { return false }
+        return batch.lastPurged > range.after && batch.lastPurgedFailure > range.restoredAt
+    }
+
+    /// The job has seen its group empty.
+    mutating func closeBatch(of slot: Int32) {
+        if let (key, batch) = batch(awaitedBy: slot), !batch.isClosed { batches[key]?.isClosed = true }
+    }
+
+    /// The job stops waiting for its group, so it is now known which parts are its parents.
+    mutating func endBatch(of slot: Int32) {
+        guard let last = batch(awaitedBy: slot)?.batch.posted else { return }
+        closeBatch(of: slot)
+        let old = batchTie(of: slot)
+        changeFlow(of: slot) { $0.parents?.batch?.through = last }
+        guard let old, let new = batchTie(of: slot) else { return }
+        kin.ties.remove(old)
+        kin.ties.insert(new)
+        if kin.pins.removeIfPresent(old) { kin.pins.insert(new) }
+    }
+
+    /// A part is purged from the trash.
+    mutating func losePart(_ slot: Int32) {
+        guard let name = slots[slot].flow?.values.group, let part = slots[slot].flow?.values.part else { return }
+        let key = GroupKey(board: slots[slot].board, name: name)
+        guard var batch = batches[key], batch.series == part.series else { return }
+        batch.lastPurged = max(batch.lastPurged, part.number)
+        batch.lastPurgedFailure = max(batch.lastPurgedFailure, slots[slot].lastEvent)
+        batches[key] = batch
+    }
+}

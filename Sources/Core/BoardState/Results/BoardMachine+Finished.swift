@@ -1,0 +1,101 @@
+import DequeModule
+
+/// The rules for finished jobs on the nodes' disks. No rule reads those; it only says which of them may be served.
+extension BoardMachine {
+    /// Whether the nodes store finished jobs.
+    package var storesFinished: Bool { !follows(.forgetsOldestResult) }
+    /// Whether a job that is not in memory may be on a disk.
+    package var hasForgottenJobs: Bool {
+        storesFinished && boards.totals.complete > slots.count - boards.totals.unclaimed - boards.totals.claimed - boards.totals.trashed
+    }
+    /// No node has stored a job that was consumed up to this position.
+    package var finishedStoredAfter: UInt64 { deletions.storedAfter }
+
+    mutating func keepOnDisk(_ job: Job, details: [UInt8], _ slot: Int32) {
+        guard storesFinished, boards[Int(slots[slot].board)].policy?.settings.keepsNoCompleteJobs != true else { return }
+        var stored = FinishedJob(job, consumed: slots[slot].lastEvent)
+        stored.job.details = details
+        finished?.append(stored)
+    }
+
+    /// Why a job from a node's disk must not be served at this time; nil if it may.
+    package func deletion(of job: Job, at time: JobTimestamp) -> JobboardError? {
+        func gone(_ why: String) -> JobboardError {
+            JobboardError(.notFound, "job \(job.id) on board \(job.board) is forgotten: \(why)", reason: .forgotten)
+        }
+        let (settings, finishedOn) = (currentSettings(of: job.board), job.lastModified.milliseconds)
+        if tombstone(on: job.board, where: { $0.job == job.id && $0.position >= job.position }) != nil {
+            return Self.noJob(job.id, on: job.board)
+        }
+        if settings.keepsNoCompleteJobs { return gone("the board's keep_complete or keep_complete_bytes is 0") }
+        if let age = settings.completeMilliseconds, max(now, time).milliseconds - finishedOn >= Int64(clamping: age) {
+            return gone("it is older than the board's keep_complete_for")
+        }
+        guard finishedOn <= deletions.floor(of: job.board) else { return nil }
+        return gone("a purge, or an earlier keep_complete or keep_complete_for, has deleted the board's jobs of that time")
+    }
+
+    func tombstone(on board: String, where fits: (Tombstone) -> Bool) -> Tombstone? {
+        deletions.boards[board]?.tombstones.last(where: fits)
+    }
+
+    // MARK: Deleting
+
+    /// A job in memory is about to be purged. A trashed one leaves a tombstone only if it may be asked for as a parent.
+    mutating func bury(_ slot: Int32) {
+        let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
+        if !isComplete { losePart(slot) }
+        guard isComplete || record.flow?.values.part != nil || isNeeded(slot) else { return }
+        let stone = Tombstone(
+            job: record.id, position: record.position, part: record.flow?.values.part,
+            completedOn: isComplete ? record.lastModified.milliseconds : nil)
+        bury(stone, on: boardName(of: slot))
+    }
+
+    private mutating func bury(_ stone: Tombstone, on board: String) {
+        guard stone.completedOn ?? .max > deletions.floor(of: board) else { return }
+        deletions.raiseFloor(of: board, to: 0, mostBoards: limits.boards)
+        let own = deletions.boards[board]?.tombstones.count ?? 0
+        let hasRoom = own < limits.tombstones && hasShare(of: 2 * limits.tombstones, all: deletions.count, own: own, adding: 1)
+        deletions.insert(stone, on: board)
+        if !hasRoom { deletions.dropTombstone(on: board) }
+    }
+
+    /// Deletes from the disks all jobs of a board that were consumed up to a time.
+    mutating func deleteFinished(on board: String, through time: Int64) {
+        guard storesFinished, time > deletions.floor(of: board) else { return }
+        deletions.raiseFloor(of: board, to: time, mostBoards: limits.boards)
+    }
+
+    /// To be called before a board's settings change, so that what the old ones have deleted does not come back.
+    mutating func keepForgotten(on board: Int32) {
+        guard let settings = boards[Int(board)].policy?.settings,
+            let age = settings.keepsNoCompleteJobs ? 0 : settings.completeMilliseconds
+        else { return }
+        deleteFinished(on: boards[Int(board)].name, through: now.milliseconds - Int64(clamping: age))
+    }
+
+    /// Throws `not_found`.
+    func checkPurgeable(_ finished: FinishedJob, on board: String) throws(JobboardError) {
+        let job = finished.job
+        let isPossible = job.position >= 1 && job.position < finished.consumed && finished.consumed <= lastPosition
+        guard isPossible, job.board == board, job.lastModified <= now, self.job(job.id, on: board)?.position != job.position,
+            deletion(of: job, at: now) == nil
+        else { throw Self.noJob(job.id, on: board) }
+    }
+
+    mutating func purge(_ finished: FinishedJob, into events: inout [JobEvent]) -> Job {
+        let job = finished.job
+        bury(Tombstone(job: job.id, position: job.position, part: nil, completedOn: job.lastModified.milliseconds), on: job.board)
+        lastPosition += 1
+        events.append(
+            JobEvent(
+                position: lastPosition, kind: .purged, time: now, board: job.board, job: job.id, name: job.name,
+                previous: finished.consumed))
+        return job
+    }
+}
+
+extension BoardSettings {
+    var keepsNoCompleteJobs: Bool { completeJobs == 0 || completeBytes == 0 }
+}

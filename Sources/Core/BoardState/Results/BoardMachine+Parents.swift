@@ -1,0 +1,144 @@
+/// The jobs that a node is asked to find on its disk.
+package struct FinishedQuery: Sendable, Equatable {
+    /// Parts are indexed, and asked for, in runs of this many.
+    package static let partsPerRun: UInt64 = 256
+
+    /// Nil for any.
+    package var board: String?
+    /// A position of 0 stands for the last job with that id.
+    package var jobs: [JobFlow.Dependency] = []
+    /// The first wanted part, and the number of the last one, which is in the same run.
+    package var firstPart: BatchPart?
+    package var lastPart: UInt64 = 0
+    /// Only `FinishedJob.outline` is needed.
+    package var isOutline = false
+
+    package init(board: String?, jobs: [JobFlow.Dependency] = []) { (self.board, self.jobs) = (board, jobs) }
+}
+
+/// The questions for a job's parents and dependants.
+extension BoardMachine {
+    package enum ParentsStep: Sendable {
+        case page(RelatedJobs)
+        /// The page's first job is not in memory.
+        case needs(FinishedQuery)
+    }
+
+    private enum Parent {
+        case job(JobFlow.Dependency)
+        case part(BatchPart)
+    }
+
+    /// Answers a question for the parents or the dependants of a job. `stored`: what the node's disk has given for an earlier
+    /// step.
+    package func related(_ query: FlowQuery, of job: Job, stored: [Job], at time: JobTimestamp) throws(JobboardError) -> ParentsStep {
+        guard !follows(.keepsNoParents) else { throw Self.needsFormatThree }
+        func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), limits.pageBoards)) }
+        return switch query {
+        case .parents(_, let cursor, let limit): try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
+        case .dependants(_, let cursor, let limit): .page(try dependants(of: job, from: cursor, limit: bounded(limit)))
+        case .groups, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
+        }
+    }
+
+    /// The single jobs come first, and then the parts of the batch by their numbers. It never leaves one out, and throws
+    /// `not_found` instead.
+    private func parents(of job: Job, from cursor: String, limit: Int, stored: [Job], at time: JobTimestamp)
+        throws(JobboardError) -> ParentsStep
+    {
+        let parents = job.flow?.values.parents ?? JobParents()
+        let (jobs, numbers) = (parents.listed, try numbers(of: parents.batch, for: job))
+        var page = RelatedJobs(jobs: [], cursor: nil)
+        let total = jobs.count + numbers.count
+        (page.total, page.owner) = (total, job.state == .claimed ? job.owner : nil)
+        var (index, bytes) = (Int(clamping: try Self.number(in: cursor)), 0)
+        while index < total, page.jobs.count < limit, bytes < limits.pageBytes {
+            let parent: Parent =
+                index < jobs.count
+                ? .job(jobs[index])
+                : .part(BatchPart(series: parents.batch?.series ?? 0, number: numbers.lowerBound + UInt64(index - jobs.count)))
+            guard var found = try find(parent, on: job.board, stored, at: time) else {
+                guard page.jobs.isEmpty else { break }
+                var query = FinishedQuery(board: job.board, jobs: Array(jobs.dropFirst(index)))
+                if case .part(let part) = parent {
+                    (query.firstPart, query.lastPart) = (part, min(numbers.upperBound - 1, part.number | (FinishedQuery.partsPerRun - 1)))
+                }
+                return .needs(query)
+            }
+            if found.checkpoint != nil { found.changeRare { $0.flow = JobFlow.changing($0.flow) { $0.checkpoint = nil } } }
+            page.jobs.append(found)
+            (index, bytes) = (index + 1, bytes + found.answerBytes)
+        }
+        if index < total { page.cursor = "\(index)" }
+        return .page(page)
+    }
+
+    private static func number(in cursor: String) throws(JobboardError) -> UInt64 {
+        guard let number = cursor.isEmpty ? 0 : UInt64(cursor) else { throw JobboardError(.invalidArgument, "invalid cursor") }
+        return number
+    }
+
+    /// Throws unless all the job's parents are known.
+    private func numbers(of range: BatchRange?, for job: Job) throws(JobboardError) -> Range<UInt64> {
+        func unknown(_ why: String) -> JobboardError {
+            JobboardError(.notFound, "the parents of job \(job.id) are forgotten: \(why)", reason: .forgotten)
+        }
+        guard job.position > lastPositionOfOldFormats else { throw unknown("it was posted before the cluster had format 3") }
+        guard let range else { return 0..<0 }
+        guard !range.isUncertain else {
+            throw unknown(
+                "group \(range.group) may have had jobs before the cluster had format 3, or before \(limits.idleBatches) other "
+                    + "groups of its board ran empty")
+        }
+        let last = range.through ?? boards.indexes[job.board].flatMap { batches[GroupKey(board: $0, name: range.group)] }?.posted
+        let end = min(last ?? 0, lastPosition)
+        return min(range.after, end) + 1..<end + 1
+    }
+
+    /// Nil if the parent may be on a disk. Throws if it was deleted.
+    private func find(_ parent: Parent, on board: String, _ stored: [Job], at time: JobTimestamp) throws(JobboardError) -> Job? {
+        func fits(_ id: JobID, _ position: UInt64, _ part: BatchPart?) -> Bool {
+            switch parent {
+            case .job(let wanted): id == wanted.id && position == wanted.position
+            case .part(let wanted): part == wanted
+            }
+        }
+        let near: Job? =
+            switch parent {
+            case .job(let wanted): job(wanted.id, on: board)
+            case .part(let part): kin.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
+            }
+        if let near, fits(near.id, near.position, near.flow?.values.part) { return near }
+        let onDisk = stored.first { fits($0.id, $0.position, $0.flow?.values.part) }
+        if let onDisk, deletion(of: onDisk, at: time) == nil { return onDisk }
+        if let stone = tombstone(on: board, where: { fits($0.job, $0.position, $0.part) || $0.job == onDisk?.id }) {
+            guard stone.completedOn == nil else {
+                throw JobboardError(.notFound, "parent \(stone.job) is forgotten: it was purged", reason: .forgotten)
+            }
+            return Job(goneWith: stone.job, board: board, position: stone.position, state: .trashed)
+        }
+        if let onDisk, let error = deletion(of: onDisk, at: time) { throw error }
+        return nil
+    }
+
+    /// A page of the jobs in memory that were posted after this one, in posting order.
+    private func dependants(of job: Job, from cursor: String, limit: Int) throws(JobboardError) -> RelatedJobs {
+        let start = try Self.number(in: cursor)
+        var page = RelatedJobs(jobs: [], cursor: nil)
+        guard let board = boards.indexes[job.board] else { return page }
+        let ranges = job.flow?.values.part.map { kin.ties.ranges(with: $0, on: board) } ?? []
+        var heads = (ranges + [Kin.Tie(board: board, source: .job(job.position))])
+            .compactMap { kin.ties.next(after: $0.with(position: start)) }
+        var bytes = 0
+        while let next = heads.min(by: { $0.position < $1.position }) {
+            guard page.jobs.count < limit, bytes < limits.pageBytes else {
+                page.cursor = "\(next.position - 1)"
+                break
+            }
+            page.jobs.append(self.job(in: next.slot))
+            bytes += page.jobs[page.jobs.count - 1].answerBytes
+            heads = heads.compactMap { $0.position == next.position ? kin.ties.next(after: $0) : $0 }
+        }
+        return page
+    }
+}

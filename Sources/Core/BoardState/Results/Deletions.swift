@@ -1,0 +1,68 @@
+import DequeModule
+
+/// A job that was purged.
+package struct Tombstone: Sendable, Equatable {
+    package var job: JobID
+    /// Its posting position.
+    package var position: UInt64
+    package var part: BatchPart?
+    /// When it was consumed, in milliseconds of log time; nil if it was purged from the trash.
+    package var completedOn: Int64?
+
+    package init(job: JobID, position: UInt64, part: BatchPart?, completedOn: Int64?) {
+        (self.job, self.position, self.part, self.completedOn) = (job, position, part, completedOn)
+    }
+}
+
+/// What nodes must not serve from their disks. It is replicated, so that a node which catches up by snapshot learns of it. Boards
+/// go by name here, since their finished jobs outlast them.
+struct Deletions: Sendable {
+    struct Record: Sendable {
+        /// Jobs that were consumed up to this time are deleted.
+        var floor: Int64 = 0
+        /// In the order in which they are dropped: those from the trash, and then by `completedOn`.
+        var tombstones: Deque<Tombstone> = []
+    }
+
+    private(set) var boards: [String: Record] = [:]
+    private(set) var count = 0
+    /// The floor of all boards, from the records that there was no room for.
+    var floor: Int64 = 0
+    /// No node has stored a job that was consumed up to this position.
+    var storedAfter: UInt64 = 0
+
+    /// The accounted size.
+    var bytes: Int { boards.count * StateCost.deletions + count * StateCost.tombstone }
+
+    func floor(of board: String) -> Int64 { max(floor, boards[board]?.floor ?? 0) }
+
+    mutating func raiseFloor(of board: String, to time: Int64, mostBoards: Int) {
+        if boards[board] == nil, boards.count >= mostBoards { dropOldestRecord() }
+        boards[board, default: Record()].floor = max(time, boards[board]?.floor ?? 0)
+    }
+
+    /// Precondition: the board has a record.
+    mutating func insert(_ new: Tombstone, on board: String) {
+        let rank = new.completedOn ?? -1
+        var (low, high) = (0, boards[board]?.tombstones.count ?? 0)
+        while low < high {
+            let middle = (low + high) / 2
+            if boards[board]?.tombstones[middle].completedOn ?? -1 <= rank { low = middle + 1 } else { high = middle }
+        }
+        boards[board]?.tombstones.insert(new, at: low)
+        count += 1
+    }
+
+    /// The floor takes its place, and so also deletes all jobs that were consumed before it.
+    mutating func dropTombstone(on board: String) {
+        guard let first = boards[board]?.tombstones.popFirst() else { return }
+        count -= 1
+        raiseFloor(of: board, to: first.completedOn ?? 0, mostBoards: .max)
+    }
+
+    private mutating func dropOldestRecord() {
+        let reaches = boards.lazy.map { (time: max($1.floor, $1.tombstones.last?.completedOn ?? 0), name: $0) }
+        guard let oldest = reaches.min(by: <), let record = boards.removeValue(forKey: oldest.name) else { return }
+        (floor, count) = (max(floor, oldest.time), count - record.tombstones.count)
+    }
+}

@@ -1,0 +1,139 @@
+import DequeModule
+
+/// A part of the state that format 3 has added. Ties, pins and the index of parts follow from the jobs.
+package enum SavedResult: Sendable, Equatable {
+    /// `board`: the number of the board in the snapshot.
+    case batch(board: UInt32, group: String, Batch)
+    case losses(board: UInt32, BatchLosses)
+    /// A group that has yet to get its board's new policy.
+    case formerRule(board: UInt32, group: String, GroupRule?)
+    /// Left out if all are 0.
+    case positions(ofOldFormats: UInt64, storedAfter: UInt64, floor: Int64)
+    case deletions(board: String, floor: Int64)
+    case tombstone(board: String, Tombstone)
+}
+
+extension BoardMachine {
+    /// `order`: the indexes of the boards by name. `numbers`: the reverse.
+    func savedResults(of order: [Int32], _ numbers: [Int32: Int32]) -> [SavedResult] {
+        var counted: [(key: GroupKey, batch: Batch)] = []
+        batches.records.forEach { counted.append(($0, $1)) }
+        var parts: [SavedResult] = counted.sorted { $0.batch.series < $1.batch.series }.map {
+            .batch(board: UInt32(numbers[$0.key.board] ?? 0), group: $0.key.name, $0.batch)
+        }
+        for (number, board) in zip(UInt32(0)..., order) {
+            if let losses = batches.losses[board] { parts.append(.losses(board: number, losses)) }
+            guard dependencies.ending(like: DependencyEnding(.whole, .regroup, on: board)) != nil else { continue }
+            for entry in groups.names.on(board) where groups[entry.index].rule?.value != rule(for: entry.name, on: board) {
+                parts.append(.formerRule(board: number, group: entry.name, groups[entry.index].rule?.value))
+            }
+        }
+        if lastPositionOfOldFormats > 0 || deletions.storedAfter > 0 || deletions.floor > 0 {
+            parts.append(.positions(ofOldFormats: lastPositionOfOldFormats, storedAfter: deletions.storedAfter, floor: deletions.floor))
+        }
+        for (name, record) in deletions.boards.sorted(by: { $0.key < $1.key }) {
+            parts += [.deletions(board: name, floor: record.floor)] + record.tombstones.map { .tombstone(board: name, $0) }
+        }
+        return parts
+    }
+}
+
+extension BoardRestorer {
+    mutating func add(_ part: SavedResult) throws(BrokenInvariant) {
+        try require(!machine.follows(.keepsNoParents), "the snapshot has a part of a later format")
+        let (last, times) = (machine.lastPosition, 0...machine.now.milliseconds)
+        switch part {
+        case .batch(let number, let name, let batch):
+            let key = GroupKey(board: try board(number), name: name)
+            try require(machine.batches[key] == nil && batch.series > lastSeries, "the batch of group \(name) is out of order")
+            lastSeries = batch.series
+            let isCounted = batch.series >> 1 <= last && batch.after <= batch.posted && batch.posted <= last
+            try require(isCounted && times.contains(batch.idleSince ?? 0), "group \(name) has an impossible batch")
+            try require(name.utf8.count <= machine.limits.groupBytes, "a batch has a name that is too long")
+            machine.batches[key] = batch
+        case .losses(let number, let losses):
+            try require(times.contains(losses.open) && times.contains(losses.any), "a batch was lost at an impossible time")
+            machine.batches.losses[try board(number)] = losses
+        case .formerRule(let number, let name, let rule):
+            guard let index = machine.groups.indexes[try board(number), name] else { throw BrokenInvariant("a rule without a group") }
+            try check(rule.map { [$0] } ?? [], of: machine.boards[Int(number)].name)
+            machine.groups[index].rule = rule.map(Group.Rule.init)
+        case .positions(let old, let stored, let floor):
+            try require(old <= last && stored <= last && times.contains(floor), "format 3 began at an impossible time")
+            (machine.lastPositionOfOldFormats, machine.deletions.storedAfter, machine.deletions.floor) = (old, stored, floor)
+        case .deletions(let name, let floor):
+            try require(machine.deletions.boards[name] == nil && times.contains(floor), "the deletions of \(name) are impossible")
+            try require(machine.deletions.boards.count < machine.limits.boards, "too many boards have deletions")
+            try require(name.utf8.count <= machine.limits.boardNameBytes, "deletions have a board's name that is too long")
+            machine.deletions.raiseFloor(of: name, to: floor, mostBoards: .max)
+        case .tombstone(let name, let stone):
+            let count = machine.deletions.boards[name]?.tombstones.count ?? .max
+            try require(count < machine.limits.tombstones && times.contains(stone.completedOn ?? 0), "a tombstone is out of place")
+            machine.deletions.insert(stone, on: name)
+        }
+    }
+
+    /// Checks what format 3 has added to the flow of a job.
+    func checkKin(of job: Job) throws(BrokenInvariant) {
+        guard let values = job.flow?.values else { return }
+        let isPlain = values.maxRunMilliseconds == nil && values.checkpoint == nil && values.parents == nil && values.part == nil
+        try require(isPlain && values.marks.isEmpty || !machine.follows(.keepsNoParents), "\(job.id) is of a later format")
+        try require(values.checkpoint?.count ?? 0 <= machine.limits.checkpointBytes, "\(job.id) has a checkpoint that is too long")
+        let runs = job.state == .claimed && values.maxRunMilliseconds != nil
+        try require((values.runUntil != nil) == runs, "\(job.id): its time limit and its state differ")
+        try require(!values.marks.contains(.isPinned) || job.state == .complete, "\(job.id) is pinned and not complete")
+        try require(!values.marks.contains(.hasLostPins) || job.state == .trashed, "\(job.id) has lost its pins too early")
+        if let part = values.part {
+            let before = BatchPart(series: part.series, number: part.number &- 1)
+            let isPossible = part.number >= 1 && part.number <= machine.lastPosition && part.series >> 1 <= job.position
+            try require(isPossible && machine.kin.part(after: before)?.part != part, "\(job.id) has an impossible number")
+        }
+        guard let parents = values.parents else { return }
+        let positions = parents.jobs.map(\.position) + [parents.poster?.position ?? 1, (parents.batch?.series ?? 0) >> 1 | 1]
+        try require(positions.allSatisfy { $0 >= 1 && $0 <= job.position | 1 }, "\(job.id) has a parent that is younger")
+        try require((parents.batch.map { $0.through == nil } ?? false) == (values.afterGroup != nil) || parents.batch == nil, "\(job.id): bad batch")
+    }
+}
+
+extension Mixer {
+    mutating func combine(_ part: SavedResult) {
+        switch part {
+        case .batch(let board, let name, let batch):
+            combine(UInt64(board) << 2 | (batch.isClosed ? 2 : 0) | (batch.isUncertain ? 1 : 0))
+            combine(name)
+            for number in [batch.series, batch.after, batch.posted, batch.lastPurged, batch.lastPurgedFailure] { combine(number) }
+            combine(batch.idleSince.map(JobTimestamp.init))
+        case .losses(let board, let losses):
+            for number in [Int64(board), losses.open, losses.any] { combine(UInt64(bitPattern: number)) }
+        case .formerRule(let board, let name, let rule):
+            combine(UInt64(board))
+            combine(name)
+            if let rule { combine(rule) }
+        case .positions(let old, let stored, let floor): for number in [old, stored, UInt64(bitPattern: floor)] { combine(number) }
+        case .deletions(let board, let floor):
+            combine(board)
+            combine(UInt64(bitPattern: floor))
+        case .tombstone(_, let stone):
+            combine(stone.job)
+            for number in [stone.position, stone.part?.series, stone.part?.number] { combine(number) }
+            combine(stone.completedOn.map(JobTimestamp.init))
+        }
+    }
+
+    /// What the board has added to a job's flow. It adds nothing for a job of an old format.
+    mutating func combineState(of flow: JobFlow) {
+        let values = flow.values
+        if let end = values.runUntil { combine(end) }
+        if let checkpoint = values.checkpoint { combine(checkpoint) }
+        if let part = values.part { for number in [part.series, part.number] { combine(number) } }
+        if !values.marks.isEmpty { combine(UInt64(values.marks.rawValue)) }
+        guard let parents = values.parents else { return }
+        for parent in parents.jobs.map(Optional.some) + [parents.poster] {
+            combine(parent?.position)
+            if let parent { combine(parent.id) }
+        }
+        guard let range = parents.batch else { return }
+        combine(range.group)
+        for number in [range.series, range.after, range.through, range.restoredAt, range.isUncertain ? 1 : 0] { combine(number) }
+    }
+}

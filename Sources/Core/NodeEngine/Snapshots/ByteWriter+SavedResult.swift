@@ -1,0 +1,82 @@
+import BoardState
+import WireFormat
+
+private enum SavedResultTag: UInt8 {
+    case batch = 1
+    case losses = 2
+    case formerRule = 3
+    case positions = 4
+    case deletions = 5
+    case tombstone = 6
+}
+
+extension ByteWriter {
+    mutating func saved(_ part: SavedResult) {
+        switch part {
+        case .batch(let board, let group, let batch):
+            u8(SavedResultTag.batch.rawValue)
+            varint(UInt64(board))
+            string(group)
+            varint(flag(batch.isClosed, 0) | flag(batch.isUncertain, 1) | flag(batch.idleSince != nil, 2))
+            for number in [batch.series, batch.after, batch.posted, batch.lastPurged, batch.lastPurgedFailure] { varint(number) }
+            if let time = batch.idleSince { signedVarint(time) }
+        case .losses(let board, let losses):
+            u8(SavedResultTag.losses.rawValue)
+            varint(UInt64(board))
+            for time in [losses.open, losses.any] { signedVarint(time) }
+        case .formerRule(let board, let group, let rule):
+            u8(SavedResultTag.formerRule.rawValue)
+            varint(UInt64(board))
+            string(group)
+            groupRules(rule.map { [$0] } ?? [])
+        case .positions(let old, let stored, let floor):
+            u8(SavedResultTag.positions.rawValue)
+            for position in [old, stored] { varint(position) }
+            signedVarint(floor)
+        case .deletions(let board, let floor):
+            u8(SavedResultTag.deletions.rawValue)
+            string(board)
+            signedVarint(floor)
+        case .tombstone(let board, let stone):
+            u8(SavedResultTag.tombstone.rawValue)
+            string(board)
+            varint(flag(stone.part != nil, 0) | flag(stone.completedOn != nil, 1))
+            jobID(stone.job)
+            varint(stone.position)
+            if let number = stone.part { self.part(number) }
+            if let time = stone.completedOn { signedVarint(time) }
+        }
+    }
+}
+
+extension ByteReader {
+    mutating func savedResult() throws(WireError) -> SavedResult {
+        switch try tag("part of batches or deletions") as SavedResultTag {
+        case .batch:
+            let (board, group, flags) = (try varint32(), try string(), try flags(known: 0b111))
+            var batch = Batch(series: try varint())
+            (batch.after, batch.posted) = (try varint(), try varint())
+            (batch.lastPurged, batch.lastPurgedFailure) = (try varint(), try varint())
+            (batch.isClosed, batch.isUncertain) = (flags.has(0), flags.has(1))
+            if flags.has(2) { batch.idleSince = try signedVarint() }
+            return .batch(board: board, group: group, batch)
+        case .losses:
+            let board = try varint32()
+            var losses = BatchLosses()
+            (losses.open, losses.any) = (try signedVarint(), try signedVarint())
+            return .losses(board: board, losses)
+        case .formerRule:
+            let (board, group, rules) = (try varint32(), try string(), try groupRules())
+            guard rules.count <= 1 else { throw WireError("a group with two policies") }
+            return .formerRule(board: board, group: group, rules.first)
+        case .positions: return .positions(ofOldFormats: try varint(), storedAfter: try varint(), floor: try signedVarint())
+        case .deletions: return .deletions(board: try string(), floor: try signedVarint())
+        case .tombstone:
+            let (board, flags) = (try string(), try flags(known: 0b11))
+            let stone = Tombstone(
+                job: try jobID(), position: try varint(), part: try flags.has(0) ? part() : nil,
+                completedOn: try flags.has(1) ? signedVarint() : nil)
+            return .tombstone(board: board, stone)
+        }
+    }
+}
