@@ -107,6 +107,5 @@ def test_the_confirmation_names_what_the_copied_limits_delete():
     with Board() as old, Board() as new:
         old.start().succeed("post", "a")
         old.succeed("board", "set", "--keep-trashed-for", "1h")
-        new.start().succeed("post", "b")
-        new.succeed("trash", "name=b", "--yes")
+        new.start().succeed("trash", new.ask("post", "b")[0]["uuid"], "--yes")
         new.refuse(2, "delete the trashed jobs on board default", "board", "copy", "--from-nodes", old.addresses)

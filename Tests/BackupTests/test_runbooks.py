@@ -13,7 +13,7 @@ import pytest
 from Harness import flows
 from Harness.backups import Board
 from Harness.cluster import gives_up
-from jobboard._nodes import wait_for
+from jobboard._nodes import PATIENCE, wait_for
 
 PAGE = (Path(__file__).resolve().parents[2] / "Docs/Backups.md").read_text()
 
@@ -147,7 +147,7 @@ class Runbooks(unittest.TestCase):
             flows.check(board)
 
     @pytest.mark.long
-    def test_an_old_node_is_refused_and_an_empty_one_joins(self):
+    def test_an_old_node_stops_and_an_empty_one_joins(self):
         with Board(3) as board:
             board.start().fill()
             board.succeed("backup", "jobs.backup")
@@ -156,14 +156,10 @@ class Runbooks(unittest.TestCase):
             board.kill()
             board.set_aside(1, 2)
             generation = board.restore("jobs.backup", nodes=[1, 2])
-            board.launch(3)
             self.assertEqual(board.start(1, 2).jobs(), jobs)
-            wait_for(lambda: "node 3 has older data" in board.log(1), "the refusal")
-            wait_for(lambda: "this node has older data" in board.log(3), "the old node's line")
-            self.assertIsNone(board.statuses()[3]["leader"])
-            gives_up("no node can serve", lambda *options: board.unavailable("backup", "new.backup", "--from", 3, *options))
-            self.assertIn("node 3: other generation", board.run(["check", "lag"]).stdout)
-            board.kill(3)
+            board.launch(3)
+            self.assertEqual(board.running.pop(3).wait(PATIENCE), 2)
+            self.assertIn("its cluster was replaced by a restore", board.log(3))
             self.assertEqual(board.run([*board.serve_arguments(3), "--check"]).returncode, 2)
             board.set_aside(3)
             board.succeed(*board.serve_arguments(3), "--check")

@@ -65,8 +65,8 @@ import Testing
 
     @Test func `another version is named`() throws {
         var bytes = try Self.sample(55, blocks: 1)
-        bytes[4] = 3
-        #expect(throws: SnapshotError("the snapshot has format 3, which this version does not know")) {
+        bytes[4] = 9
+        #expect(throws: SnapshotError("the snapshot has format 9, which this version does not know")) {
             try SnapshotService.read(bytes)
         }
         #expect(throws: SnapshotError("not a snapshot")) { try SnapshotService.read([7] + bytes) }

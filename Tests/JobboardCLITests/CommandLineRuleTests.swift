@@ -11,6 +11,7 @@ import Testing
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
+        "resume-node",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -29,7 +30,7 @@ import Testing
         "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
-        "schedule resume", "schedule run", "schedule set", "schedule show",
+        "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node",
     ]
 
     /// The options that say where and how, by the names of their variables.

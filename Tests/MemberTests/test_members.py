@@ -88,8 +88,11 @@ class Growing(unittest.TestCase):
         with Changing(1) as cluster:
             cluster.start().list_nodes(2, 3)
             cluster.write_file(hangup=[])
+            # Only while they can't ask node 1.
+            cluster.stop(1)
             for node in (2, 3):
                 cluster.launch(node, "--bootstrap")
+            cluster.start(2, 3).start(1)
             wait_for(lambda: "two_clusters" in cluster.run(["status"]).stderr, "the second cluster")
             self.assertEqual(cluster.run(["check", "lag"]).returncode, 2)
             for node in (2, 3):

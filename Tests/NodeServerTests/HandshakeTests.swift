@@ -168,7 +168,7 @@ import WireFormat
         let newer = PeerCodec.encode(
             PeerHello(
                 formats: FormatRange(4, 6), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(repeating: 1, count: 32)))
-        let line = "no common protocol format: the other side supports formats 4 to 6, this side formats 1 to 2"
+        let line = "no common protocol format: the other side supports formats 4 to 6, this side formats 1 to 3"
         guard case .refuse(let answer, let reason) = try Self.body(newer).withUnsafeBytes({ try acceptor.take($0) }) else {
             Issue.record("not refused")
             return

@@ -108,10 +108,20 @@ def _schedule(reader):
     return [flags & ~0b10, counters, _text(reader.rest)]
 
 
+def _without_history(hello):
+    """Released clients skip this extension, which is the last one."""
+    if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
+        return hello
+    reader = _Reader(hello[8:])
+    reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
+    count = len(hello) - len(reader.rest)
+    return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : history.start()]
+
+
 def described(body):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        return {"number": "hello", "body": _text(body)}
+        return {"number": "hello", "body": _text(_without_history(body))}
     reader = _Reader(body)
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:

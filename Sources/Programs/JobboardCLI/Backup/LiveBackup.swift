@@ -27,7 +27,7 @@ struct LiveBackup {
             // A node from before a restore, or of another cluster, may be running, and may even have a longer log.
             let reports = await ClusterStatus.ask(try cluster.addresses().addresses, through: client, timeout: .seconds(1))
                 .filter { $0.status.map { ($0.cluster, $0.generation) == (confirmed.cluster, confirmed.generation) } ?? true }
-                .filter { $0.status?.history.flatMap { confirmed.history?.admits($0) } ?? true }
+                .filter { $0.status?.belongs(to: confirmed.history, ledBy: confirmed.leader) ?? true }
             for source in try sources(in: reports) {
                 do {
                     let header = try await read(from: source.address, covering: confirmed.applied, into: copy)

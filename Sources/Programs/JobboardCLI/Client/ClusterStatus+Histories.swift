@@ -16,11 +16,8 @@ extension ClusterStatus {
             of: running.compactMap { status in
                 status.history.map { ClusterChoice.Answer(address: "", history: $0, hasLeader: status.leader != nil) }
             })
-        let leaders = running.filter { $0.role == .leader && $0.history.flatMap { chosen?.admits($0) } == true }
-        let admitted = running.filter { status in
-            guard let chosen, let history = status.history, !chosen.admits(history) else { return true }
-            return chosen.mayBeAhead(of: history) && status.role != .leader && leaders.allSatisfy { $0.node == status.leader }
-        }
+        let leader = running.first { $0.role == .leader && $0.belongs(to: chosen, ledBy: nil) }?.node
+        let admitted = running.filter { $0.belongs(to: chosen, ledBy: leader) }
         return Dictionary(grouping: admitted, by: \.generation).max { ($0.value.count, $0.key) < ($1.value.count, $1.key) }?.value
             ?? []
     }
@@ -57,5 +54,13 @@ extension ClusterStatus {
                 .map { "\($0.name) at \($0.address) belongs to another cluster" }
         }
         return lines.map { "\($0)\n" }.joined()
+    }
+}
+
+extension NodeStatus {
+    /// A node without the cluster's mark may only lag, unless it leads or follows another leader.
+    func belongs(to cluster: ClusterHistory?, ledBy own: UInt64?) -> Bool {
+        guard let cluster, let history, !cluster.admits(history) else { return true }
+        return cluster.mayBeAhead(of: history) && role != .leader && (leader == nil || leader == own)
     }
 }
