@@ -121,7 +121,8 @@ struct JSONTextTests {
                 + #""headroom":"ample","cluster_headroom":"ample","read_only":false,"short_of_memory":false,"#
                 + #""repair":{"missing_blocks":0,"unobtainable_blocks":0,"repaired_blocks":0,"repaired_snapshots":0,"#
                 + #""unreadable_snapshots":0,"#
-                + #""scrubbed_bytes":0,"scrub_rounds":0,"awaiting_peers":[],"reason":null},"budgets":{},"leader_changes":[]}"#)
+                + #""scrubbed_bytes":0,"scrub_rounds":0,"awaiting_peers":[],"reason":null},"budgets":{},"leader_changes":[],"#
+                + #""history":null,"rivals":[]}"#)
     }
 
     @Test func `strings are escaped where they must be and nowhere else`() {
