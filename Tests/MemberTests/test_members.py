@@ -98,7 +98,6 @@ class Growing(unittest.TestCase):
             for node in (2, 3):
                 cluster.kill(node)
                 shutil.rmtree(cluster.folder / f"n{node}")
-            cluster.write_file()
             for node in (2, 3):
                 cluster.launch(node, "--bootstrap")
                 wait_for(lambda node=node: "whether this node is a member" in cluster.log(node), "the new node")

@@ -38,7 +38,7 @@ struct RivalsTests {
     private let three = facts([1, 2, 3], index: 9)
     private let restored = facts([2, 3, 4], generation: restore)
 
-    @Test func `nodes of one history are no rivals, whoever lags or lacks a mark`() {
+    @Test func `nodes of one history are no rivals, also if one lags or lacks a mark`() {
         #expect(Self.verdicts(Self.facts([1, 2, 3]), meets: three, knowsBetter: true) == ["fine", "fine"])
         #expect(Self.verdicts(Self.facts([1, 2, 3], mark: 0, began: 0), meets: three) == ["fine", "fine"])
         #expect(Self.verdicts(Self.facts([1], index: 12), meets: three) == ["fine", "fine"])

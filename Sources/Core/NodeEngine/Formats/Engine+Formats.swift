@@ -24,7 +24,8 @@ extension Engine {
     mutating func raiseFormatOfNewCluster() {
         let format = settings.newestFormat
         guard state.machine.lastPosition == 0, state.machine.format < format, routes.gate.startedEmpty,
-            replica.log.nextCommand == 0, replica.mayReconfigure, lagging(behind: format).isEmpty
+            replica.log.nextCommand == 0, replica.mayReconfigure, replica.configuration.phase == .stable,
+            lagging(behind: format).isEmpty
         else { return }
         propose(format)
     }
@@ -34,6 +35,9 @@ extension Engine {
     }
 
     private func refusal(ofRaisingTo format: DataFormat) -> JobboardError? {
+        guard replica.configuration.phase == .stable else {
+            return JobboardError(.unavailable, "a change of members is in progress; finalize when it has ended")
+        }
         // One that is down may have been downgraded since its last handshake.
         let silent = replica.peers.filter { !routes.isReachable($0, now: turn.now.monotonic) }
         guard silent.isEmpty else { return JobboardError(.unavailable, "the leader can't reach \(silent.asNodes)") }

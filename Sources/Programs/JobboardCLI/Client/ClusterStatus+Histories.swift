@@ -35,7 +35,7 @@ extension ClusterStatus {
         let other = leaders.first { $0.node != rival }?.node ?? own
         return CommandFailure(
             .unavailable, code: "two_clusters",
-            "nodes \(min(other, rival)) and \(max(other, rival)) serve separate clusters, and each has its own jobs; see their logs"
+            "nodes \(min(other, rival)) and \(max(other, rival)) serve separate clusters, each with its own jobs; see their logs"
         )
     }
 
