@@ -2,6 +2,7 @@ import os
 import re
 
 import pytest
+from jobboard._nodes import wait_for
 
 pytest.importorskip("django.tasks", reason="Django 6 needs Python 3.12")
 
@@ -100,4 +101,11 @@ def test_the_worker_runs_only_tasks_and_results_can_be_read(site, direct):
     status, output = site.run("check.py")
     assert status == 0, output
     assert [direct.get(job).state for job in others] == ["UNCLAIMED"] * 4 and not (site.folder / "imported").exists()
-    assert {job.priority for job in direct.jobs(state="complete")} == {"HIGH"}
+    (good,) = direct.jobs(state="complete")
+    assert good.priority == "HIGH"
+
+    direct.configure(keep_complete=1)
+    direct.consume(direct.claim(direct.post("newer")))
+    wait_for(lambda: good not in direct.jobs(state="complete"))
+    read = f"import django; django.setup(); from mysite.jobs import divide; print(divide.get_result('{good.uuid}').return_value)"
+    assert site.run("-c", read) == (0, "2.0\n")

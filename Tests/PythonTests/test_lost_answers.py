@@ -65,7 +65,11 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct, heartbeat
         **dict.fromkeys(["POSTED", "CHANGED", "TRASHED", "RESTORED"], 2),
         "CLAIMED": 4,
     }
-    client.extend(client.claim(client.change(follow_up, not_before=datetime.now(timezone.utc) - timedelta(1))), progress=1)
+    client.extend(client.claim(client.change(follow_up, not_before=datetime.now(timezone.utc) - timedelta(1))), checkpoint=[1])
+    assert client.get(follow_up).checkpoint == [1]
+    last = client.post("last", after=follow_up)
+    assert [each.uuid for each in (*client.parents(last), *client.dependants(follow_up))] == [follow_up, last.uuid]
+    assert client.cancel(last).last_failure == "cancelled" and events(direct).count("TRASHED") == 3
     assert client.set_group("g", running=1) == client.group_policies() and client.delete_group("g") == []
     yearly = client.set_schedule("s", NewJob("three"), cron="@yearly")
     assert list(client.schedules()) == [yearly] and client.schedule_times(1, cron="@yearly").times == (yearly.next,)
@@ -89,17 +93,18 @@ def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(client, prox
         direct.consume(direct.claim_next()[0])
         return True
 
-    for options in ({}, {"key": "k"}, {"key": "k", "on_conflict": "replace"}):
+    for options in ({}, {"key": "k"}, *({"key": "k", "on_conflict": each} for each in ("refuse", "replace", "extend_delay"))):
         proxy.drops = work_and_drop
-        assert not client.post("x", {"n": 1}, **options).duplicate
+        assert not client.post("x", {"n": 1}, delay=0, **options).duplicate
         assert direct.count() == 0
-    direct.post("x", key="held")
-    proxy.drops = work_and_drop
-    assert client.post("x", key="held").duplicate and direct.count() == 0
+    for on_conflict in ("same", "replace", "extend_delay"):
+        direct.post("x", key="held")
+        proxy.drops = work_and_drop
+        assert client.post("x", key="held", on_conflict=on_conflict, delay=0).duplicate and direct.count() == 0
 
 
 def test_the_common_calls_use_no_idempotency_key(client, proxy):
-    client.post_many([NewJob("x")] * 3)
+    client.post_many([NewJob("x"), NewJob("x"), NewJob("x", key="k", on_conflict="refuse")])
     with client.session() as session:
         first, second, third = session.claim_next(3)
         client.consume(client.extend(first))

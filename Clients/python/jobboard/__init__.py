@@ -9,7 +9,7 @@ from jobboard._context import Context, Reject, Retry, current
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._worker.worker import Worker
-from jobboard.errors import JobboardError, JobFailed
+from jobboard.errors import JobboardError, JobCancelled, JobFailed
 from jobboard.models import Book, Claim, Event, Job, Rate
 
 if TYPE_CHECKING:
@@ -39,6 +39,7 @@ __all__ = [
     "Event",
     "Finished",
     "Job",
+    "JobCancelled",
     "JobFailed",
     "JobHandle",
     "JobOptions",

@@ -5,8 +5,8 @@ from __future__ import annotations
 import copy
 import functools
 import inspect
-from collections.abc import Callable, Iterable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, overload
 
 from jobboard._client import Client
@@ -16,7 +16,7 @@ from jobboard._core.jobs import Handle
 from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
-from jobboard.errors import InvalidArgument, JobFailed
+from jobboard.errors import Forgotten, InvalidArgument, JobCancelled, JobFailed, NotFound
 from jobboard.models import Job, Schedule
 
 if TYPE_CHECKING:
@@ -212,22 +212,48 @@ class JobHandle(Handle):
         self._has_result = job.result is not None and not job.duplicate
 
     def result(self, timeout: Duration | None = None) -> Any:
-        """Waits for the task's return value. Raises `JobFailed` if the job is trashed, or `TimeoutError`."""
+        """Waits for the task's return value.
+
+        Raises `JobFailed` if the job is trashed (`JobCancelled` if by a cancel), `Forgotten` or `TimeoutError`.
+        """
         if not self._has_result:
-            self.job = self._app.client.wait(self.job, timeout)
+            with self._known_to_exist():
+                self.job = self._app.client.wait(self.job, timeout)
         return self._result()
 
     async def aresult(self, timeout: Duration | None = None) -> Any:
         """`result` for coroutines."""
         if not self._has_result:
-            self.job = await self._app.async_client.wait(self.job, timeout)
+            with self._known_to_exist():
+                self.job = await self._app.async_client.wait(self.job, timeout)
         return self._result()
+
+    def cancel(self) -> None:
+        """Moves the job to the trash, whether it is waiting or running. Raises `Unclaimable` if it is complete."""
+        self.job = self._app.client.cancel(self.job)
+
+    async def acancel(self) -> None:
+        """`cancel` for coroutines."""
+        self.job = await self._app.async_client.cancel(self.job)
+
+    @contextmanager
+    def _known_to_exist(self) -> Iterator[None]:
+        """The cluster can't always tell a forgotten job from one that never existed."""
+        try:
+            yield
+        except Forgotten:
+            raise
+        except NotFound as error:
+            text = f"{self.job.name} {self.uuid} is forgotten: it was purged, or is no longer kept ({error})"
+            raise Forgotten(text, details=error.details | {"reason": "forgotten"}) from None
 
     def _result(self) -> Any:
         job = self.job
         if job.state == "COMPLETE":
             self._has_result = True
             return job.result
+        if job.state == "TRASHED" and job.last_failure == "cancelled":
+            raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})
         failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])
         if job.state == "TRASHED":
             raise JobFailed(f"{job.name} {job.uuid} is in the trash{failure}", details={"failure": job.last_failure})

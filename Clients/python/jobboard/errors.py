@@ -34,6 +34,8 @@ class JobboardError(Exception):
         details = dict(error)
         code = details.pop("code")
         kind = JobboardError._classes.get(code, JobboardError)
+        if kind is NotFound and details.get("reason") == "forgotten":
+            kind = Forgotten
         result = kind(details.pop("message", code), details.pop("outcome", "unknown"), details)
         result.code = code
         return result
@@ -57,6 +59,10 @@ class Forbidden(JobboardError, code="forbidden"):
 
 class NotFound(JobboardError, code="not_found"):
     """There is no such job, dependency, policy, schedule or bulk operation."""
+
+
+class Forgotten(NotFound):
+    """The job, or one of its parents, did exist but is no longer kept."""
 
 
 class Unclaimable(JobboardError, code="unclaimable"):
@@ -139,3 +145,7 @@ class JobFailed(JobboardError):
     """The job whose result was awaited is in the trash."""
 
     code = "job_failed"
+
+
+class JobCancelled(JobFailed):
+    """The job whose result was awaited was cancelled."""

@@ -121,6 +121,15 @@ class Job(Model):
     after_failed: str | None
     schedule: str | None
     scheduled_for: datetime | None = field(metadata=_TIME)
+    max_run: float | None = field(default=None, metadata=_seconds("max_run_ms"))
+    #: When the current claim reaches `max_run`.
+    run_until: datetime | None = field(default=None, metadata=_TIME)
+    checkpoint: Any = None
+    #: What it was posted after, also once that has ended.
+    parents: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    parent_group: str | None = None
+    #: The job whose follow-up it is.
+    posted_by: str | None = None
     duplicate: bool = False
     gone: bool = False
 
@@ -292,6 +301,15 @@ class Group(Model):
 
 
 @dataclass(frozen=True, kw_only=True)
+class ScheduleOutcome(Model):
+    """How an attempt at a schedule's job ended."""
+
+    kind: Literal["complete", "failed", "trashed"]
+    job: str
+    time: datetime = field(metadata=_TIME)
+
+
+@dataclass(frozen=True, kw_only=True)
 class Schedule(Model):
     """`live` counts its unclaimed and claimed jobs. `problem` says why the node can't compute its times."""
 
@@ -312,6 +330,8 @@ class Schedule(Model):
     skipped: int
     live: int
     problem: str | None
+    last_outcome: ScheduleOutcome | None = field(default=None, metadata=_read(ScheduleOutcome.from_json))
+    last_success: datetime | None = field(default=None, metadata=_TIME)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -341,6 +361,7 @@ class BulkOperation(Model):
     reason: str | None
     started_on: datetime = field(metadata=_TIME)
     ended_on: datetime | None = field(metadata=_TIME)
+    with_dependants: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

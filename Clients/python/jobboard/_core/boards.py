@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 _M = TypeVar("_M", bound=Model)
-BulkAction = Literal["restore", "retry", "trash", "purge", "set"]
+BulkAction = Literal["restore", "retry", "trash", "cancel", "purge", "set"]
 
 
 def pages(cluster: Cluster, parent: str, name: str, model: type[_M], **query: Any) -> Stream[_M]:
@@ -100,8 +100,10 @@ def configure(
     return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/set", fields)))
 
 
-def _bulk_fields(action: BulkAction, filter: str, changes: jobs.JobChanges) -> dict[str, Any]:
-    return {"action": action, "filter": filter, "changes": jobs.change_fields(changes) if changes else None}
+def _bulk_fields(action: BulkAction, filter: str, with_dependants: bool, changes: jobs.JobChanges) -> dict[str, Any]:
+    # Earlier releases refuse with_dependants even if it is false.
+    fields = {"action": action, "filter": filter, "with_dependants": with_dependants or None}
+    return {**fields, "changes": jobs.change_fields(changes) if changes else None}
 
 
 def start_bulk(
@@ -112,16 +114,23 @@ def start_bulk(
     limit: int | None = None,
     rate: int | None = None,
     reason: str | None = None,
+    with_dependants: bool = False,
     **changes: Unpack[jobs.JobChanges],
 ) -> Call[BulkOperation]:
-    """Starts changing all jobs that match a filter, in the background. `rate` is in jobs per second."""
-    fields = _bulk_fields(action, filter, changes) | {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
+    """Starts changing all jobs that match a filter, in the background. `rate` is in jobs per second.
+
+    `with_dependants`: "restore" and "retry" also restore the jobs that were trashed because of those.
+    """
+    fields = _bulk_fields(action, filter, with_dependants, changes)
+    fields |= {"limit": limit, "rate": rate, "reason": reason, "who": default_name()}
     return BulkOperation.from_json((yield from calls.post_once(cluster, f"{cluster.path}/bulk", fields)))
 
 
-def preview_bulk(cluster: Cluster, action: BulkAction, filter: str, **changes: Unpack[jobs.JobChanges]) -> Call[BulkPreview]:
+def preview_bulk(
+    cluster: Cluster, action: BulkAction, filter: str, *, with_dependants: bool = False, **changes: Unpack[jobs.JobChanges]
+) -> Call[BulkPreview]:
     """Counts the jobs that `start_bulk` would change."""
-    fields = _bulk_fields(action, filter, changes) | {"dry_run": True}
+    fields = _bulk_fields(action, filter, with_dependants, changes) | {"dry_run": True}
     total: dict[str, Any] = {"examined": 0, "matched": 0, "skipped": 0, "sample": []}
     while True:
         # The server examines jobs for up to 2 s per request.

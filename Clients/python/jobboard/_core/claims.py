@@ -76,10 +76,17 @@ def claim_next(
             return [Job.from_json(job) for job in answer["jobs"] if not job.get("gone")]
 
 
-def extend(cluster: Cluster, claim: Claim | Job, lease: Duration | None = None, *, progress: Any = None) -> Call[Job]:
-    """Restarts the lease, if the claim has one, and records up to 1 KiB of progress. The answer omits the details."""
+def extend(
+    cluster: Cluster, claim: Claim | Job, lease: Duration | None = None, *, progress: Any = None, checkpoint: Any = None
+) -> Call[Job]:
+    """Restarts the lease, if the claim has one, and records up to 1 KiB of progress and a checkpoint of up to 64 KiB.
+
+    None leaves either as it is. The answer omits the details and the checkpoint.
+    """
     fields = {**credential(claim), "lease_ms": values.milliseconds(lease, "lease"), "progress": progress}
-    return Job.from_json((yield from calls.send(cluster, Request("POST", f"{jobs.path(cluster, claim)}/extend", fields))))
+    encoded = None if checkpoint is None else values.encode(checkpoint, "the checkpoint", values.CHECKPOINT_BYTES)
+    request = Request("POST", f"{jobs.path(cluster, claim)}/extend", fields, {"checkpoint": encoded})
+    return Job.from_json((yield from calls.send(cluster, request)))
 
 
 def explain_claim(

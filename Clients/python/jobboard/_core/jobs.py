@@ -132,6 +132,28 @@ def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery])
             return
 
 
+def _related(cluster: Cluster, route: str) -> Stream[Job]:
+    cursor = None
+    while True:
+        answer: Any = yield from calls.get(cluster, route, limit=1000, cursor=cursor)
+        yield Items([Job.from_json(job) for job in answer["jobs"]])
+        if (cursor := answer["cursor"]) is None:
+            return
+
+
+def parents(cluster: Cluster, job: JobRef) -> Stream[Job]:
+    """The jobs of `after`, then the parts of `after_group`; without either, the job that posted it as a follow-up.
+
+    Raises `Forgotten` rather than leave one out.
+    """
+    return _related(cluster, f"{path(cluster, job)}/parents")
+
+
+def dependants(cluster: Cluster, job: JobRef) -> Stream[Job]:
+    """The jobs in memory that were posted after this job or its group, or as its follow-ups."""
+    return _related(cluster, f"{path(cluster, job)}/dependants")
+
+
 def count(cluster: Cluster, state: str | None = None, *, fresh: bool = True) -> Call[int]:
     """The number of the board's jobs in a state; by default, UNCLAIMED and CLAIMED together."""
     number: int = (yield from calls.get(cluster, f"{cluster.path}/count", state=values.words(state), fresh=fresh))["count"]
@@ -151,6 +173,11 @@ def explain(cluster: Cluster, job: JobRef, *, any_board: bool = False) -> Call[E
 def change(cluster: Cluster, job: JobRef, **changes: Unpack[JobChanges]) -> Call[Job]:
     """Changes an unclaimed job."""
     return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/set", change_fields(changes))))
+
+
+def cancel(cluster: Cluster, job: JobRef) -> Call[Job]:
+    """Moves a waiting or running job to the trash. Raises `Unclaimable` if it is complete."""
+    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/cancel")))
 
 
 def restore(cluster: Cluster, job: JobRef, *, with_dependants: bool = False) -> Call[Job]:

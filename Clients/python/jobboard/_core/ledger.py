@@ -64,21 +64,22 @@ class Ledger:
         with self._lock:
             return set(self._jobs)
 
-    def compare(self, known: set[int | None], heartbeat: Mapping[str, Any]) -> tuple[list[Job], list[Mapping[str, Any]]]:
-        """Returns the jobs that are lost, and the claims to abandon because their answer was lost.
-
-        `known`: the fences from before the heartbeat was sent. The heartbeat may be older than any other claim.
-        """
+    def take_lost(self, known: set[int | None], heartbeat: Mapping[str, Any]) -> list[Job]:
+        """`known`: the fences from before the heartbeat was sent. The heartbeat may be older than any other claim."""
         with self._lock:
             missing = known.difference(heartbeat["fences"], self._ending)
-            lost = [self._jobs.pop(fence) for fence in missing if fence in self._jobs]
+            return [self._jobs.pop(fence) for fence in missing if fence in self._jobs]
+
+    def take_strays(self, heartbeat: Mapping[str, Any]) -> list[Mapping[str, Any]]:
+        """The claims to abandon because their answer was lost."""
+        with self._lock:
             unknown = [claim for claim in heartbeat.get("claims", ()) if claim["fence"] not in self._jobs]
             strays = [claim for claim in unknown if claim["fence"] in self._unknown]
             self._unknown = {claim["fence"] for claim in unknown}
             self._disowned.update((claim["fence"], None) for claim in strays)
             while len(self._disowned) > _MOST_DISOWNED:
                 del self._disowned[next(iter(self._disowned))]
-            return lost, strays
+            return strays
 
     def end(self) -> list[Job]:
         """Returns the jobs that are lost with the session."""

@@ -27,6 +27,7 @@ class JobOptions(TypedDict, total=False):
     not_before: datetime | None
     expires_after: Duration | None
     lease: Duration | None
+    max_run: Duration | None
     max_failures: int | None
     max_lost_claims: int | None
     tags: Iterable[str] | None
@@ -49,7 +50,7 @@ def _book(book: Book) -> dict[str, str]:
     return {"uuid": values.uuid_text(book.uuid), "name": book.name}
 
 
-_DURATIONS = ("delay", "expires_after", "lease", "key_for", "max_delay")
+_DURATIONS = ("delay", "expires_after", "lease", "max_run", "key_for", "max_delay")
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
     "priority": values.word,
@@ -107,10 +108,11 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     if not jobs:
         return []
     key = idempotency_key
-    # A post that finds its job key taken leaves no trace of its uuid, so the uuid can't identify a retry.
-    if key is None and any("key" in job.fields for job in jobs):
+    # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry.
+    if key is None and any("key" in job.fields and job.fields.get("on_conflict") != "refuse" for job in jobs):
         key = new_key()
-    uuids = [None if key is not None else str(uuid4()) for _ in jobs]
+    # The caller's key must meet the same content in another call.
+    uuids = [None if idempotency_key is not None else str(uuid4()) for _ in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     body = values.encode_array(items) if len(items) > 1 else items[0]

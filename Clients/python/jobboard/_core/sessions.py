@@ -209,10 +209,24 @@ def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
         # `holds` may have said so already, and must not take it back.
         return state.end(ledger, "no heartbeat was answered in time")
     ledger.expires = sent + state.ttl
-    lost, strays = ledger.compare(known, answer)
-    state.report(lost)
-    yield from _abandon_strays(state, strays)
+    state.report(ledger.take_lost(known, answer))
+    yield from _abandon_strays(state, ledger.take_strays(answer))
     return None
+
+
+def check_claims(state: SessionState) -> Call[None]:
+    """An extra heartbeat that only reports lost claims. At its pace, a slow answer to a claim would look like a lost one."""
+    if (ledger := state.ledger) is None:
+        return
+    known = ledger.fences()
+    try:
+        answer = yield from calls.send(state.cluster, Request("PUT", f"/v1/sessions/{ledger.token}"))
+    except SessionExpired as error:
+        state.end(ledger, str(error))
+    except JobboardError as error:
+        log.debug("can't check the claims of %s: %s", state.who, error)
+    else:
+        state.report(ledger.take_lost(known, answer))
 
 
 def _abandon_strays(state: SessionState, strays: Iterable[Any]) -> Call[None]:

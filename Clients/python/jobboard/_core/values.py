@@ -17,6 +17,7 @@ from jobboard.errors import InvalidArgument, TooLarge
 Duration = float | timedelta
 
 JSON_BYTES = 256 << 10
+CHECKPOINT_BYTES = 64 << 10
 FAILURE_BYTES = 16 << 10
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))

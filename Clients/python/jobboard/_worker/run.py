@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import logging
+import math
 import time
 import traceback
 from collections.abc import Callable
@@ -24,6 +25,8 @@ class Run:
     def __init__(self, app: App, context: Context) -> None:
         self.context, self.job = context, context.job
         self._middleware, self._advice = app._middleware, app._unknown_advice
+        #: By the monotonic clock.
+        self.began = math.inf
         #: Set while a coroutine runs.
         self.cancel: Callable[[], object] | None = None
         #: The handler raised KeyboardInterrupt.
@@ -39,7 +42,7 @@ class Run:
     def call(self) -> Ending:
         if self._handler is None or self.context.lost:
             return self._skipped()
-        token, began = running.set(self.context), time.monotonic()
+        token, self.began = running.set(self.context), time.monotonic()
         try:
             ending = None
             with ExitStack() as stack:
@@ -51,7 +54,7 @@ class Run:
 
                     result = asyncio.run(result)
                 ending = Consume(self.job, result, post=self.context.follow_ups)
-            return self._succeeded(ending, began)
+            return self._succeeded(ending)
         except BaseException as error:
             return self._raised(error)
         finally:
@@ -61,13 +64,13 @@ class Run:
         if self._handler is None or self.context.lost:
             return self._skipped()
         running.set(self.context)
-        began = time.monotonic()
+        self.began = time.monotonic()
         try:
             ending = None
             with ExitStack() as stack:
                 self._enter_middleware(stack)
                 ending = Consume(self.job, await self._handler(), post=self.context.follow_ups)
-            return self._succeeded(ending, began)
+            return self._succeeded(ending)
         except BaseException as error:
             return self._raised(error)
 
@@ -83,9 +86,9 @@ class Run:
         log.warning("no task is named %r%s; job %s is delayed by %d s", self.job.name, self._advice, self.job.uuid, UNKNOWN_DELAY)
         return Abandon(self.job, delay=UNKNOWN_DELAY)
 
-    def _succeeded(self, ending: Ending | None, began: float) -> Ending:
+    def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
-        log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - began)
+        log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         return ending or Consume(self.job)
 
     def _raised(self, error: BaseException) -> Ending:

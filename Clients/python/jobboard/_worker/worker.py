@@ -24,6 +24,9 @@ _MOST_CLAIMS = 1000
 _MOST_BOARDS = 16
 #: Seconds that a report waits for handlers that are still running. Short tasks then share one request.
 _GATHERING = 0.002
+#: Once a handler has run for this many seconds, the claims are checked at an interval, to notice a cancel or max_run.
+_LONG_RUN = 0.25
+_CHECK_INTERVAL = 0.7
 
 
 class Worker:
@@ -86,7 +89,8 @@ def _may_pass(error: JobboardError, has_started: bool) -> bool:
 
 
 class _Shift:
-    """A running worker. One thread waits for jobs; another reports endings and claims their replacements.
+    """A running worker. One thread waits for jobs; another reports endings and claims their replacements; a third
+    checks the claims of long runs.
 
     A slot is free, reserved by a claim in flight, or taken by a job until its ending is being reported.
     """
@@ -103,6 +107,7 @@ class _Shift:
         self._is_reporting = False
         #: Counts reports. A claim during which none was made or pending has seen all follow-up jobs.
         self._reports = 0
+        self._has_long_run = threading.Event()
         self._is_over = False
         self._error: BaseException | None = None
 
@@ -112,12 +117,12 @@ class _Shift:
 
     def run(self) -> None:
         try:
-            for loop in (self._claim_jobs, self._report_endings):
+            for loop in (self._claim_jobs, self._report_endings, self._check_claims):
                 threading.Thread(target=self._guarded, args=(loop,), name="jobboard-worker", daemon=True).start()
             with self._lock:
                 # A signal handler can't safely notify, so this polls.
                 while not self._is_stopping:
-                    self._changed.wait(0.1)
+                    self._watch_runs()
                 self._drain()
         finally:
             self._worker.stop(now=True)
@@ -125,10 +130,25 @@ class _Shift:
                 self._is_over = True
                 self._has_free.notify()
                 self._has_endings.notify()
+            self._has_long_run.set()
             self._session.close()
             self._runners.close()
         if self._error is not None:
             raise self._error
+
+    def _watch_runs(self) -> None:
+        """Waits a moment. Looking at the runs here spares each job a timer."""
+        self._changed.wait(0.1)
+        before = time.monotonic() - _LONG_RUN
+        if any(run.began < before and not run.context.lost for run in self._runners.running.values()):
+            self._has_long_run.set()
+
+    def _check_claims(self) -> None:
+        while not self._is_over and self._has_long_run.wait() and not self._is_over:
+            due = time.monotonic() + _CHECK_INTERVAL
+            self._session._check_claims()
+            time.sleep(max(due - time.monotonic(), 0))
+            self._has_long_run.clear()
 
     def _drain(self) -> None:
         self._endings += [Abandon(run.job) for run in self._runners.waiting]
@@ -137,7 +157,7 @@ class _Shift:
         if running := len(self._runners.running):
             log.info("stopping; waiting for running jobs: %d", running)
         while self._runners.running and time.monotonic() < (self._worker._deadline or 0):
-            self._changed.wait(0.1)
+            self._watch_runs()
         if running := len(self._runners.running):
             log.warning("stopping; abandoning running jobs: %d", running)
         # Finished work gets a moment even after the grace period, or it would run again.

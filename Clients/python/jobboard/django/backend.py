@@ -20,7 +20,7 @@ from jobboard._context import Failure, Reject
 from jobboard._core import calls, values
 from jobboard._core.security import Credentials
 from jobboard.django import records
-from jobboard.errors import InvalidArgument, JobboardError, NotFound
+from jobboard.errors import Forgotten, InvalidArgument, JobboardError, NotFound
 from jobboard.models import Event, Job
 
 _P = ParamSpec("_P")
@@ -66,6 +66,8 @@ class JobboardBackend(BaseTaskBackend):
     def get_result(self, result_id: str) -> TaskResult[..., Any]:
         try:
             job = self._find(result_id)
+        except Forgotten as error:
+            raise TaskResultDoesNotExist(str(error)) from None
         except (NotFound, InvalidArgument):
             raise TaskResultDoesNotExist(result_id) from None
         if (task := records.find_task(job.name)) is None:
@@ -87,7 +89,11 @@ class JobboardBackend(BaseTaskBackend):
             return []
         if job.claims == 1 and job.state == "CLAIMED":
             return [job]
-        return [event for event in self.app.client.history(job).events if event.event == "CLAIMED"]
+        try:
+            return [event for event in self.app.client.history(job).events if event.event == "CLAIMED"]
+        except NotFound:
+            # A job on disk can outlast its events.
+            return []
 
     def _run(self, task: Task[..., Any], job: Job) -> dict[str, Any]:
         try:

@@ -79,7 +79,7 @@ def _time(time: datetime) -> datetime:
 
 def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[Event | Job]) -> TaskResult[..., Any]:
     """`claims`: the job's CLAIMED events, or the claimed job itself for the current one."""
-    # A complete job has no details, so its result repeats them.
+    # A complete job in memory has no details, so its result repeats them.
     record = job.result if job.state == "COMPLETE" else job.details
     record = record if isinstance(record, dict) else {}
     run_after = record.get("run_after")
