@@ -45,7 +45,8 @@ final class FakeNode: Sendable {
     /// - Parameters:
     ///   - leader: the address of the leader that the hello names; nil for this node's own.
     ///   - peer: a node whose `requests` also receives the requests to this one.
-    static func start(leader: String? = nil, beside peer: FakeNode? = nil) async throws -> FakeNode {
+    ///   - members: the addresses that the hello names.
+    static func start(leader: String? = nil, beside peer: FakeNode? = nil, members: [String] = []) async throws -> FakeNode {
         let made = AsyncStream.makeStream(of: Received.self)
         let (stream, continuation) = peer.map { ($0.requests, $0.continuation) } ?? (made.stream, made.continuation)
         let sessions = NIOLockedValueBox<UInt64>(1)
@@ -53,7 +54,7 @@ final class FakeNode: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let port = channel.parent?.localAddress?.port ?? 0
-                    let hello = ClientHello(cluster: "test", node: 1, leader: leader ?? "127.0.0.1:\(port)")
+                    let hello = ClientHello(cluster: "test", node: 1, leader: leader ?? "127.0.0.1:\(port)", members: members)
                     try channel.pipeline.syncOperations.addHandler(
                         FakeNodeHandler(hello: hello, sessions: sessions, requests: continuation))
                 }

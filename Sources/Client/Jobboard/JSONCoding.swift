@@ -38,4 +38,11 @@ extension Job {
         guard let result else { return nil }
         return try JSONCoding.decode(type, from: result, what: "the result of job \(id)")
     }
+
+    /// The checkpoint that an owner last stored, decoded from JSON; nil if there is none.
+    /// - Throws: `invalid_argument` if the checkpoint doesn't match the type; `underlying` is then the `DecodingError`.
+    public func checkpoint<Checkpoint: Decodable>(as type: Checkpoint.Type) throws(JobboardError) -> Checkpoint? {
+        guard let checkpoint else { return nil }
+        return try JSONCoding.decode(type, from: checkpoint, what: "the checkpoint of job \(id)")
+    }
 }

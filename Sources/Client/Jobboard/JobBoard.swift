@@ -67,6 +67,16 @@ public protocol JobBoard: Sendable {
     func extend(
         _ id: JobID, worker: String, fence: UInt64?, lease: Duration?, board: String?, timeout: Duration?
     ) async throws(JobboardError) -> Job
+    /// Renews the lease of a claim, and stores what the job's later owners need.
+    /// - Parameters:
+    ///   - progressJSON: JSON text of at most 1 KiB, for people; nil leaves it as it is.
+    ///   - checkpoint: JSON text of at most 64 KiB. Empty removes it, and nil leaves it as it is.
+    /// - Throws: the errors of the other `extend`, `too_large`, `unsupported`.
+    @discardableResult
+    func extend(
+        _ id: JobID, worker: String, fence: UInt64?, lease: Duration?, progressJSON: [UInt8]?, checkpoint: [UInt8]?,
+        board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job
     /// Gives a claimed job back to the board.
     /// - Parameters:
     ///   - delay: how long the job is not claimable; nil for none, or after a failure for the pause that the board chooses.
@@ -86,7 +96,24 @@ public protocol JobBoard: Sendable {
         _ id: JobID, worker: String, fence: UInt64?, resultJSON: [UInt8]?, followUps: [NewJob], board: String?,
         timeout: Duration?
     ) async throws(JobboardError) -> Job
+    /// Moves a job to the trash with the failure `cancelled`, whether it waits or runs. Its owner's next call gets `not_claimed`.
+    /// - Throws: `not_found`; `unclaimable` with the reason `complete`; `unsupported`.
+    @discardableResult
+    func cancel(_ id: JobID, board: String?, timeout: Duration?) async throws(JobboardError) -> Job
 
+    /// One page of a job's parents, in any state: the jobs of its `after` in order, then those of its `afterGroup` in posting
+    /// order. A follow-up without dependencies has the job that posted it.
+    /// - Parameter cursor: from the previous page; empty for the first.
+    /// - Throws: `not_found`, with the reason `forgotten` if a parent is no longer kept; `unsupported`.
+    func parentsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs
+    /// One page of the jobs in memory that were posted after a job or its group, or as its follow-ups.
+    /// - Parameter cursor: from the previous page; empty for the first.
+    /// - Throws: `not_found`, `unsupported`.
+    func dependantsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs
     /// The jobs on the board, by priority and then posting order.
     /// - Parameters:
     ///   - unclaimedOnly: leaves out claimed jobs.
@@ -134,5 +161,51 @@ extension JobBoard {
     @discardableResult
     public func consume(_ id: JobID, worker: String) async throws(JobboardError) -> Job {
         try await consume(id, worker: worker, fence: nil, resultJSON: nil, followUps: [], board: nil, timeout: nil)
+    }
+
+    /// All parents of a job, fetched page by page; see `parentsPage`. The sequence throws rather than leave one out.
+    public func parents(of id: JobID, board: String? = nil) -> JobSequence {
+        JobSequence(related: { cursor throws(JobboardError) in
+            try await self.parentsPage(of: id, cursor: cursor, limit: 1000, board: board, timeout: nil)
+        })
+    }
+
+    /// All dependants of a job, fetched page by page; see `dependantsPage`.
+    public func dependants(of id: JobID, board: String? = nil) -> JobSequence {
+        JobSequence(related: { cursor throws(JobboardError) in
+            try await self.dependantsPage(of: id, cursor: cursor, limit: 1000, board: board, timeout: nil)
+        })
+    }
+}
+
+// Implementations that were written before these calls existed still compile.
+extension JobBoard {
+    /// Throws `unsupported`.
+    @discardableResult
+    public func extend(
+        _ id: JobID, worker: String, fence: UInt64?, lease: Duration?, progressJSON: [UInt8]?, checkpoint: [UInt8]?,
+        board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job {
+        throw JobboardError(.unsupported, "\(Self.self) does not store checkpoints")
+    }
+
+    /// Throws `unsupported`.
+    @discardableResult
+    public func cancel(_ id: JobID, board: String?, timeout: Duration?) async throws(JobboardError) -> Job {
+        throw JobboardError(.unsupported, "\(Self.self) does not cancel jobs")
+    }
+
+    /// Throws `unsupported`.
+    public func parentsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs {
+        throw JobboardError(.unsupported, "\(Self.self) does not list parents")
+    }
+
+    /// Throws `unsupported`.
+    public func dependantsPage(
+        of id: JobID, cursor: String, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> RelatedJobs {
+        throw JobboardError(.unsupported, "\(Self.self) does not list dependants")
     }
 }

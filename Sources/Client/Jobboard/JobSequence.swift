@@ -1,46 +1,61 @@
 public import BoardRules
 
-/// The jobs of a listing, by priority and then posting order.
+/// The jobs of a listing, by priority and then posting order; or a job's parents or dependants.
 ///
 /// The jobs are fetched page by page while you iterate. So the listing is no snapshot: a job that changes in the meantime may
 /// appear in its old or its new state. If its priority changes, it may appear twice or not at all, unless the query has
 /// `isNewestFirst`.
 public struct JobSequence: AsyncSequence, Sendable {
     typealias Fetch = @Sendable (JobsQuery) async throws(JobboardError) -> JobsPage
+    typealias FetchRelated = @Sendable (String) async throws(JobboardError) -> RelatedJobs
 
-    let query: JobsQuery
-    let fetch: Fetch
+    /// A page, and how to read it.
+    enum Source: Sendable {
+        case listing(JobsQuery, Fetch)
+        case related(String, FetchRelated)
+    }
+
+    let source: Source
 
     /// A listing for your own implementation of `JobBoard`.
     /// - Parameters:
     ///   - query: which jobs to list. Its `cursor` says where to start, its `limit` is the size of a page.
     ///   - fetch: reads one page.
     public init(_ query: JobsQuery, fetch: @escaping @Sendable (JobsQuery) async throws(JobboardError) -> JobsPage) {
-        self.query = query
-        self.fetch = fetch
+        source = .listing(query, fetch)
+    }
+
+    init(related fetch: @escaping FetchRelated) {
+        source = .related("", fetch)
     }
 
     /// An iterator that starts at the query's cursor.
     public func makeAsyncIterator() -> AsyncIterator {
-        AsyncIterator(query: query, fetch: fetch)
+        AsyncIterator(source: source)
     }
 
     /// Reads the jobs one by one.
     public struct AsyncIterator: AsyncIteratorProtocol {
-        var query: JobsQuery
-        let fetch: Fetch
+        /// Nil after the last page.
+        var source: Source?
         var page: [Job].SubSequence = []
-        var ended = false
 
         /// The next job; nil at the end.
         /// - Throws: the error of reading a page.
         public mutating func next(isolation: isolated (any Actor)? = #isolation) async throws(JobboardError) -> Job? {
             // A page may be empty although more pages follow.
-            while page.isEmpty, !ended {
-                let answer = try await fetch(query)
-                page = answer.jobs[...]
-                query.cursor = answer.cursor
-                ended = answer.cursor == nil
+            while page.isEmpty, let current = source {
+                switch current {
+                case .listing(var query, let fetch):
+                    let answer = try await fetch(query)
+                    page = answer.jobs[...]
+                    query.cursor = answer.cursor
+                    source = answer.cursor == nil ? nil : Source.listing(query, fetch)
+                case .related(let cursor, let fetch):
+                    let answer = try await fetch(cursor)
+                    page = answer.jobs[...]
+                    source = answer.cursor.map { Source.related($0, fetch) }
+                }
             }
             return page.popFirst()
         }

@@ -77,9 +77,24 @@ extension JobboardClient {
         _ id: JobID, worker: String, fence: UInt64? = nil, lease: Duration? = nil, progressJSON: [UInt8]?,
         board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
-        try await change(
-            .extend(credential(id, worker, fence, board), leaseMilliseconds: Self.lease(lease), progress: progressJSON),
+        try await extend(
+            id, worker: worker, fence: fence, lease: lease, progressJSON: progressJSON, checkpoint: nil, board: board,
             timeout: timeout)
+    }
+
+    /// Renews the lease of a claim, and stores a checkpoint that later claims of the job get.
+    /// - Parameter checkpoint: JSON text of at most 64 KiB. Empty removes the job's checkpoint, and nil leaves it as it is.
+    /// - Returns: the job without its checkpoint.
+    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`, `too_large`; `unsupported` before format 3.
+    @discardableResult
+    public func extend(
+        _ id: JobID, worker: String, fence: UInt64? = nil, lease: Duration? = nil, progressJSON: [UInt8]? = nil,
+        checkpoint: [UInt8]?, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        let claim = credential(id, worker, fence, board)
+        return try await change(
+            .extend(claim, leaseMilliseconds: Self.lease(lease), progress: progressJSON, checkpoint: checkpoint), timeout: timeout
+        )
     }
 
     /// Renews the lease of a claim, and leaves the job's progress as it is.

@@ -2,7 +2,7 @@ public import BoardRules
 package import WireFormat
 
 extension JobboardClient {
-    /// The job with this id. A consumed job is remembered for a while, without its details.
+    /// The job with this id. A consumed job stays in memory for a while, without its details, and then on the nodes' disks.
     /// - Parameter board: the job's board; nil for the client's.
     /// - Throws: `not_found`.
     public func job(
@@ -119,6 +119,11 @@ extension JobboardClient {
     func read(_ query: Query, _ consistency: ReadConsistency, _ timeout: Duration?) async throws(JobboardError)
         -> Response
     {
-        try await ask(.read(query, fresh: consistency == .linearizable), timeout: timeout).response()
+        let work = Work.read(query, fresh: consistency == .linearizable)
+        do throws(JobboardError) {
+            return try await ask(work, timeout: timeout).response()
+        } catch {
+            return try await askOthers(work, after: error, timeout: timeout)
+        }
     }
 }

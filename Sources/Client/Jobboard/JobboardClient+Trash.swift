@@ -16,6 +16,13 @@ extension JobboardClient {
         try await change(.trash(credential(id, worker, fence, board), reason: reason), timeout: timeout)
     }
 
+    /// Moves a job to the trash, whether it waits or runs; see `JobBoard`. Repeating it succeeds.
+    /// - Throws: `not_found`; `unclaimable` with the reason `complete`; `unsupported` until the cluster has format 3.
+    @discardableResult
+    public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
+        try await change(.flow(board: board ?? self.board, .cancel(id)), timeout: timeout)
+    }
+
     /// Puts a job from the trash back on the board, at its old place and claimable at once. Its failures and lost claims are
     /// counted from 0 again, and it no longer expires.
     /// - Throws: `not_found`, `not_trashed`; `duplicate` if another job on the board has its key by now.
@@ -29,7 +36,18 @@ extension JobboardClient {
     /// - Throws: `not_found`; `not_trashed` if the job is on the board.
     @discardableResult
     public func purge(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
-        try await change(.purge(board: board ?? self.board, job: id), timeout: timeout)
+        let board = board ?? self.board
+        do throws(JobboardError) {
+            return try await change(.purge(board: board, job: id), timeout: timeout)
+        } catch {
+            // The leader looks only on its own disk.
+            guard error.code == .notFound, let found = try? await job(id, board: board, timeout: timeout),
+                found.state == .complete
+            else { throw error }
+            // A read does not name the event that ended the job, so this takes the earliest possible one.
+            let finished = FinishedJob(found, consumed: found.position + 1).outline
+            return try await change(.flow(board: board, .purgeFinished(finished)), timeout: timeout)
+        }
     }
 
     /// Changes an unclaimed job.

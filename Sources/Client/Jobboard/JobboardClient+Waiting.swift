@@ -46,7 +46,13 @@ extension JobboardClient {
     /// - Throws: `not_found`.
     public func finishedJob(_ id: JobID, board: String? = nil, within limit: Duration) async throws(JobboardError) -> Job? {
         let work = Work.waitForEnd(board: board ?? self.board, job: id, wait: limit.clampedNanoseconds)
-        let response = try await ask(work, timeout: nil).response()
+        let response: Response
+        do throws(JobboardError) {
+            response = try await ask(work, timeout: nil).response()
+        } catch {
+            // A read, since a wait would also wait for a node that is down.
+            response = try await askOthers(.read(.job(board: board ?? self.board, id), fresh: true), after: error, timeout: nil)
+        }
         guard case .job(let job) = response else { throw Self.unexpectedResponse }
         return job.state == .complete || job.state == .trashed ? job : nil
     }

@@ -37,7 +37,7 @@ public final class JobboardClient: Sendable {
     /// Called when a write gets the answer of an earlier one with the same key.
     private let onReplay: (@Sendable () -> Void)?
     /// For whom a gateway makes the calls of this client. Watches are always its own.
-    private let caller: Caller?
+    let caller: Caller?
 
     /// Creates a client, which connects when it is first used.
     /// - Parameters:
@@ -142,10 +142,10 @@ public final class JobboardClient: Sendable {
     }
 
     /// Asks one particular node, whatever its role, over a connection of its own.
-    func ask(node: String, _ work: Work, timeout: Duration?) async -> Reply {
+    func ask(node: String, _ work: Work, for caller: Caller? = nil, timeout: Duration?) async -> Reply {
         do {
             let client = try pinned(to: node)
-            let reply = await client.ask(work, timeout: timeout)
+            let reply = await JobboardClient(sharing: client, for: caller).ask(work, timeout: timeout)
             await client.shutdown()
             return reply
         } catch {

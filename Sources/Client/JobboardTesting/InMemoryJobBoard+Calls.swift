@@ -54,6 +54,22 @@ extension InMemoryJobBoard {
         return try change(.extend(credential, leaseMilliseconds: milliseconds(lease)))
     }
 
+    /// Renews the lease of a claim, and stores progress or a checkpoint; see `JobBoard`.
+    @discardableResult
+    public func extend(
+        _ id: JobID, worker: String, fence: UInt64? = nil, lease: Duration? = nil, progressJSON: [UInt8]? = nil,
+        checkpoint: [UInt8]?, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        let claim = ClaimCredential(board: board ?? name, job: id, who: worker, fence: fence)
+        return try change(.extend(claim, leaseMilliseconds: milliseconds(lease), progress: progressJSON, checkpoint: checkpoint))
+    }
+
+    /// Moves a job to the trash, whether it waits or runs; see `JobBoard`.
+    @discardableResult
+    public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
+        try change(Command.flow(board: board ?? name, .cancel(id)))
+    }
+
     /// Gives a claimed job back; see `JobBoard`.
     @discardableResult
     public func abandon(

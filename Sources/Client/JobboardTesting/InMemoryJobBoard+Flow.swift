@@ -18,6 +18,26 @@ extension InMemoryJobBoard {
             try self.change { $0.answer(query, on: board) }.get()
         }
     }
+
+    /// One page of a job's parents; see `JobBoard`.
+    public func parentsPage(
+        of id: JobID, cursor: String = "", limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> RelatedJobs {
+        try related(.parents(id, from: cursor, limit: UInt32(clamping: limit)), on: board ?? name)
+    }
+
+    /// One page of a job's dependants; see `JobBoard`.
+    public func dependantsPage(
+        of id: JobID, cursor: String = "", limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> RelatedJobs {
+        try related(.dependants(id, from: cursor, limit: UInt32(clamping: limit)), on: board ?? name)
+    }
+
+    private func related(_ query: FlowQuery, on board: String) throws(JobboardError) -> RelatedJobs {
+        let answer = try change { $0.answer(query, on: board) }.get()
+        guard case .related(let page) = answer else { preconditionFailure("unexpected response to a read of related jobs") }
+        return page
+    }
 }
 
 /// Reads the file of a time zone, as a node does.

@@ -85,6 +85,7 @@ final class ClientLoop: NodeConversation {
             "handshake done", metadata: ["jobboard.node.id": "\(hello.node)", "jobboard.leader": "\(hello.leader ?? "unknown")"])
         machine.greeted(hello, on: connection, now: now, actions: &gathered)
         flag.set(machine.currentNode != nil)
+        flag.note(hello, from: machine.currentNode)
     }
 
     func received(_ response: Response, number: UInt64, on connection: UInt64) {

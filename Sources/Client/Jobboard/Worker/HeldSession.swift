@@ -21,6 +21,8 @@ final class HeldSession: Sendable {
         var unknown: Set<UInt64> = []
         /// The latest of those that were abandoned for it. Their answer may still arrive.
         var disowned: [UInt64] = []
+        /// Is finished when a handler next waits for a claim.
+        var idle: AsyncStream<Void>.Continuation?
     }
 
     init(_ session: JobSession) {
@@ -29,6 +31,16 @@ final class HeldSession: Sendable {
 
     /// The fences of the claims that are waited for.
     var fences: Set<UInt64> { state.withLockedValue { Set($0.waiters.keys) } }
+
+    /// Waits until a handler has a claim, or the task is cancelled.
+    func waitForClaim() async {
+        let (claims, idle) = AsyncStream.makeStream(of: Void.self)
+        let isIdle = state.withLockedValue { state in
+            if state.waiters.isEmpty { state.idle = idle }
+            return state.waiters.isEmpty
+        }
+        if isIdle { for await _ in claims {} }
+    }
 
     /// The claims that two heartbeats in a row have named, and that no handler has: their answer was lost.
     func strays(among named: [UInt64]) -> Set<UInt64> {
@@ -48,6 +60,12 @@ final class HeldSession: Sendable {
         for fence in fences { self.end(end, of: fence) }
     }
 
+    /// Ends the claims that were waited for before a heartbeat, and that its answer does not name.
+    func end(_ known: Set<UInt64>, except named: [UInt64]) {
+        let lost = End(reason: "the job was cancelled, or the claim was released or has expired", isCertain: false)
+        for fence in known.subtracting(named) { end(lost, of: fence) }
+    }
+
     /// One claim has ended.
     func end(_ end: End, of fence: UInt64) {
         state.withLockedValue { $0.waiters.removeValue(forKey: fence) }?.yield(end)
@@ -56,10 +74,13 @@ final class HeldSession: Sendable {
     /// Waits for the end of a claim; nil if the task is cancelled first.
     func end(of fence: UInt64) async -> End? {
         let (ends, waiter) = AsyncStream.makeStream(of: End.self)
-        let end = state.withLockedValue { state in
+        let (end, idle) = state.withLockedValue { state in
             if state.end == nil { state.waiters[fence] = waiter }
-            return state.end
+            let idle = state.idle
+            state.idle = nil
+            return (state.end, idle)
         }
+        idle?.finish()
         if let end { return end }
         defer { state.withLockedValue { $0.waiters[fence] = nil } }
         return await ends.first { _ in true }

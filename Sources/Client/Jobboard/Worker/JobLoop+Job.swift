@@ -19,7 +19,7 @@ extension JobLoop {
     /// out the verdict at present, it is sent again for as long as the claim lasts.
     /// - Returns: why the handler could not begin, or nil if it did.
     func handle(_ job: Job, _ session: HeldSession) async -> JobboardWorker.CannotRun? {
-        let claim = JobboardWorker.Context(job, worker: worker, logger: logger)
+        let claim = JobboardWorker.Context(job, worker: worker, board: board, logger: logger)
         return await withTaskGroup(of: Part.self) { group in
             group.addTask {
                 do { return .answered(try await handler(claim)) } catch { return .threw(error) }
@@ -66,7 +66,7 @@ extension JobLoop {
 
     /// Gives back a job without running its handler.
     func giveBack(_ job: Job) async {
-        let claim = JobboardWorker.Context(job, worker: worker, logger: logger)
+        let claim = JobboardWorker.Context(job, worker: worker, board: board, logger: logger)
         _ = await carryOut(.abandon(), claim)
     }
 

@@ -22,6 +22,8 @@ extension JobboardWorker {
         /// Called with true when a job was claimed, and with false when the worker is done with it. Called in the same way for
         /// each pause.
         package var isBusy: @Sendable (Bool) -> Void = { _ in }
+        /// Whether further heartbeats check the claims of running jobs. False for tests that count heartbeats.
+        package var checksClaims = true
 
         /// The defaults.
         public init() {}

@@ -13,13 +13,31 @@ extension JobboardWorker {
         public let fence: UInt64
         /// A logger that adds the job's id to every line, as `jobboard.job`.
         public var logger: Logger
+        private let board: any JobBoard
 
-        init(_ job: Job, worker: String, logger: Logger) {
+        init(_ job: Job, worker: String, board: any JobBoard, logger: Logger) {
+            self.board = board
             self.job = job
             self.worker = worker
             fence = job.fence ?? 0
             self.logger = logger
             self.logger[metadataKey: "jobboard.job"] = "\(job.id)"
+        }
+
+        /// The jobs that this one was posted after, with their states and results; see `JobBoard.parentsPage`.
+        public func parents() -> JobSequence { board.parents(of: job.id, board: job.board) }
+
+        /// Stores how far the work has come, as JSON of at most 64 KiB. Later claims read it with `job.checkpoint(as:)`.
+        /// - Throws: `not_claimed`, `not_owner` or `stale_fence` if the claim is lost; `too_large`, `invalid_argument`.
+        public func saveCheckpoint(_ checkpoint: some Encodable & Sendable) async throws(JobboardError) {
+            try await saveCheckpoint(json: try JSONCoding.encode(checkpoint, what: "the checkpoint of job \(job.id)"))
+        }
+
+        /// Stores a checkpoint that is given as JSON text; empty removes the job's checkpoint.
+        public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
+            _ = try await board.extend(
+                job.id, worker: worker, fence: fence, lease: nil, progressJSON: nil, checkpoint: json, board: job.board,
+                timeout: nil)
         }
     }
 

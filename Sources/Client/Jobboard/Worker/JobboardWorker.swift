@@ -14,7 +14,8 @@ public import ServiceLifecycle
 /// ```
 ///
 /// A session of the worker owns all its claims, and one heartbeat keeps them while handlers run. If the session ends all the
-/// same, the handlers' tasks are cancelled and their results are ignored.
+/// same, the handlers' tasks are cancelled and their results are ignored. The same happens within a second to the handler of a
+/// job that is cancelled or has reached its `maxRun`.
 ///
 /// **A handler runs at least once for each job.** After a crash, or a pause longer than the lease, another worker runs the job
 /// again, possibly while the first handler is still running. Only one of them can consume the job. So effects outside the board
@@ -106,7 +107,8 @@ public final class JobboardWorker: Service, Sendable {
     public func run() async throws {
         let registered = registered.withLockedValue { $0 }
         let sessions = SessionKeeper(
-            board: board, ttl: configuration.lease, entity: entity(names: registered.flatMap(\.names)), clock: clock,
+            board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
+            entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
         let loops = registered.map { registered in
             JobLoop(

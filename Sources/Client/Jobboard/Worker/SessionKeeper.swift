@@ -10,17 +10,24 @@ final class SessionKeeper: Sendable {
         var lastWaiter: UInt64 = 0
     }
 
+    /// How long a job runs before its claim is checked, and the pause between checks. Together they stay below a second.
+    private static let firstCheck = Duration.milliseconds(250)
+    private static let checkPause = Duration.milliseconds(700)
+
     private let board: any JobBoard
     private let ttl: Duration
+    private let checksClaims: Bool
     /// What people see of the worker.
     private let entity: NewEntity
     private let clock: WorkerClock
     private let logger: Logger
     private let state = NIOLockedValueBox(State())
 
-    init(board: any JobBoard, ttl: Duration, entity: NewEntity, clock: WorkerClock, logger: Logger) {
+    init(board: any JobBoard, ttl: Duration, checksClaims: Bool, entity: NewEntity, clock: WorkerClock, logger: Logger) {
         self.board = board
         self.ttl = ttl
+        // With a short time to live, the regular heartbeats are frequent enough.
+        self.checksClaims = checksClaims && ttl / 4 > Self.checkPause
         self.entity = entity
         self.clock = clock
         self.logger = logger
@@ -66,7 +73,7 @@ final class SessionKeeper: Sendable {
                 change(to: held)
                 // Beside the heartbeats, which must not wait for it.
                 async let _: Void = announce(session)
-                guard let end = await keep(held, until: asked + ttl) else { return }
+                guard let end = await attend(held, until: asked + ttl) else { return }
                 logger.warning(
                     "the worker's session has ended and its claims are lost", metadata: ["jobboard.reason": "\(end.reason)"])
                 change(to: nil)
@@ -118,6 +125,38 @@ final class SessionKeeper: Sendable {
         }
     }
 
+    /// Keeps the session and checks its claims, until it has ended. Nil if the task was cancelled.
+    private func attend(_ held: HeldSession, until end: Duration) async -> HeldSession.End? {
+        await withTaskGroup(of: HeldSession.End?.self, returning: HeldSession.End?.self) { group in
+            group.addTask { await self.keep(held, until: end) }
+            if checksClaims { group.addTask { await self.check(held) } }
+            let first = await group.next()
+            group.cancelAll()
+            return first ?? nil
+        }
+    }
+
+    /// Sends further heartbeats while a job runs for long, so that its handler soon learns if the claim has ended. Short jobs and
+    /// an idle worker cause none. Nil if the task was cancelled.
+    private func check(_ held: HeldSession) async -> HeldSession.End? {
+        var rest = Self.firstCheck
+        while true {
+            await held.waitForClaim()
+            let before = held.fences
+            do { try await clock.sleep(for: rest) } catch { return nil }
+            let known = held.fences
+            rest = Self.firstCheck
+            guard !known.isDisjoint(with: before) else { continue }
+            rest = Self.checkPause
+            do throws(JobboardError) {
+                held.end(known, except: try await board.sendHeartbeat(of: held.session, timeout: ttl / 4))
+            } catch {
+                // Other errors are for the regular heartbeats to judge.
+                if error.code == .sessionExpired { return HeldSession.End(reason: "\(error)", isCertain: true) }
+            }
+        }
+    }
+
     /// Sends a heartbeat every quarter of the time to live, until the session has ended. Nil if the task was cancelled.
     /// - Parameter end: when the session may end by our clock unless a heartbeat is answered.
     private func keep(_ held: HeldSession, until end: Duration) async -> HeldSession.End? {
@@ -135,9 +174,7 @@ final class SessionKeeper: Sendable {
             do {
                 let (fences, jobs) = try await heartbeat(of: held.session, timeout: min(end - asked, pause))
                 (end, rest, trouble) = (asked + ttl, pause, "")
-                for fence in known.subtracting(fences) {
-                    held.end(HeldSession.End(reason: "the claim was released or has expired", isCertain: false), of: fence)
-                }
+                held.end(known, except: fences)
                 let strays = held.strays(among: jobs.isEmpty ? [] : fences)
                 await abandon(zip(fences, jobs).filter { strays.contains($0.0) }, timeout: pause)
             } catch {

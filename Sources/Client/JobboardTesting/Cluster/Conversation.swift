@@ -65,7 +65,9 @@ final class CallConversation: Conversation {
     }
 
     func greeted(_ hello: ClientHello, on connection: UInt64, now: Moment) -> [Wish] {
-        step(now) { $0.greeted(hello, on: connection, now: now, actions: &$1) }
+        let wishes = step(now) { $0.greeted(hello, on: connection, now: now, actions: &$1) }
+        flag.note(hello, from: machine.currentNode)
+        return wishes
     }
 
     func received(_ response: Response, number: UInt64, on connection: UInt64, now: Moment) -> [Wish] {

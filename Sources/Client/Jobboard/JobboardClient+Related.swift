@@ -1,0 +1,63 @@
+public import BoardRules
+import WireFormat
+
+extension JobboardClient {
+    /// One page of the jobs that a job was posted after; see `JobBoard`. `parents(of:board:)` reads all pages.
+    /// - Throws: `not_found`, with the reason `forgotten` if no node has one of the parents any more.
+    public func parentsPage(
+        of id: JobID, cursor: String = "", limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> RelatedJobs {
+        try await related(.parents(id, from: cursor, limit: UInt32(clamping: limit)), board, timeout)
+    }
+
+    /// One page of the jobs that were posted after a job; see `JobBoard`. `dependants(of:board:)` reads all pages.
+    /// - Throws: `not_found`.
+    public func dependantsPage(
+        of id: JobID, cursor: String = "", limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> RelatedJobs {
+        try await related(.dependants(id, from: cursor, limit: UInt32(clamping: limit)), board, timeout)
+    }
+
+    private func related(_ query: FlowQuery, _ board: String?, _ timeout: Duration?) async throws(JobboardError) -> RelatedJobs {
+        guard case .flow(.related(let page)) = try await read(.flow(board: board ?? self.board, query), .linearizable, timeout)
+        else { throw Self.unexpectedResponse }
+        return page
+    }
+}
+
+// Each node stores finished jobs for itself, so one may lack a job that another has.
+extension JobboardClient {
+    /// The longest that a node which is down delays a miss.
+    private static let otherNodesTimeout = Duration.seconds(1)
+
+    /// Throws `miss`, unless it says to ask the other nodes. Then they are all asked at once, and the first answer counts.
+    func askOthers(_ work: Work, after miss: JobboardError, timeout: Duration?) async throws(JobboardError) -> Response {
+        guard miss.reason == .askOthers else { throw miss }
+        let nodes = connection.otherNodes
+        let limit = min(timeout ?? configuration.timeouts.call, Self.otherNodesTimeout)
+        let reply = await withTaskGroup(of: Reply.self, returning: Reply.self) { group in
+            for node in nodes { group.addTask { await self.ask(node: node, work, for: self.caller, timeout: limit) } }
+            var best = miss.settled
+            while let reply = await group.next() {
+                guard case .failed(let error) = reply else {
+                    group.cancelAll()
+                    return reply
+                }
+                let known = error.settled
+                if known.code == .cancelled || (known.reason == .forgotten && best.code == .notFound) { best = known }
+            }
+            return Reply.failed(best)
+        }
+        return try reply.response()
+    }
+}
+
+extension JobboardError {
+    /// This error once no node is left to ask. Only the message tells a missing parent, which did exist, from a missing job.
+    fileprivate var settled: JobboardError {
+        guard reason == .askOthers else { return self }
+        var error = self
+        error.reason = message.hasPrefix("a parent of") ? .forgotten : nil
+        return error
+    }
+}
