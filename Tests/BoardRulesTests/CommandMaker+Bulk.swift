@@ -20,6 +20,8 @@ extension CommandMaker {
         var want = BulkRequest(
             board: random.pick(["x", "x", "y"]), filter: JobFilter(terms),
             action: random.pick([.restore, .restore, .retry, .trash, .purge, .set(changes)]))
+        if usesResults(15) { (want.action, want.limit) = (.cancel, 3) }
+        if want.action == .restore || want.action == .retry { want.includesDependants = usesResults(70) }
         if random.chance(20) { want.limit = random.below(5) }
         if random.chance(20) { want.rate = 1 + random.below(20) }
         return .startBulk(want)

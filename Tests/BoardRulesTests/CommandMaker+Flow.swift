@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Commands and options for groups and dependencies.
 extension CommandMaker {
@@ -28,6 +29,8 @@ extension CommandMaker {
         if random.chance(12), job.group != "c" { job.afterGroup = random.pick(["c", "c", "c", "b"]) }
         guard !job.after.isEmpty || job.afterGroup != nil else { return }
         job.afterFailed = random.pick([.trash, .trash, .run, .wait])
+        // If both fail in one cascade, its order decides whether the job has seen the group empty, and so ends the batch.
+        if format >= .three, !job.after.isEmpty, job.afterGroup != nil, job.afterFailed == .trash { job.afterFailed = .wait }
         if random.chance(15) { job.delayMilliseconds = UInt64(random.below(9000)) }
     }
 

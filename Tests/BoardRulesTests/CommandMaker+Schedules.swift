@@ -6,6 +6,8 @@ extension CommandMaker {
         guard let status = schedules.randomElement(using: &random), random.chance(80) else {
             var job = newJob(0, random.pick(["a", "b"]))
             (job.group, job.key) = (random.pick([nil, "a", "c"]), random.pick([nil, nil, nil, "k1"]))
+            if usesResults(30) { job.maxRunMilliseconds = 500 }
+            if usesResults(30) { job.maxFailures = 3 }
             let (timing, overlap) = (Schedule.Timing.every(.seconds(1 + random.below(2))), random.pick(Schedule.Overlap.allCases))
             return .flow(board: "x", .setSchedule(Schedule(random.pick(["s", "t"]), timing, job: job, overlap: overlap)))
         }

@@ -16,7 +16,7 @@ struct CommandMaker {
     /// Some of its unclaimed and claimed jobs, and some of its trash.
     private(set) var (live, trash) = ([Job](), [Job]())
     private(set) var schedules: [ScheduleStatus] = []
-    private var format = DataFormat.one
+    private(set) var format = DataFormat.one
 
     init(seed: UInt64) {
         random = SeededRandom(seed: seed)
@@ -33,7 +33,11 @@ struct CommandMaker {
     /// Whether to use something that format 1 refuses, which it therefore gets only rarely.
     mutating func usesFlow(_ percent: Int) -> Bool { random.chance(percent) && (format >= .two || random.chance(2)) }
 
+    /// Whether to use something of format 3. Older formats draw no number, so that their commands stay the same.
+    mutating func usesResults(_ percent: Int) -> Bool { format >= .three && random.chance(percent) }
+
     mutating func command() -> Command {
+        if usesResults(10) { return resultCommand() }
         if random.chance(12) { return correctedCommand() }
         if usesFlow(5) { return scheduleCommand() }
         if usesFlow(45) { return flowCommand() }
@@ -166,7 +170,7 @@ struct CommandMaker {
     }
 
     /// Usually the current owner of a claimed job, so that most commands succeed.
-    private mutating func credential() -> ClaimCredential {
+    mutating func credential() -> ClaimCredential {
         let claimed = live.filter { $0.state == .claimed }
         guard !claimed.isEmpty, random.chance(85) else {
             let (board, job) = known()
@@ -203,6 +207,7 @@ struct CommandMaker {
         if job.id.low % 9 == 0 { job.traceparent = "trace-\(job.id.low)" }
         if random.chance(1) { job.name = "" }
         if usesFlow(80) { addFlow(to: &job, on: board) }
+        if usesResults(10) { job.maxRunMilliseconds = UInt64(random.below(3000)) }
         return job
     }
 }

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -22,15 +23,16 @@ import Testing
         }
     }
 
-    @Test func `many dependants become ready over several blocks, even if the dependency is forgotten`() {
+    @Test(arguments: [DataFormat.two, .three])
+    func `many dependants become ready over several blocks, whether the dependency is forgotten or pinned`(format: DataFormat) {
         var limits = BoardLimits()
         (limits.dependantsPerBlock, limits.completedJobs) = (4, 0)
-        var board = BoardFixture(limits: limits)
+        var board = BoardFixture(format: format, limits: limits)
         board.post(newJob(1))
         for number in 2...11 as ClosedRange<UInt64> { board.post(after(number, 1)) }
         board.finish(1)
         for count in [4, 4, 2] {
-            #expect(board.job(1) == nil && board.take().count == count)
+            #expect((board.job(1) == nil) == (format == .two) && board.take().count == count)
             #expect((board.machine.nextDeadline == board.machine.now) == (count == 4))
             board.wait(1)
         }

@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -52,7 +53,8 @@ import Testing
     @Test func `a board is kept by the follow-up of its last job, though that job is forgotten at once`() {
         var limits = Self.limits
         limits.completedBytes = 0
-        var fixture = BoardFixture(limits: limits)
+        // From format 3 on, the follow-up pins it.
+        var fixture = BoardFixture(format: .two, limits: limits)
         fixture.post(newJob(1), board: "a")
         _ = fixture.claim(jobID(1))
         _ = fixture.consume(jobID(1), followUps: [newJob(2)])

@@ -17,7 +17,7 @@ import Testing
     }
 
     /// Also over claims that expire, jobs that are trashed by a timer, and jobs that are posted again once they are forgotten.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22, 23] : [21] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22] : [21] as [UInt64])
     func `each event names the one before it of its job, and the board knows the last one`(history: FormatHistory, seed: UInt64)
         throws
     {

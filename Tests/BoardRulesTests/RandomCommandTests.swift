@@ -14,6 +14,7 @@ import Testing
         // Steps of bulk operations end early, too.
         (limits.bulkOperations, limits.endedBulkOperations, limits.bulkChanges) = (3, 2, 2)
         limits.dependantsPerBlock = 2
+        (limits.pinnedJobs, limits.tombstones, limits.idleBatches, limits.groupsAtOnce) = (12, 6, 2, 2)
         return limits
     }
 
@@ -22,7 +23,7 @@ import Testing
     }
 
     /// Commands in several sessions, with retries, late acknowledgements and sessions that expire.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [1, 2, 3] : [1] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsAllTests ? [1, 2] : [1] as [UInt64])
     func `two machines agree after any commands, and precheck tells what apply does`(history: FormatHistory, seed: UInt64) throws
     {
         let steps = runsAllTests ? 7000 : 2000

@@ -79,6 +79,8 @@ import Testing
         var fixture = begun(limits: limits)
         let key = IdempotencyKey(name: .init(text: ContentDigest(high: 1, low: 1)), content: ContentDigest(high: 2, low: 2))
         let first = fixture.run(consume(1, newJob(2), newJob(3)), key: key)
+        // Its follow-ups pin it.
+        fixture.purge(1)
         #expect(fixture.machine.job(jobID(1)) == nil)
         fixture.session = fixture.openSession()
         // The client gives new jobs other random ids.

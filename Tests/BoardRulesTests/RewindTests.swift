@@ -49,6 +49,31 @@ import Testing
         #expect(board.kinds.contains(.resumed) && board.machine.timedKeys.isEmpty)
     }
 
+    @Test mutating func `a time limit keeps the time that it had left, and what was deleted hides no later job`() throws {
+        jump()
+        board.flow(.setSchedule(Schedule("s", .every(.seconds(60)), job: newJob(0))))
+        let run = try #require(board.flow(.runSchedule("s")).job)
+        #expect(board.claim(run.id).error == nil && board.consume(run.id).error == nil)
+        board.post(1...1, group: "g")
+        board.finish(1)
+        let purged = try #require(board.job(1))
+        board.purge(1)
+        let purgeAll = BulkRequest(board: "default", filter: JobFilter([.state([.complete])]), action: .purge)
+        #expect(board.run(.startBulk(purgeAll)).error == nil)
+        board.post(newJob(2) { $0.maxRun = .seconds(10) }, newJob(3))
+        _ = board.claim(jobID(2))
+        board.wait(1000)
+        let now = try rewind()
+        #expect(board.job(2)?.runUntil?.milliseconds == now + 9000)
+        #expect(try board.machine.schedule("s", on: "default").lastSuccess?.milliseconds == now)
+        board.wait(9000)
+        board.finish(3)
+        let later = try #require(board.job(3))
+        #expect(board.job(2)?.lastFailure == "max_run exceeded")
+        #expect(board.machine.deletion(of: purged, at: board.machine.now) != nil)
+        #expect(board.machine.deletion(of: later, at: board.machine.now) == nil)
+    }
+
     @Test mutating func `schedules and rates continue from the right time`() throws {
         jump()
         _ = board.flow(.setSchedule(Schedule("s", .every(.seconds(60)), job: newJob(0))))

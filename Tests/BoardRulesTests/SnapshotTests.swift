@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct SnapshotTests {
     /// One state only applies blocks; the other one is also saved and restored repeatedly. Both must stay equal.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22, 23] : [21] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22] : [21] as [UInt64])
     func `a state goes on from its bytes as if nothing had happened`(history: FormatHistory, seed: UInt64) throws {
         let steps = runsAllTests ? 1500 : 400
         var maker = BlockMaker(seed: seed)

@@ -1,6 +1,10 @@
-/// The texts that the board's rules put into refusals, jobs and events, as released in 0.1.0. `%` is an interpolated value.
+/// The texts that the board's rules put into refusals, jobs and events. `%` is an interpolated value.
 enum StoredMessages {
-    static let all: [String] = [
+    /// All but `ofFormatTwo`.
+    static let all = ofFormatOne + ofFormatThree
+
+    /// As released in 0.1.0.
+    private static let ofFormatOne: [String] = [
         " and claimed by %",
         " ms",
         " on board %",
@@ -65,7 +69,6 @@ enum StoredMessages {
         "an entity's details may have % bytes, not %",
         "an entity's kind",
         "an entity's name",
-        "board % keeps its trash for good",
         "cancelled",
         "claims lost",
         "expired",
@@ -84,7 +87,6 @@ enum StoredMessages {
         "key_until",
         "key_until and on_conflict go with a key",
         "max_failures must be at least 1; leave it out for no limit",
-        "no complete job is remembered",
         "no more entities can be registered",
         "not_before",
         "nothing to change was given",

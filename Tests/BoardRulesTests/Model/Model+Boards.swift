@@ -59,15 +59,6 @@ extension Model {
         let oldest = board.items.filter { $0.state == .trashed }.map(\.endedAt).min()
         board.nextSweep = oldest.map { max($0 + keeps, now + max(1000, keeps / 16)) }
     }
-
-    func forgetComplete(on board: Board) {
-        let most = board.settings.completeJobs.map { Int($0) } ?? limits.completedJobs
-        while board.hasOwnMemory, let oldest = board.complete.first {
-            let isOld = board.settings.completeMilliseconds.map { oldest.endedAt + Int64($0) <= now } ?? false
-            guard board.complete.count > most || isOld else { return }
-            forget(oldest)
-        }
-    }
 }
 
 extension Model.Board {

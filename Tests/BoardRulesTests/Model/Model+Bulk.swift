@@ -14,7 +14,8 @@ extension Model {
 
     func startBulk(_ want: BulkRequest) throws {
         try require(board(want.board).exists, else: .notFound)
-        try require(bulk.count(where: \.runs) < limits.bulkOperations, else: .overloaded)
+        let (all, own) = (bulk.count(where: \.runs), bulk.count(where: { $0.runs && $0.want.board == want.board }))
+        try require(hasShare(of: limits.bulkOperations, all: all, own: own, adding: 1), else: .overloaded)
         emit(.bulkStarted, on: board(want.board))
         bulk.append(Bulk(id: position, want: want, resumesAt: now))
         forgetOldBulk()
@@ -37,7 +38,8 @@ extension Model {
         }
     }
 
-    func stepBulk(_ id: UInt64, changes: UInt32) {
+    /// `order`: see `reviveDependants`.
+    func stepBulk(_ id: UInt64, changes: UInt32, order: [JobID]) {
         guard let index = bulk.firstIndex(where: { $0.id == id && $0.runs && $0.resumesAt <= now }) else { return }
         var operation = bulk[index]
         var most = min(max(1, Int(changes)), limits.bulkChanges)
@@ -55,6 +57,10 @@ extension Model {
         let isOver = operation.want.limit.map { operation.changed >= $0 } ?? false
         // Jobs that the step has moved lie behind it.
         if isOver || remaining(of: operation).isEmpty { endBulk(index) }
+        guard operation.want.includesDependants else { return }
+        let restored = chosen.filter { order.contains($0.id) && $0.state == .unclaimed }
+        note(.bulkWithDependants, if: !restored.isEmpty)
+        reviveDependants(of: restored, order: order)
     }
 
     /// The jobs that an operation has yet to look at, in posting order.
@@ -70,6 +76,7 @@ extension Model {
         else { return false }
         switch (item.state, want.action) {
         case (.trashed, .restore), (.trashed, .retry), (.trashed, .purge): return wanted.isEmpty || wanted.contains(.trashed)
+        case (.unclaimed, .cancel), (.claimed, .cancel): return true
         case (.complete, .purge): return wanted.contains(.complete)
         case (.unclaimed, .retry), (.unclaimed, .trash), (.unclaimed, .set), (.claimed, .retry), (.claimed, .trash),
             (.claimed, .set):
@@ -79,7 +86,8 @@ extension Model {
     }
 
     private func matches(_ item: Item, _ want: BulkRequest) -> Bool {
-        want.filter.terms.allSatisfy { term in
+        guard want.filter.states.isEmpty || want.filter.states.contains(item.state) else { return false }
+        return want.filter.terms.allSatisfy { term in
             switch term {
             case .name(let name): item.name == name
             case .group(let group): item.group == group
@@ -91,7 +99,7 @@ extension Model {
 
     private func mayChange(_ item: Item, _ action: BulkAction) -> Bool {
         switch (item.state, action) {
-        case (.claimed, _): false
+        case (.claimed, _): action == .cancel
         case (.unclaimed, .retry): item.delayedUntil != nil && (item.failures > 0 || item.lostClaims > 0)
         case (.trashed, .restore), (.trashed, .retry): canRestore(item)
         default: true
@@ -105,6 +113,9 @@ extension Model {
             guard canRestore(item) else { return false }
             restore(item)
         case (_, .trash): trash(item, because: nil)
+        case (_, .cancel):
+            note(.bulkCancel)
+            trash(item, because: "cancelled")
         case (_, .purge): purge(item)
         case (_, .set(let changes)): set(item, changes)
         default:

@@ -69,6 +69,7 @@ extension Model {
         countClaim(of: item)
         move(item, to: .claimed)
         item.claim = Claim(owner: want.who, fence: fence, leaseUntil: lease, session: session)
+        item.claim?.runUntil = item.new.maxRunMilliseconds.map { now + Int64($0) }
         return Answer(id: item.id, state: .claimed)
     }
 
@@ -84,8 +85,9 @@ extension Model {
         return item
     }
 
-    func extend(_ item: Item, lease: UInt32?, progress: [UInt8]?) {
+    func extend(_ item: Item, lease: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?) {
         emit(.extended, item)
+        if let checkpoint { item.checkpoint = checkpoint.isEmpty ? nil : checkpoint }
         item.progress = progress ?? item.progress
         let end = leaseEnd(item, lease)
         if item.claim?.session == nil { item.claim?.leaseUntil = end }
@@ -98,9 +100,23 @@ extension Model {
             guard item.failures < item.maxFailures ?? .max else { return trash(item, because: failure) }
             wait = wait ?? backoff(item, after: item.failures)
         }
+        if failure == nil, item.turn != nil, format >= .three { item.keepsTurn = true }
         emit(failure == nil ? .abandoned : .failed, item)
         putBack(item, after: wait ?? 0, isRetry: failure != nil)
         expireIfOverdue(item)
+    }
+
+    /// The claim is taken away from its owner.
+    func release(_ item: Item) {
+        emit(.abandoned, item)
+        putBack(item, after: 0, isRetry: false)
+        expireIfOverdue(item)
+    }
+
+    /// The claim has reached the job's `max_run`.
+    func endRun(_ item: Item) {
+        note(.ranTooLong)
+        abandon(item, failure: "max_run exceeded")
     }
 
     func loseClaim(_ item: Item) {
@@ -112,8 +128,10 @@ extension Model {
     }
 
     private func putBack(_ item: Item, after wait: Int64, isRetry: Bool) {
+        note(.checkpointOutlastsClaim, if: item.checkpoint != nil)
+        if isRetry { record(.failed, of: item) }
         if isRetry, item.board.settings.retryOrder == .last {
-            item.turn = position
+            (item.turn, item.keepsTurn) = (position, false)
             note(.retryLast)
         }
         move(item, to: .unclaimed)
@@ -148,8 +166,9 @@ extension Model {
         board.items.removeAll { $0 === item }
         board.complete.append(item)
         move(item, to: .complete)
-        (item.details, item.lastProgress) = ([], nil)
-        for step in steps { _ = carryOut(step) }
+        (item.details, item.lastProgress, item.checkpoint) = ([], nil, nil)
+        record(.complete, of: item)
+        for step in steps { _ = carryOut(step, poster: item) }
     }
 
     // MARK: Sessions

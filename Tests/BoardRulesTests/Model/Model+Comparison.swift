@@ -1,5 +1,6 @@
 import BoardRules
 import BoardState
+import Primitives
 
 /// What the model expects of the machine's events and of its answers to reads.
 extension Model {
@@ -36,10 +37,13 @@ extension Model {
         for board in boards {
             for item in board.items + board.complete { try compare(item, with: machine) }
             try compareGroups(on: board, with: machine)
+            if format >= .three { try compareRelated(on: board, with: machine) }
             for (name, timetable) in board.schedules {
                 let status = try machine.schedule(name, on: board.name)
                 let counts = [timetable.runs, timetable.missed, timetable.skipped]
                 try ModelDifference.check("the runs of schedule \(name)", [status.runs, status.missed, status.skipped], counts)
+                try ModelDifference.check("the outcome of schedule \(name)", status.lastOutcome, timetable.lastOutcome)
+                try ModelDifference.check("the success of schedule \(name)", status.lastSuccess, timetable.lastSuccess)
             }
         }
         let listed = machine.entities(on: nil, after: 0, limit: 1000).entities
@@ -73,10 +77,34 @@ extension Model {
         try check("the groups", [job.group, job.afterGroup], [item.group, item.awaitedGroup])
         try check("the schedule", job.schedule, item.schedule)
         try check("the dependencies", job.after, item.dependencies.compactMap { $0.job?.id })
+        try check("the checkpoint", job.checkpoint, item.checkpoint)
+        try check("the end of the run", job.runUntil?.milliseconds, item.claim?.runUntil)
+        try check("the parents", job.parents, item.parents?.jobs.map(\.id) ?? [])
+        try check("the parent group", job.parentGroup, item.parents == nil ? nil : item.new.afterGroup)
+        try check("the poster", job.postedBy, item.parents?.poster?.id)
         guard item.state == .unclaimed else { return }
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
         let given = machine.explain(item.id, on: item.board.name)?.reasons ?? []
         try check("the reasons to wait", Set(given.map { $0.kind == .backoff ? .delayed : $0.kind }), reasons(toWait: item))
+    }
+
+    private func compareRelated(on board: Board, with machine: BoardMachine) throws {
+        func answer(_ item: Item) -> Answer { Answer(id: item.id, state: item.state, isGone: item.goneAs != nil) }
+        func answer(of job: Job) -> Answer { Answer(id: job.id, state: job.state, isGone: job.isGone) }
+        for item in board.items {
+            let found = machine.parents(of: item.id, on: board.name)?.map { answer(of: $0) }
+            let expected = parents(of: item)?.map { answer($0) }
+            try ModelDifference.check("the parents of job \(item.id.low) on \(board.name)", found, expected)
+        }
+        let all = (board.items + board.complete).sorted { $0.position < $1.position }
+        var dependants: [UInt64: [JobID]] = [:]
+        for item in all { for parent in Set(item.relatives.map(\.position)) { dependants[parent, default: []].append(item.id) } }
+        // The machine looks at no more than 16 ranges of a group's parts.
+        let crowded = board.series.keys.filter { name in all.count(where: { $0.new.afterGroup == name }) > 16 }
+        for item in all where !crowded.contains(item.group ?? "") {
+            let found = machine.dependants(of: item.id, on: board.name)?.map(\.id)
+            try ModelDifference.check("the dependants of job \(item.id.low)", found, dependants[item.position] ?? [])
+        }
     }
 
     private func reasons(toWait item: Item) -> Set<WaitReason.Kind> {

@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Jobs that wait for other jobs, or for a group to be empty.
 extension Model {
@@ -15,19 +16,16 @@ extension Model {
     enum Fate: Equatable {
         case pending
         case complete
-        /// With the number of jobs in the trash, so a purge of one of them fails the group again; see `FlawTests`.
+        /// With the number of jobs in the trash, since in format 2 a purge of one of them fails the group again.
         case trashed(Int)
         case purged
     }
 
-    private static let dependencyFailed = "dependency failed"
+    static let dependencyFailed = "dependency failed"
 
     /// What a new job has to wait for.
     func dependencies(of item: Item) -> [Dependency] {
-        var all: [Dependency] = []
-        for id in item.new.after where !all.contains(where: { $0.job?.id == id }) {
-            all.append(Dependency(job: item.board.item(id)))
-        }
+        var all = item.after.map { Dependency(job: $0) }
         if let group = item.new.afterGroup { all.append(Dependency(group: group)) }
         let open = all.filter { fate(of: $0, on: item.board) != .complete }
         note(.metDependency, if: open.count < all.count)
@@ -53,9 +51,14 @@ extension Model {
             hasChanged = false
             for item in board.items where !item.dependencies.isEmpty {
                 for dependency in item.dependencies {
-                    let fate = fate(of: dependency, on: board)
-                    guard fate != dependency.fate else { continue }
-                    (dependency.fate, hasChanged) = (fate, true)
+                    var new = fate(of: dependency, on: board)
+                    if new == .complete, dependency.group != nil, hasLostPart(item) { new = .purged }
+                    let old = dependency.fate
+                    guard new != old else { continue }
+                    (dependency.fate, hasChanged) = (new, true)
+                    if format >= .three, case .trashed(let before) = old, case .trashed(let left) = new, left < before {
+                        continue
+                    }
                     react(item, to: dependency)
                 }
             }
@@ -76,11 +79,13 @@ extension Model {
         case (.trashed, _): fail(item, because: dependency, by: dependency.job == nil ? .failedGroup : .failedTrash)
         case (.purged, _):
             fail(item, because: dependency, by: .purgedDependency)
+            item.followsDependency = false
             drop(dependency, of: item)
         }
     }
 
     private func drop(_ dependency: Dependency, of item: Item) {
+        if dependency.group != nil { endBatch(of: item) }
         item.dependencies.removeAll { $0 === dependency }
         updateGroup(of: item)
     }
@@ -88,20 +93,37 @@ extension Model {
     private func fail(_ item: Item, because dependency: Dependency, by rule: Rule) {
         guard item.state == .unclaimed else { return }
         note(dependency.job?.lastFailure == Self.dependencyFailed ? .cascade : rule)
+        if dependency.group != nil { item.parents?.batch?.series.isClosed = true }
+        item.followsDependency = true
         trash(item, because: Self.dependencyFailed)
     }
 
-    /// Restores a job, the jobs that were trashed because of it, and so on. Such a job is known by its last failure alone; see
-    /// `FlawTests`.
+    /// Before format 3, such a job was known by its last failure alone.
+    func followsDependency(_ item: Item) -> Bool {
+        item.state == .trashed
+            && (item.lastEvent <= lastOldPosition ? item.lastFailure == Self.dependencyFailed : item.followsDependency)
+    }
+
+    private func waitsForTrash(_ item: Item) -> Bool {
+        item.dependencies.contains { dependency in
+            if let job = dependency.job { return job.state == .trashed }
+            return item.board.items.contains { $0.group == dependency.group && $0.state == .trashed }
+        }
+    }
+
+    /// Restores the jobs that were trashed because of those that have just been restored, and so on. From format 3 on, each
+    /// comes back with the last of its dependencies.
     ///
     /// If two of them have the same key, only the first comes back. No document says which, so `order` does.
-    func revive(_ first: Item, order: [JobID]) {
-        var revived = [first]
-        restore(first)
+    func reviveDependants(of restored: [Item], order: [JobID]) {
+        guard let board = restored.first?.board else { return }
+        var revived = restored
         while true {
-            let candidates = first.board.items.filter { item in
-                item.state == .trashed && item.lastFailure == Self.dependencyFailed && canRestore(item)
-                    && revived.contains { item.waits(for: $0) }
+            let candidates = board.items.filter { item in
+                guard followsDependency(item), canRestore(item), revived.contains(where: { item.waits(for: $0) }) else {
+                    return false
+                }
+                return format < .three || !waitsForTrash(item)
             }
             let inOrder = order.compactMap { id in candidates.first { $0.id == id } }
             guard let next = inOrder.first ?? candidates.first else { return }

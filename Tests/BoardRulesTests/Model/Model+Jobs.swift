@@ -17,8 +17,7 @@ extension Model {
     }
 
     func endDelay(_ item: Item) {
-        // Also if this delay is not the backoff, but a later one; see `FlawTests`.
-        if item.turn != nil, item.board.settings.retryOrder == .last {
+        if item.turn != nil, !item.keepsTurn, item.board.settings.retryOrder == .last {
             emit(.changed, item)
             item.turn = position
             note(.retryLastAfterBackoff)
@@ -26,9 +25,9 @@ extension Model {
         delay(item, until: now)
     }
 
-    /// Changes an unclaimed job. It is not ready meanwhile, which can cost its group its turn; see `FlawTests`.
+    /// Changes an unclaimed job. Before format 3 it is not ready meanwhile, which can cost its group its turn.
     func rearrange(_ item: Item, delayedUntil end: Int64, _ change: () -> Void = {}) {
-        delay(item, until: .max)
+        if format < .three { delay(item, until: .max) }
         change()
         delay(item, until: end)
     }
@@ -54,8 +53,20 @@ extension Model {
         emit(.trashed, item)
         item.lastFailure = reason ?? item.lastFailure
         move(item, to: .trashed)
+        record(.trashed, of: item)
         guard let keeps = item.board.settings.trashedMilliseconds, item.board.nextSweep == nil else { return }
         item.board.nextSweep = now + Int64(keeps)
+    }
+
+    /// A job that is in the trash already no longer comes back with its dependency.
+    func cancel(_ item: Item) throws {
+        try require(item.state != .complete, else: .unclaimable, by: .cancelOfComplete)
+        note(.cancelOfClaimed, if: item.state == .claimed)
+        if item.isOnBoard { return trash(item, because: "cancelled") }
+        guard followsDependency(item) else { return }
+        note(.cancelInTrash)
+        emit(.changed, item)
+        (item.followsDependency, item.lastFailure) = (false, "cancelled")
     }
 
     func restorable(_ id: JobID, on board: String) throws -> Item {
@@ -73,12 +84,15 @@ extension Model {
     func restore(_ item: Item) {
         emit(.restored, item)
         (item.failures, item.lostClaims, item.expiresAt, item.turn, item.hasLostKey) = (0, 0, nil, nil, false)
+        (item.keepsTurn, item.followsDependency) = (false, false)
+        item.parents?.batch?.restoredAt = position
         note(.restoredWaits, if: item.dependencies.contains { $0.fate != .pending })
         move(item, to: .unclaimed)
     }
 
     func purge(_ item: Item) {
-        emit(.purged, item)
+        // Its last event stays the one that ended it.
+        emit(.purged, on: item.board, job: item.id)
         forget(item)
     }
 

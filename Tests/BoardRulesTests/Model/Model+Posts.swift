@@ -16,7 +16,7 @@ extension Model {
     func post(_ jobs: [NewJob], on board: Board) throws -> [Answer] {
         let steps = try plan(jobs, on: board)
         try require(!steps.contains { $0.action != .nothing && board.stops(.posts, $0.job.name) }, else: .paused)
-        return steps.map(carryOut)
+        return steps.map { carryOut($0) }
     }
 
     /// `consumed`: the job whose follow-ups these are.
@@ -35,14 +35,19 @@ extension Model {
                 steps.append(Step(action: .insert, item: Item(job, on: board, at: now), job: job))
             }
         }
-        try admit(steps.filter { $0.action == .insert }.map(\.item), on: board, consumed: consumed)
+        try admit(steps, on: board, consumed: consumed)
         return steps
     }
 
-    func carryOut(_ step: Step) -> Answer {
+    /// `poster`: the job whose follow-up it is.
+    func carryOut(_ step: Step, poster: Item? = nil) -> Answer {
         let (item, job) = (step.item, step.job)
         switch step.action {
-        case .insert: insert(item)
+        case .insert:
+            insert(item, poster: poster)
+            return Answer(id: item.id, state: .unclaimed)
+        // An earlier job of the same post, which has failed at once.
+        case .replace where item.state == .trashed, .delay where item.state == .trashed: break
         case .nothing: note(.keyOfPurgedJob, if: item.goneAs != nil && item.state == .trashed)
         case .replace:
             emit(.replaced, item)
@@ -51,7 +56,7 @@ extension Model {
                 (item.details, item.priority) = (job.details, job.priority)
                 guard format >= .two else { return }
                 (item.failures, item.lostClaims, item.lastFailure, item.lastProgress, item.turn) = (0, 0, nil, nil, nil)
-                (item.expiresAt, item.traceparent) = (expiry(of: job), job.traceparent)
+                (item.expiresAt, item.traceparent, item.checkpoint) = (expiry(of: job), job.traceparent, nil)
             }
         case .delay:
             emit(.changed, item)
@@ -60,19 +65,22 @@ extension Model {
                 if format >= .two { item.expiresAt = expiry(of: job) ?? item.expiresAt }
             }
         }
-        return Answer(
-            id: item.id, state: item.goneAs ?? item.state, isDuplicate: step.action != .insert, isGone: item.goneAs != nil)
+        return Answer(id: item.id, state: item.goneAs ?? item.state, isDuplicate: true, isGone: item.goneAs != nil)
     }
 
-    private func insert(_ item: Item) {
+    private func insert(_ item: Item, poster: Item?) {
         emit(.posted, item)
         (item.position, item.expiresAt, item.dependencies) = (position, expiry(of: item.new), dependencies(of: item))
+        if format >= .three { joinParents(item, poster: poster) }
         item.board.items.append(item)
         var keyEnd = item.new.keyMilliseconds.map { now + Int64($0) }
         if case .time(let end) = item.new.keyUntil { keyEnd = end.milliseconds }
         if let keyEnd { item.board.timedKeys.append((item, keyEnd)) }
         joinGroup(item)
         delay(item, until: start(of: item.new, like: item))
+        if item.awaitedGroup == nil, item.new.afterFailed != .run, hasLostPart(item) {
+            trash(item, because: Self.dependencyFailed)
+        }
     }
 
     /// When a post wants its job to be claimable. `item`: the job that it posts or changes.
@@ -124,22 +132,34 @@ extension Model {
 
     // MARK: Quotas
 
+    /// An earlier job of the same post. From format 3 on, the holder of its key stands in for one that is not added.
+    private func dependency(_ id: JobID, among steps: ArraySlice<Step>) throws -> Item {
+        let step = steps.first { $0.job.id == id && ($0.action == .insert || format >= .three && $0.item.goneAs != .trashed) }
+        note(step == nil ? .unknownDependency : step?.action == .insert ? .dependencyInPost : .afterKeyHolder)
+        let item = try unwrap(step?.item, else: .notFound)
+        return item.board.item(item.id) ?? item
+    }
+
     /// Checks the dependencies of a post's new jobs, and that there is room for them.
-    private func admit(_ added: [Item], on board: Board, consumed: Item?) throws {
+    private func admit(_ steps: [Step], on board: Board, consumed: Item?) throws {
+        let added = steps.filter { $0.action == .insert }.map(\.item)
         guard !added.isEmpty else { return }
         var jobs = board.items.filter { $0.isOnBoard && $0 !== consumed }
         let quota = { (rule: Rule) in consumed == nil ? rule : .quotaOfFollowUps }
-        for item in added {
-            for id in item.new.after where board.item(id) == nil {
-                try require(jobs.contains { $0.id == id }, else: .notFound, by: .unknownDependency)
-                note(.dependencyInPost)
+        for (index, step) in steps.enumerated() where step.action == .insert {
+            let item = step.item
+            for id in item.new.after {
+                let parent = try board.item(id) ?? dependency(id, among: steps[..<index])
+                if !item.after.contains(where: { $0.id == parent.id }) { item.after.append(parent) }
             }
             jobs.append(item)
             guard let group = item.group, let most = policy(of: group, on: board).maxJobs else { continue }
             try require(jobs.count { $0.group == group } <= most, else: .quotaExceeded, by: quota(.groupQuota))
         }
         let newGroups = Set(added.compactMap(\.group)).subtracting(board.groups.map(\.name))
-        try require(boards.flatMap(\.groups).count + newGroups.count <= limits.groups, else: .overloaded, by: .tooManyGroups)
+        let all = boards.flatMap(\.groups).count
+        let fits = hasShare(of: limits.groups, all: all, own: board.groups.count, adding: newGroups.count)
+        try require(fits, else: .overloaded, by: .tooManyGroups)
         try require(jobs.count <= board.settings.maxJobs ?? .max, else: .quotaExceeded, by: quota(.boardQuota))
     }
 }

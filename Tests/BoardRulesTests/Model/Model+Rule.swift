@@ -15,10 +15,13 @@ extension Model {
         case unknownDependency, dependencyInPost, metDependency, waitsForGroup, released, releasedByGroup, releasedWhileDelayed
         case failedTrash, failedRun, failedWait, failedGroup, purgedDependency, cascade, waitingJobExpires, restoredWaits
         case revived, staleStep, runQueued, runSkipped, runRefused
+        // From format 3 on.
+        case cancelOfClaimed, cancelOfComplete, cancelInTrash, bulkCancel, bulkWithDependants, ranTooLong, checkpointOutlastsClaim
+        case afterKeyHolder, nextBatch, lostPart, pinned, pinReleased, fairForgetting, reserve, superseded
 
         static func all(in format: DataFormat) -> Set<Rule> {
-            let older = allCases.prefix { $0 != .maxDelay }
-            return format == .one ? Set(older) : Set(allCases).subtracting([.flowNeedsFormatTwo])
+            if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }
+            return Set(allCases.prefix { format >= .three || $0 != .cancelOfClaimed }).subtracting([.flowNeedsFormatTwo])
         }
     }
 

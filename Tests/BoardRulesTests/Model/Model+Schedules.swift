@@ -1,4 +1,5 @@
 import BoardRules
+import Primitives
 
 /// Schedules without jitter. Their times are the leader's business: the rules only take its steps.
 extension Model {
@@ -9,6 +10,8 @@ extension Model {
         var revision: UInt64 = 0
         var due: Int64 = 0
         var (runs, missed, skipped): (UInt64, UInt64, UInt64) = (0, 0, 0)
+        var lastOutcome: ScheduleOutcome?
+        var lastSuccess: JobTimestamp?
 
         init(_ schedule: Schedule) { self.schedule = schedule }
     }
@@ -41,6 +44,7 @@ extension Model {
         guard let timetable = board.schedules[step.name], !timetable.isPaused, timetable.revision == step.revision,
             timetable.due == step.due.milliseconds, step.runs.allSatisfy({ $0.milliseconds <= now })
         else { return note(.staleStep) }
+        if !step.runs.isEmpty, format >= .three { supersedeFailingRun(of: timetable, on: board) }
         var (ids, refused, skipped) = (ids[...], 0 as UInt64, 0 as UInt64)
         for _ in step.runs {
             do {
@@ -55,6 +59,24 @@ extension Model {
         timetable.missed += UInt64(step.missed) + refused
         timetable.skipped += skipped
         timetable.due = step.next.milliseconds
+    }
+
+    /// A failed job makes way for the next run, unless it will end on its own and the schedule is still the same.
+    private func supersedeFailingRun(of timetable: Timetable, on board: Board) {
+        guard let item = board.items.first(where: { $0.schedule == timetable.schedule.name && $0.isOnBoard }) else { return }
+        let blocks = timetable.schedule.overlap != .allow || item.new.key != nil && !item.hasLostKey
+        guard blocks, item.state == .unclaimed, item.failures > 0, item.maxFailures == nil || item.position < timetable.revision
+        else { return }
+        note(.superseded)
+        trash(item, because: "superseded by a later run")
+    }
+
+    /// An attempt at a job has ended.
+    func record(_ kind: ScheduleOutcome.Kind, of item: Item) {
+        guard format >= .three, let name = item.schedule, let timetable = item.board.schedules[name] else { return }
+        let time = JobTimestamp(milliseconds: now)
+        timetable.lastOutcome = ScheduleOutcome(kind, of: item.id, at: time)
+        if kind == .complete { timetable.lastSuccess = time }
     }
 
     func runSchedule(_ name: String, on board: Board, id: JobID?) throws -> Answer {

@@ -22,6 +22,8 @@ extension Model {
         var groups: [Group] = []
         var turns = Turns()
         var schedules: [String: Timetable] = [:]
+        /// By group.
+        var series: [String: Series] = [:]
 
         init(name: String) { self.name = name }
 
@@ -43,6 +45,7 @@ extension Model {
         /// A claim has either a lease or the number of the session that owns it.
         var leaseUntil: Int64?
         var session: UInt64?
+        var runUntil: Int64?
     }
 
     /// A job.
@@ -58,12 +61,24 @@ extension Model {
         var schedule: String?
         /// The position at which it lines up after a failure, if that is not its own.
         var turn: UInt64?
+        /// Its delay is no backoff.
+        var keepsTurn = false
+        var lastEvent: UInt64 = 0
         var state = JobState.unclaimed
         var claim: Claim?
         var delayedUntil: Int64?
         var expiresAt: Int64?
         /// What it still waits for.
         var dependencies: [Dependency] = []
+        /// The jobs that its `after` names.
+        var after: [Item] = []
+        /// Nil if it was posted before format 3.
+        var parents: Parents?
+        /// It came to the trash because a dependency did, and may come back with it.
+        var followsDependency = false
+        /// It is complete, and remembered only for the jobs that were posted after it.
+        var isPinned = false
+        var checkpoint: [UInt8]?
         var (failures, lostClaims) = (0, 0)
         var lastFailure: String?
         var progress, lastProgress: [UInt8]?

@@ -3,9 +3,9 @@ import Primitives
 
 /// A second implementation of the rules that is as simple as possible: lists that are searched from the start each time.
 ///
-/// It follows `Docs/Jobs.md`, `Docs/Flow.md` and `Docs/Design/Flow.md`, and knows every format. It takes only commands whose
-/// arguments are valid. Where a released format breaks the documents, the model does too, and its comment
-/// names `FlawTests`.
+/// It follows `Docs/Jobs.md`, `Docs/Flow.md` and their designs, and knows every format. It takes only commands whose
+/// arguments are valid. Where a released format breaks the documents, the model does too; see `FormatThreeRuleTests`.
+/// It has no disks, and no limits for pins, idle batches and tombstones.
 final class Model {
     struct Event: Hashable {
         var kind: JobEvent.Kind
@@ -23,6 +23,8 @@ final class Model {
 
     let limits: BoardLimits
     var format: DataFormat
+    /// The position of the last event under format 1 or 2.
+    private(set) var lastOldPosition: UInt64 = 0
     private(set) var now: Int64
     private(set) var position: UInt64 = 0
     var fence: UInt64 = 0
@@ -46,10 +48,14 @@ final class Model {
         return boards[boards.count - 1]
     }
 
-    func emit(_ kind: JobEvent.Kind, _ item: Item) { emit(kind, on: item.board, job: item.new.id) }
+    func emit(_ kind: JobEvent.Kind, _ item: Item) {
+        emit(kind, on: item.board, job: item.new.id)
+        item.lastEvent = position
+    }
 
     func emit(_ kind: JobEvent.Kind, on board: Board, job: JobID? = nil) {
         position += 1
+        if format < .three { lastOldPosition = position }
         events.append(Event(kind: kind, board: board.name, job: job))
     }
 
@@ -63,6 +69,15 @@ final class Model {
     func unwrap<Value>(_ value: Value?, else code: JobboardError.Code) throws -> Value {
         guard let value else { throw JobboardError(code, "refused by the model") }
         return value
+    }
+
+    /// Whether a board that has `own` of something that all share may add to it. Beyond the limit there is a reserve of the same
+    /// size, of which a board must leave at least as much as it then has.
+    func hasShare(of limit: Int, all: Int, own: Int, adding: Int) -> Bool {
+        if adding == 0 || all + adding <= limit { return true }
+        let fits = format >= .three && own + adding <= 2 * limit - (all + adding)
+        note(.reserve, if: fits)
+        return fits
     }
 
     // MARK: Commands
@@ -80,13 +95,14 @@ final class Model {
         case .claimNext(let want): return try claimNext(want)
         case .claim(let name, let id, let who, let lease, let session):
             return [try claim(id, ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session))]
-        case .extend(let credential, let lease, let progress): extend(try held(credential), lease: lease, progress: progress)
+        case .extend(let credential, let lease, let progress, let checkpoint):
+            extend(try held(credential), lease: lease, progress: progress, checkpoint: checkpoint)
         case .abandon(let credential, let delay, let failure): abandon(try held(credential), delay: delay, failure: failure)
         case .consume(let credential, _, let followUps): try consume(credential, followUps)
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)
             try require(item.state == .claimed, else: .notClaimed)
-            if toTrash { trash(item, because: reason) } else { abandon(item) }
+            if toTrash { trash(item, because: reason) } else { release(item) }
         case .trash(let credential, let reason):
             let item = try find(credential.job, on: credential.board)
             trash(try item.state == .unclaimed && credential.fence == nil ? item : held(credential), because: reason)
@@ -104,7 +120,7 @@ final class Model {
         case .configure(let name, let settings, let resets): try configure(board(name), settings, resets: resets)
         case .startBulk(let want): try startBulk(want)
         case .cancelBulk(let id): try cancelBulk(id)
-        case .stepBulk(let id, let changes): stepBulk(id, changes: changes)
+        case .stepBulk(let id, let changes): stepBulk(id, changes: changes, order: jobs(.restored))
         case .openOwningSession(let key, _, _): openSession(key)
         case .closeOwningSession(let key): closeSession(key)
         case .expireSession(let number): try expireSession(number)
@@ -112,7 +128,12 @@ final class Model {
         case .flow(let name, .setGroup(let pattern, let policy, let resets)):
             try setPolicy(policy, for: pattern, on: board(name), resets: resets)
         case .flow(let name, .deleteGroup(let pattern)): try deletePolicy(for: pattern, on: board(name))
-        case .flow(let name, .revive(let id)): revive(try restorable(id, on: name), order: jobs(.restored))
+        case .flow(let name, .revive(let id)):
+            let item = try restorable(id, on: name)
+            restore(item)
+            reviveDependants(of: [item], order: jobs(.restored))
+        case .flow(let name, .cancel(let id)): try cancel(try find(id, on: name))
+        case .flow(_, .purgeFinished): preconditionFailure("the model has no disks")
         case .flow(let name, .setSchedule(let schedule)): setSchedule(schedule, on: board(name))
         case .flow(let name, .deleteSchedule(let schedule)): try deleteSchedule(schedule, on: board(name))
         case .flow(let name, .pauseSchedule(let schedule, let isPaused)): try pauseSchedule(schedule, on: board(name), isPaused)
@@ -152,6 +173,7 @@ final class Model {
                 if let end = item.claim?.leaseUntil, end <= now {
                     due.append(((end, 0, item.position), { self.loseClaim(item) }))
                 }
+                if let end = item.claim?.runUntil, end <= now { due.append(((end, 5, item.position), { self.endRun(item) })) }
                 guard item.state == .unclaimed else { continue }
                 if let end = item.delayedUntil, end <= now { due.append(((end, 1, item.position), { self.endDelay(item) })) }
                 if let end = item.expiresAt, end <= now { due.append(((end, 2, item.position), { self.expireIfOverdue(item) })) }
@@ -172,6 +194,8 @@ final class Model {
             forgetComplete(on: board)
             board.timedKeys.removeAll { $0.end <= now }
         }
+        forgetShared()
+        for board in boards { releasePins(on: board) }
         boards.removeAll { !$0.exists }
     }
 }

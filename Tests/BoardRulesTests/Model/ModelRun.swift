@@ -27,11 +27,13 @@ struct ModelRun {
 
     /// Most seeds lower some limits. A low `namesAtOnce` makes name indexes incomplete; they are then built at a random pace
     /// between the commands.
-    init(seed: UInt64, format: DataFormat) {
+    init(seed: UInt64, history: FormatHistory) {
+        let format = history.first
         var limits = BoardLimits()
         (limits.sessionClaims, limits.bulkOperations, limits.endedBulkOperations, limits.groupRules) = (4, 3, 2, 4)
         if seed % 3 > 0 { limits.namesAtOnce = Int(seed % 4) }
-        if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, 7) }
+        if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, format >= .three ? 5 : 7) }
+        if seed % 3 != 1, history.last >= .three { limits.completedJobs = 8 }
         limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
         maker = CommandMaker(seed: seed)
         fixture = BoardFixture(format: format, limits: limits)

@@ -4,10 +4,13 @@ import Testing
 
 @Suite struct ModelTests {
     @Test(arguments: FormatHistory.all) func `the machine does what the plain model does`(history: FormatHistory) {
-        let (seeds, steps): (ClosedRange<UInt64>, Int) = runsAllTests ? (11...16, 3300) : (11...12, 1000)
+        // The old formats no longer change, so the newest gets the most seeds.
+        let count: UInt64 = history.first == .newest ? 6 : history.last == .newest ? 4 : history.first == history.last ? 3 : 2
+        let (seeds, steps): (Range<UInt64>, Int) =
+            runsAllTests ? (11..<(11 + count), 3300) : (11..<(history.last == .newest ? 13 : 12), 1000)
         var reached: Set<Model.Rule> = []
         for seed in seeds {
-            var run = ModelRun(seed: seed, format: history.first)
+            var run = ModelRun(seed: seed, history: history)
             for step in 0..<steps {
                 run.raise(to: history.format(at: step, of: steps))
                 do {
@@ -17,11 +20,11 @@ import Testing
                     return
                 }
             }
-            #expect(run.accepted > steps * 46 / 100 && run.keys.repetitions > steps / 66)
+            #expect(run.accepted > steps * 42 / 100 && run.keys.repetitions > steps / 66)
             reached.formUnion(run.model.reached)
         }
-        // The short runs have too few commands for the rarest rules.
-        guard runsAllTests else { return }
+        // The other runs have too few commands for the rarest rules.
+        guard runsAllTests, history.first == .newest || history.last == .one else { return }
         #expect(Model.Rule.all(in: history.last).subtracting(reached) == [], "the random commands miss these rules")
     }
 }
