@@ -15,7 +15,8 @@ import Testing
 
     /// They destroy something, take it away from others, or change very many jobs.
     private static let destructive: Set = [
-        "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash", "purge", "release", "restore", "set", "trash",
+        "bulk cancel-jobs", "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash",
+        "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
         "group delete", "schedule delete", "board copy",
     ]
@@ -26,7 +27,7 @@ import Testing
         "claim", "consume", "count", "demo", "entities", "explain", "explain-claim", "extend", "gateway", "history", "list",
         "log diff", "log dump", "log verify", "owner", "post", "secret new", "serve", "sessions", "show", "status", "watch",
         "work", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "transfer-leader",
-        "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait",
+        "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait", "cancel", "dependants", "parents",
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
         "schedule resume", "schedule run", "schedule set", "schedule show",

@@ -28,12 +28,13 @@ struct RootCommand: AsyncParsableCommand {
                 subcommands: [
                     PostCommand.self, ListCommand.self, ShowCommand.self, ClaimCommand.self, ExtendCommand.self,
                     AbandonCommand.self, ConsumeCommand.self, OwnerCommand.self, HistoryCommand.self, CountCommand.self,
-                    WaitCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
+                    WaitCommand.self, ParentsCommand.self, DependantsCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
                 ]),
             CommandGroup(
                 name: "Maintenance",
                 subcommands: [
-                    TrashCommand.self, RestoreCommand.self, PurgeCommand.self, SetCommand.self, ReleaseCommand.self,
+                    CancelCommand.self, TrashCommand.self, RestoreCommand.self, PurgeCommand.self, SetCommand.self,
+                    ReleaseCommand.self,
                     BulkCommand.self,
                 ]),
             CommandGroup(name: "Boards", subcommands: [BoardCommand.self, GroupCommand.self, ScheduleCommand.self]),

@@ -61,6 +61,9 @@ package struct ClusterOptions: ParsableArguments {
         return try ClientCredentials(caFile: authorities ?? (tls?.dials == true ? tls?.authorityFile : nil), tokenFile: tokenFile)
     }
 
+    /// Nil without a cluster file, since nodes don't report it.
+    package var journalDays: UInt64? { (try? clusterFile())?.journalDays }
+
     /// The nodes' client addresses, and the cluster's name; that is empty if unknown.
     package func addresses() throws -> (addresses: [String], cluster: String) { try addresses(try clusterFile()) }
 
@@ -100,9 +103,7 @@ package struct ClusterOptions: ParsableArguments {
         configuration.timeouts.call = timeout
         configuration.cluster = cluster.isEmpty ? nil : cluster
         (configuration.tls, configuration.token) = (credentials.tls, credentials.token)
-        configuration.onOtherCluster = {
-            Console.report(Console.printable("warning: \($0) belongs to another cluster, and is not used"), .warning)
-        }
+        configuration.onOtherCluster = { Console.warn("\($0) belongs to another cluster, and is not used") }
         return try JobboardClient(configuration, eventLoopGroup: eventLoopGroup)
     }
 

@@ -54,6 +54,9 @@ package enum Console {
         note(LogFormat.current == .text ? "\(program): \(text)" : LineLogHandler.line(.now, level, text, [:]))
     }
 
+    /// For what succeeds, but is probably not what the user meant.
+    package static func warn(_ text: String) { report(printable("warning: \(text)"), .warning) }
+
     /// Writes text to standard error without a newline.
     package static func noteRaw(_ text: String) {
         _ = write(Array(text.utf8), to: STDERR_FILENO)

@@ -5,10 +5,10 @@ import BoardRules
 struct BulkCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bulk",
-        abstract: "Restore, retry, trash, purge or change all jobs that match a filter.",
+        abstract: "Restore, retry, cancel, trash, purge or change all jobs that match a filter.",
         discussion: """
             The cluster runs the operation in the background, even if this command exits or a node fails. Each job is changed at \
-            most once. Claimed jobs and jobs posted later are never changed.
+            most once. Jobs posted later are never changed, and claimed jobs only by cancel-jobs.
 
             Examples:
               jobboard bulk retry 'name=resize failure~timeout' --dry-run
@@ -16,7 +16,8 @@ struct BulkCommand: AsyncParsableCommand {
               jobboard bulk list
             """,
         subcommands: [
-            BulkRestoreCommand.self, BulkRetryCommand.self, BulkTrashCommand.self, BulkPurgeCommand.self, BulkSetCommand.self,
+            BulkRestoreCommand.self, BulkRetryCommand.self, BulkCancelJobsCommand.self, BulkTrashCommand.self,
+            BulkPurgeCommand.self, BulkSetCommand.self,
             BulkListCommand.self, BulkCancelCommand.self,
         ])
 }
@@ -35,7 +36,10 @@ struct BulkRestoreCommand: AsyncParsableCommand {
 
     @OptionGroup var bulk: BulkSelection
 
-    func run() async throws { try await bulk.run(.restore) }
+    @Flag(help: "Also restore the jobs that were trashed because these had failed.")
+    var withDependants = false
+
+    func run() async throws { try await bulk.run(.restore, withDependants: withDependants) }
 }
 
 /// `jobboard bulk retry`.
@@ -47,13 +51,35 @@ struct BulkRetryCommand: AsyncParsableCommand {
             Trashed jobs are restored. Waiting jobs that have ever failed or lost a claim become claimable immediately, even if \
             they were given another delay since. Other delayed jobs keep waiting.
 
-            Example:
+            Examples:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait
+              jobboard bulk retry 'name=extract' --with-dependants
             """)
 
     @OptionGroup var bulk: BulkSelection
 
-    func run() async throws { try await bulk.run(.retry) }
+    @Flag(help: "Also restore the jobs that were trashed because these had failed.")
+    var withDependants = false
+
+    func run() async throws { try await bulk.run(.retry, withDependants: withDependants) }
+}
+
+/// `jobboard bulk cancel-jobs`.
+struct BulkCancelJobsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "cancel-jobs",
+        abstract: "Cancel all matching jobs, whether they wait or run.",
+        discussion: """
+            Each job moves to the trash, as with 'jobboard cancel'. The role cancel is enough; --dry-run, --wait and the count \
+            of jobs in the confirmation also need read.
+
+            Example:
+              jobboard bulk cancel-jobs 'tag=customer:7' --yes --wait
+            """)
+
+    @OptionGroup var bulk: BulkSelection
+
+    func run() async throws { try await bulk.run(.cancel) }
 }
 
 /// `jobboard bulk trash`.

@@ -31,7 +31,7 @@ struct BulkCancelCommand: AsyncParsableCommand {
         commandName: "cancel",
         abstract: "Cancel a bulk operation.",
         discussion: """
-            Changes that were already made are not undone.
+            Changes that were already made are not undone. To cancel jobs, use 'jobboard bulk cancel-jobs'.
 
             Example:
               jobboard bulk cancel 91230

@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import WireFormat
 
 /// What all commands have that begin a bulk operation, and how they do it.
 struct BulkOptions: ParsableArguments {
@@ -38,10 +39,13 @@ struct BulkOptions: ParsableArguments {
         return request
     }
 
-    func run(_ request: BulkRequest) async throws {
+    func run(_ request: BulkRequest, withDependants: Bool) async throws {
         var request = request
+        request.includesDependants = withDependants
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
-            if !confirmation.yes {
+            if try await lacksRead(for: request, client) {
+                guard try confirmation.allows("cancel the jobs on \(scope(of: request))") else { return }
+            } else if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 guard preview.matched > preview.skipped, try confirmation.allows(deed(request, preview)) else {
@@ -58,6 +62,18 @@ struct BulkOptions: ParsableArguments {
         }
     }
 
+    /// Only the role `cancel` starts an operation without being able to read. Throws if the options need that.
+    private func lacksRead(for request: BulkRequest, _ client: JobboardClient) async throws -> Bool {
+        guard request.action == .cancel, let grant = try? await client.grant(), !grant.mayRead else { return false }
+        let reading = AccessRule("use --dry-run or --wait", .read, .callersBoards)
+        if wait || confirmation.dryRun, let refusal = grant.refusal(of: reading) { throw refusal }
+        return true
+    }
+
+    private func scope(of request: BulkRequest) -> String {
+        "board \(request.board)" + (request.filter.isEmpty ? "" : " that match '\(request.filter)'")
+    }
+
     /// Counts what matches.
     private func look(_ request: BulkRequest, _ client: JobboardClient) async throws -> BulkPreview {
         var bar = ProgressBar()
@@ -70,10 +86,9 @@ struct BulkOptions: ParsableArguments {
 
     private func deed(_ request: BulkRequest, _ preview: BulkPreview) -> String {
         let count = min(preview.matched - preview.skipped, request.limit ?? .max)
-        let filter = request.filter.isEmpty ? "" : " that match '\(request.filter)'"
         let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) more match but can't be changed)" : ""
-        let end = request.action == .purge ? " permanently" : ""
-        return "\(request.action.name) \(Figures.grouped(count)) jobs on board \(request.board)\(filter)\(end)\(left)"
+        let end = request.action == .purge ? " permanently" : request.includesDependants ? ", and their dependants" : ""
+        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope(of: request))\(end)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {

@@ -2,6 +2,7 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
+import WireFormat
 
 /// `jobboard board set`.
 struct BoardSetCommand: AsyncParsableCommand {
@@ -11,6 +12,9 @@ struct BoardSetCommand: AsyncParsableCommand {
         discussion: """
             Settings that you omit are unchanged. The board is created if necessary, and exists as long as it has settings. Asks \
             for confirmation if a lower limit may delete jobs.
+
+            --keep-complete and --keep-complete-bytes limit the jobs in memory. Older ones are read from the nodes' disks, \
+            within finished_bytes and journal_days, unless either option is 0. --keep-complete-for applies to both.
 
             Examples:
               jobboard board set reports --keep-complete 100000 --keep-complete-for 7d
@@ -85,13 +89,49 @@ struct BoardSetCommand: AsyncParsableCommand {
             let deed = deletion(on: before) ?? (confirmation.dryRun ? "change the settings of board \(before.name)" : nil)
             if let deed, try !confirmation.allows(deed) { return before }
             try await client.configure(settings, resets: reset)
-            return try await JobboardError.reading { try await client.boardStatusOrEmpty() }
+            let after = try await JobboardError.reading { try await client.boardStatusOrEmpty() }
+            if settings.hasOwnMemory, after.settings.keepCompleteFor != nil {
+                let node = try? await client.status(timeout: .seconds(1))
+                if let text = after.settings.ageWarning(on: node, journalDays: cluster.journalDays, now: .now) {
+                    Console.warn(text)
+                }
+            }
+            return after
         }
         try BoardPrinter.print(status, output.format)
     }
 }
 
 extension BoardSettings {
+    /// Says what will forget complete jobs before `keepCompleteFor` does. A job lasts while it is in memory or on disk.
+    /// `node` and `journalDays` are nil if unknown.
+    func ageWarning(on node: NodeStatus?, journalDays: UInt64?, now: JobTimestamp) -> String? {
+        guard let age = keepCompleteFor?.inMilliseconds else { return nil }
+        if keepComplete == 0 || keepCompleteBytes == 0 {
+            return "--keep-complete-for has no effect while --keep-complete or --keep-complete-bytes is 0"
+        }
+        guard let node else { return nil }
+        let jobs = Figures.grouped(keepComplete ?? BoardLimits().completedJobs)
+        let start = "memory holds at most \(jobs) of this board's complete jobs; others go before --keep-complete-for, since"
+        guard node.formats.cluster >= 3, let disk = node.budgets.first(where: { $0.name == "finished_bytes" }), disk.limit > 0
+        else {
+            // A number that the user has chosen is no surprise.
+            guard keepComplete == nil else { return nil }
+            let cause = node.formats.cluster >= 3 ? "finished_bytes or journal_bytes is 0" : "that needs format 3"
+            return "\(start) none are stored on disk (\(cause)); raise --keep-complete"
+        }
+        let reach = node.finishedSince.map { now.milliseconds - $0.milliseconds } ?? 0
+        guard reach < age else { return nil }
+        // The rate so far is no guide until most of the space is used.
+        if disk.used >= disk.limit / 4 * 3, Double(reach) / Double(disk.used) * Double(disk.limit) < Double(age) {
+            let used = "\(Figures.bytes(disk.used)) of \(Figures.bytes(disk.limit))"
+            return "\(start) the last \(DurationText.say(milliseconds: reach)) already take \(used); raise finished_bytes"
+        }
+        guard Double(age) > Double(journalDays ?? 30) * 86_400_000 else { return nil }
+        let days = journalDays.map { "\($0)" } ?? "30, unless the cluster file raises it"
+        return "\(start) journal_days is \(days)"
+    }
+
     /// What the settings may delete for good, for the user to agree to; nil if they keep at least as much as before.
     func deletion(on board: BoardStatus, resets: Bool) -> String? {
         func lowers<Limit: Comparable>(_ new: Limit?, _ old: Limit?) -> Bool {

@@ -174,9 +174,15 @@ enum ClusterStatus {
             table.add(cells + (hasDigests ? [digest] : []))
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
-        return table.text + reports.compactMap(security).joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
+        let notes: [String] = reports.compactMap(finished) + reports.compactMap(security)
+        return table.text + notes.joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
             + histories(reports) + changes(reports)
             + (clocks(reports) + unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()
+    }
+
+    private static func finished(_ report: Report) -> String? {
+        guard let since = report.status?.finishedSince else { return nil }
+        return "\(report.name): finished jobs on disk since \(RFC3339.text(since))\n"
     }
 
     private static func security(_ report: Report) -> String? {

@@ -9,8 +9,11 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
         commandName: "extend",
         abstract: "Extend the lease of a claim.",
         discussion: """
-            Example:
+            No claim outlasts its job's --max-run.
+
+            Examples:
               jobboard extend 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --who me --fence 812 --lease 5m
+              jobboard extend "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" --checkpoint '{"next_row":5000}'
             """)
 
     @OptionGroup var credential: CredentialOptions
@@ -23,16 +26,31 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
             "Progress so far, kept with the job for its next owner. At most 1 KiB.", valueName: "JSON|@FILE|-"))
     var progress: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "State to continue from, which comes with each later claim of the job. At most 64 KiB.", valueName: "JSON|@FILE|-"))
+    var checkpoint: String?
+
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
+    func validate() throws {
+        if progress == "-", checkpoint == "-" {
+            throw ValidationError("--progress and --checkpoint can't both be standard input")
+        }
+    }
+
     func run() async throws {
         let json = try progress.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--progress") }
+        let saved = try checkpoint.map { text throws(CommandFailure) in try JSONArgument.read(text, option: "--checkpoint") }
         let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
-            try await $0.extend(credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json)
-                .withLegacyBody(from: $0, key: idempotency.key, output.format)
+            try await $0.extend(
+                credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json,
+                checkpoint: saved
+            )
+            .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
         if let note = Self.note(lease: lease, session: job.session) { Console.note(note) }

@@ -16,7 +16,7 @@ struct PostCommand: AsyncParsableCommand {
 
             Examples:
               jobboard post resize --details '{"width":640}'
-              jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m
+              jobboard post nightly-report --key report-2026-03-01 --priority high --delay 5m --max-run 1h
               jobboard post publish --group customer:7 --after 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42
               jobboard post --from jobs.csv             JSON, CSV or TSV; "-" reads standard input
 
@@ -151,10 +151,13 @@ struct PostCommand: AsyncParsableCommand {
             }
         }
         let job = try newJob()
-        let posted = try await cluster.withClient(board: board.board, key: idempotency.key) { try await $0.post(job) }
-        try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
-        // Only on a terminal, since cron mails any output.
-        if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
+        try await cluster.withClient(board: board.board, key: idempotency.key) { client in
+            let posted = try await client.post(job)
+            try JobPrinter.printOne(posted.job, duplicate: posted.duplicate, output.format)
+            // Only on a terminal, since cron mails any output.
+            if posted.duplicate, Console.isErrorTerminal { Console.note("this job already exists; nothing was posted") }
+            if !posted.duplicate, let warning = await GroupWait.warning(about: posted.job, client) { Console.warn(warning) }
+        }
     }
 
     private static func keys(required: Bool) -> String {

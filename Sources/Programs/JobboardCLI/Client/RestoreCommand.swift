@@ -23,11 +23,10 @@ struct RestoreCommand: AsyncParsableCommand, SelectingCommand {
 
     func validate() throws {
         try jobs.refuseReasonForOneJob()
-        if withDependants, jobs.job == nil { throw ValidationError("--with-dependants requires a job id") }
     }
 
     func run() async throws {
-        try await jobs.run(.restore) { client, job in
+        try await jobs.run(.restore, withDependants: withDependants) { client, job in
             try await withDependants ? client.flowControl().restoreWithDependants(job) : client.restore(job)
         }
     }

@@ -9,7 +9,7 @@ struct ShowCommand: AsyncParsableCommand, JobCommand {
         commandName: "show",
         abstract: "Show all fields of one job.",
         discussion: """
-            Recently consumed jobs are shown as COMPLETE.
+            Consumed jobs are shown as COMPLETE, for as long as a node has them in memory or on disk.
 
             Example:
               jobboard show 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 -o json

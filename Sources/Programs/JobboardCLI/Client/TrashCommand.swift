@@ -8,8 +8,8 @@ struct TrashCommand: AsyncParsableCommand, SelectingCommand {
         commandName: "trash",
         abstract: "Move a job, or all matching jobs, to the trash; 'restore' undoes this.",
         discussion: """
-            The job must be unclaimed, or claimed by --who. To cancel a running job, use 'jobboard release \
-            --trash'. --where skips claimed jobs. --reason is stored with each job.
+            The job must be unclaimed, or claimed by --who. To stop a running job, use 'jobboard cancel'. --where \
+            skips claimed jobs. --reason is stored with each job.
 
             Examples:
               jobboard trash 0b8a7a3e-4a3c-4e0e-9d7a-5d2f6f1c9b42 --reason 'customer has left'

@@ -8,6 +8,8 @@ struct CopyPlan {
         case key = "copied without a key that was released or about to be"
         case failures = "copied without the count of failures and lost claims, and without the last progress"
         case schedule = "copied without the name of the schedule, whose --overlap no longer sees them"
+        case checkpoint = "copied without the checkpoint"
+        case parents = "copied without any parents that have finished"
         case dependency = "copied without a dependency that is not there, and left in the trash"
     }
 
@@ -124,6 +126,10 @@ struct CopyPlan {
             step.losses.append(.dependency)
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
+        if job.checkpoint != nil { step.losses.append(.checkpoint) }
+        if job.parentGroup != nil || job.flow?.values.parents?.listed.count ?? 0 > job.after.count {
+            step.losses.append(.parents)
+        }
         guard !step.isTrashed else {
             (step.job.notBefore, step.job.delay) = (nil, delayOfTrashed)
             return step

@@ -9,11 +9,12 @@ struct ScheduleSetCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "set", abstract: "Create or replace a schedule.",
         discussion: """
-            The whole schedule is replaced; setting the same one again changes nothing. --dry-run lists its next times.
+            The whole schedule is replaced; setting the same one again changes nothing. --dry-run lists its next times. \
+            Options that work against each other get a warning.
 
             Examples:
               jobboard schedule set nightly --cron '0 2 * * *' --tz Europe/Berlin --name backup --overlap skip
-              jobboard schedule set poll --every 90s --details '{"feed":"news"}'
+              jobboard schedule set poll --every 90s --max-run 1m --details '{"feed":"news"}'
             """)
 
     @OptionGroup var target: ScheduleCommand.Name
@@ -64,6 +65,7 @@ struct ScheduleSetCommand: AsyncParsableCommand {
         try BoardMachine.check(.setSchedule(schedule))
         try await options.withFlow { flow in
             let times = try await flow.times(of: schedule.timing, count: 5)
+            for conflict in Self.conflicts(in: schedule, times: times.times) { Console.warn(conflict) }
             guard try options.allows("set schedule \(schedule.name)") else {
                 return try SchedulePrinter.print(times, options.format)
             }
@@ -71,5 +73,26 @@ struct ScheduleSetCommand: AsyncParsableCommand {
             if let warning = times.warning { Console.note(warning) }
             try await options.showChanged(schedule.name, in: flow)
         }
+    }
+
+    /// The options that defeat each other. `times`: the schedule's next times.
+    static func conflicts(in schedule: Schedule, times: [JobTimestamp]) -> [String] {
+        let gaps: [Int64] = zip(times, times.dropFirst()).map { $1.milliseconds - $0.milliseconds }
+        let interval = Duration.milliseconds(gaps.min() ?? Int64.max)
+        let (overlap, skips) = ("--overlap \(schedule.overlap.name)", schedule.overlap != .allow)
+        let exceeds = "is longer than the \(interval.defaultValueDescription) between runs"
+        var found: [String] = []
+        if skips, schedule.catchUp == .all {
+            let kept = schedule.overlap == .skip ? "the first" : "the first two"
+            found.append("--catch-up all posts late runs at once, so \(overlap) skips all but \(kept) of them")
+        }
+        if schedule.jitter > interval {
+            let effect = skips ? "\(overlap) may skip runs while a job is only delayed" : "jobs may start out of order"
+            found.append("--jitter \(exceeds), so \(effect)")
+        }
+        guard let maxRun = schedule.job.maxRun else { return found }
+        if skips, maxRun > interval { found.append("--max-run \(exceeds), so \(overlap) may skip runs while a job hangs") }
+        if let lease = schedule.job.lease, lease > maxRun { found.append("--max-run ends each claim before its --lease does") }
+        return found
     }
 }

@@ -10,6 +10,8 @@ struct FiledJob: Sendable {
         case end = "trashed or complete before, now claimable (--keep-state prevents that)"
         case expiry = "copied without the expiry"
         case key = "copied without a key that was released or about to be"
+        case checkpoint = "copied without the checkpoint"
+        case parents = "copied without any parents that have finished"
         case result = "left out because complete"
         case board = "posted to the board from --board or JOBBOARD_BOARD instead of the listed one"
         case conflict = "not posted because another job has the key"
@@ -36,6 +38,9 @@ struct FiledJob: Sendable {
         guard let state else { return }
         if state == .claimed { losses.append(.claim) }
         if member("expires_on") != nil { losses.append(.expiry) }
+        if member("checkpoint") != nil { losses.append(.checkpoint) }
+        let parents = max(member("parents")?.items?.count ?? 0, member("posted_by") == nil ? 0 : 1)
+        if member("parent_group") != nil || parents > job.after.count { losses.append(.parents) }
         let (isOver, wasClaimed) = (state == .trashed || state == .complete, member("claims")?.unsigned ?? 0 > 0)
         if job.dropReleasedKey(isOver: isOver, wasClaimed: wasClaimed, now: .now) { losses.append(.key) }
     }

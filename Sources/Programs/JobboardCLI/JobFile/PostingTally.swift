@@ -15,6 +15,8 @@ struct PostingTally {
     var bar = ProgressBar()
     private var counts = (posted: 0, duplicates: 0, refused: 0)
     private var losses: [FiledJob.Loss: Int] = [:]
+    /// The jobs that were posted after an unknown group, and one such group.
+    private var unawaited = (jobs: 0, group: "")
     private let start = ContinuousClock.now
 
     init(path: String, refused: RefusedLines?, done: Int) { (self.path, self.refused, self.done) = (path, refused, done) }
@@ -29,6 +31,9 @@ struct PostingTally {
         let duplicates = answers.count(where: \.duplicate)
         counts.posted += answers.count - duplicates
         counts.duplicates += duplicates
+        for answer in answers where !answer.duplicate && answer.job.isAfterUnknownGroup {
+            unawaited = (unawaited.jobs + 1, answer.job.parentGroup ?? "")
+        }
         for loss in lost { losses[loss, default: 0] += 1 }
     }
 
@@ -60,6 +65,10 @@ struct PostingTally {
         }
         for loss in FiledJob.Loss.allCases {
             if let count = losses[loss] { Console.note("\(Self.count(count, "job")) \(loss.rawValue)") }
+        }
+        if unawaited.jobs > 0 {
+            let jobs = Self.count(unawaited.jobs, "job")
+            Console.warn("\(jobs) will not wait for \"after_group\": no job is known in that group, such as \(unawaited.group)")
         }
         if losses[.conflict] != nil { throw CommandFailure(.refused, code: "duplicate", "not all listed jobs were copied") }
         guard counts.refused > 0, let refused else { return }

@@ -43,8 +43,9 @@ struct JobSelection: ParsableArguments {
     }
 
     /// Begins the bulk operation, or does `change` to the one job. Of single jobs, only a purge asks first.
-    func run(_ action: BulkAction, change: (JobboardClient, JobID) async throws -> Job) async throws {
-        if let request = try request(action) { return try await options.run(request) }
+    func run(_ action: BulkAction, withDependants: Bool = false, change: (JobboardClient, JobID) async throws -> Job) async throws
+    {
+        if let request = try request(action) { return try await options.run(request, withDependants: withDependants) }
         guard let job else { return }
         let (confirmation, isPurge) = (options.confirmation, action == .purge)
         let changed = try await options.cluster.withClient(board: options.board.board, key: options.idempotency.key) { client in

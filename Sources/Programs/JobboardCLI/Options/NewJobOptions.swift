@@ -26,6 +26,11 @@ struct NewJobOptions: ParsableArguments {
             "The lease of claims that don't specify one. It has no effect under 'jobboard work'.", valueName: "duration"))
     var lease: Duration?
 
+    @Option(
+        help: ArgumentHelp(
+            "End a claim as a failure when it has lasted this long, even if it is extended.", valueName: "duration"))
+    var maxRun: Duration?
+
     @Option(help: ArgumentHelp("Trash the job after this many failures.", valueName: "number"))
     var maxFailures: Int?
 
@@ -36,11 +41,12 @@ struct NewJobOptions: ParsableArguments {
     var maxLostClaims: Int?
 
     var isEmpty: Bool {
-        let single: [Any?] = [details, priority, group, expiresAfter, lease, maxFailures, maxLostClaims]
+        let single: [Any?] = [details, priority, group, expiresAfter, lease, maxRun, maxFailures, maxLostClaims]
         return tags.isEmpty && single.allSatisfy { $0 == nil }
     }
 
     func validate() throws {
+        if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0; omit it for no limit") }
         if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
         if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
     }
@@ -52,6 +58,7 @@ struct NewJobOptions: ParsableArguments {
         job.tags = tags
         job.expiresAfter = expiresAfter
         job.lease = lease
+        job.maxRun = maxRun
         job.maxFailures = maxFailures
         job.maxLostClaims = maxLostClaims
         return job

@@ -10,7 +10,7 @@ enum JobCard {
         "expires_on", "key", "key_until", "book", "created_on", "last_modified", "position", "claims", "failures", "lost_claims",
         "last_failure", "tags", "progress", "last_progress",
     ]
-    private static let last = ["details", "result", "follow_ups"]
+    private static let last = ["details", "checkpoint", "result", "follow_ups"]
     /// Other labels are the key with spaces for its underscores.
     private static let labels = ["traceparent": "trace", "follow_ups": "follow-ups"]
     private static let labelWidth = 15

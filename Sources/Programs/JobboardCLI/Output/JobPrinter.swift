@@ -8,22 +8,27 @@ struct JobPrinter {
 
     private let format: OutputFormat
     private let isList: Bool
+    private let showsResults: Bool
     private let now: JobTimestamp
     private var pending: [UInt8] = []
-    private var table = TextTable(JobRow.columns)
+    private var table: TextTable
     private var count = 0
 
-    /// - Parameter isList: false if the command is about a single job, which `json` then prints without brackets.
-    init(_ format: OutputFormat, isList: Bool, now: JobTimestamp = .now) {
+    /// - Parameters:
+    ///   - isList: false if the command is about a single job, which `json` then prints without brackets.
+    ///   - showsResults: a table has the jobs' results in place of their claims.
+    init(_ format: OutputFormat, isList: Bool, showsResults: Bool = false, now: JobTimestamp = .now) {
         self.format = format
         self.isList = isList
+        self.showsResults = showsResults
         self.now = now
+        table = TextTable(showsResults ? JobRow.resultColumns : JobRow.columns)
     }
 
     mutating func add(_ job: Job, duplicate: Bool = false) throws(CommandFailure) {
-        if job.isGone { Console.note("job \(job.id) no longer exists; only the outcome of the request is known") }
+        if job.isGone, !showsResults { Console.note("job \(job.id) no longer exists; only the outcome of the request is known") }
         switch format {
-        case .table: table.add(JobRow.cells(of: job, now: now))
+        case .table: table.add(showsResults ? JobRow.resultCells(of: job) : JobRow.cells(of: job, now: now))
         case .id: pending += Array("\(job.id)\n".utf8)
         case .jsonl: pending += Self.json(job, duplicate) + [UInt8(ascii: "\n")]
         case .json:

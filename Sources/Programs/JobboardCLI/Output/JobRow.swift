@@ -9,6 +9,18 @@ enum JobRow {
         .init("LAST FAILURE", .left, .cut),
     ]
 
+    static let resultColumns: [TextTable.Column] = [
+        .init("UUID"), .init("NAME", .left, .cut), .init("STATE"), .init("RESULT", .left, .cut),
+        .init("LAST FAILURE", .left, .cut),
+    ]
+
+    static func resultCells(of job: Job) -> [String] {
+        guard !job.isGone else { return ["\(job.id)", "-", "GONE", "", ""] }
+        // A table keeps all its rows, and shows only the start of a cell.
+        let result = String(decoding: (job.result ?? []).prefix(8 * TextTable.widest), as: UTF8.self)
+        return ["\(job.id)", job.name, job.state.name, result, job.lastFailure ?? ""]
+    }
+
     static func cells(of job: Job, now: JobTimestamp) -> [String] {
         guard !job.isGone else {
             return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", ""]

@@ -8,10 +8,14 @@ enum SchedulePrinter {
         let columns: [TextTable.Column] = [
             .init("SCHEDULE", .left, .cut), .init("WHEN", .left, .cut), .init("JOB", .left, .optional), .init("NEXT"),
             .init("RUNS", .right), .init("MISSED", .right, .optional), .init("SKIPPED", .right, .optional),
+            .init("LAST OUTCOME"), .init("LAST SUCCESS", .left, .optional),
         ]
         try RowPrinter.print(schedules, format, columns: columns, id: { $0.schedule.name }, json: { $0.write($1) }) { status in
-            [status.schedule.name, text(of: status.schedule.timing), status.schedule.job.name, next(of: status)]
-                + [status.runs, status.missed, status.skipped].map(String.init)
+            [
+                status.schedule.name, text(of: status.schedule.timing), status.schedule.job.name, next(of: status),
+                "\(status.runs)", "\(status.missed)", "\(status.skipped)", status.lastOutcome?.kind.name ?? "",
+                status.lastSuccess.map(RFC3339.text) ?? "",
+            ]
         }
     }
 
@@ -19,12 +23,14 @@ enum SchedulePrinter {
         let schedule = status.schedule
         var job = JSONWriter()
         job.write(scheduled: schedule.job)
+        let outcome: String? = status.lastOutcome.map { "\($0.kind.name) at \(RFC3339.text($0.time)), job \($0.job)" }
+        let success: String? = status.lastSuccess.map(RFC3339.text)
         let fields: RowPrinter.Card = [
             ("schedule", schedule.name), ("when", text(of: schedule.timing)), ("next", next(of: status)),
             ("problem", status.problem),
             ("overlap", schedule.overlap.name), ("catch up", schedule.catchUp.name),
             ("jitter", schedule.jitter == .zero ? nil : FilterAge.text(of: schedule.jitterMilliseconds)),
-            ("last run", status.lastRun.map(RFC3339.text)),
+            ("last run", status.lastRun.map(RFC3339.text)), ("last outcome", outcome), ("last success", success),
             ("runs", "\(status.runs) posted, \(status.live) not ended, \(status.missed) missed, \(status.skipped) skipped"),
             ("job", String(decoding: job.bytes, as: UTF8.self)),
         ]

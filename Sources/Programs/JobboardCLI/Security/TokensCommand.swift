@@ -15,7 +15,10 @@ struct TokensCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "add", abstract: "Create a token and print it, once. The access file keeps only its hash.",
             discussion: """
-                Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), admin (all). \
+                Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), cancel (cancel \
+                jobs), schedule (read, change and run schedules), admin (all). Nodes of 0.2.0 refuse a file with cancel or \
+                schedule.
+
                 To replace a token, add a second one for the same name, and later revoke the first. The name "anonymous" gets \
                 no token: it gives roles to clients without one.
 
@@ -30,7 +33,8 @@ struct TokensCommand: AsyncParsableCommand {
             help: ArgumentHelp("The principal: the name under which the token's holder appears in logs.", valueName: "name"))
         var name: String
 
-        @Option(help: ArgumentHelp("read, post, work or admin. Required for a new name.", valueName: "role,…"))
+        @Option(
+            help: ArgumentHelp("read, post, work, cancel, schedule or admin. Required for a new name.", valueName: "role,…"))
         var roles: [String] = []
 
         @Option(help: ArgumentHelp("Allow only these boards. Default: all.", valueName: "name,…"))
@@ -69,6 +73,9 @@ struct TokensCommand: AsyncParsableCommand {
                 if isWritten, let file { unlink(file) }
                 throw error
             }
+            if !wanted.roles.isDisjoint(with: [.cancel, .schedule]) {
+                Console.warn("0.2.0 refuses an access file with the role cancel or schedule; revoke \(name) before a downgrade")
+            }
         }
 
         private func grant() throws -> Grant {
@@ -78,7 +85,7 @@ struct TokensCommand: AsyncParsableCommand {
             var grant = Grant(principal: name, roles: [], boards: boards.isEmpty ? nil : items(boards), whoPrefix: whoPrefix)
             for word in items(roles) {
                 guard let role = AccessRoles(name: Spelling.word(word)) else {
-                    throw CommandFailure.usage("unknown role '\(word)'; use read, post, work or admin")
+                    throw CommandFailure.usage("unknown role '\(word)'; use read, post, work, cancel, schedule or admin")
                 }
                 grant.roles.insert(role)
             }

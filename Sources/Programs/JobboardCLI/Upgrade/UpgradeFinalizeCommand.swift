@@ -13,6 +13,8 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
             Run it when all nodes have the new version and you won't go back: older versions can neither open the data folders \
             nor join afterwards. All nodes must be serving. Clients are not affected.
 
+            Format 3 adds finished jobs on disk, parents, cancel, --max-run, checkpoints and the outcomes of schedules.
+
             Example:
               jobboard upgrade finalize --config cluster.json --yes
             """)

@@ -16,9 +16,13 @@ struct UpgradeProgress {
     var format: UInt16 { formats.map(\.cluster).max() ?? 1 }
     /// The newest format that any node offers.
     var newest: UInt16 { formats.map(\.newest).max() ?? 1 }
-    /// Whether a version that knows only format 1 can open every folder; nil if that depends on a node that did not answer.
+    /// The newest format that the cluster or any folder has.
+    private var reached: UInt16 { max(format, formats.map(\.folder).max() ?? 1) }
+    /// The oldest release that may open every folder, or else the last one that is ruled out.
+    private var earlierRelease: String { reached == 1 ? "0.1.0" : "0.2.0" }
+    /// Whether an earlier release can open every folder; nil if that depends on a node that did not answer.
     var canGoBack: Bool? {
-        guard format == 1, formats.allSatisfy({ $0.folder == 1 }) else { return false }
+        guard reached <= 2 else { return false }
         return formats.count == reports.count ? true : nil
     }
 
@@ -59,7 +63,7 @@ struct UpgradeProgress {
             format >= target ? "nothing to finalize" : obstacle(to: target)?.message ?? "ready for 'jobboard upgrade finalize'"
         let wayBack = canGoBack.map { $0 ? "is possible" : "is not possible" } ?? "depends on the nodes that did not answer"
         return table.text.split(separator: "\n").map(String.init) + [
-            "the cluster has format \(format); going back to 0.1.0 \(wayBack)", next,
+            "the cluster has format \(format); going back to \(earlierRelease) \(wayBack)", next,
         ]
     }
 
@@ -67,6 +71,8 @@ struct UpgradeProgress {
         let target = max(wanted, newest)
         json.field("format", UInt64(format))
         if let canGoBack { json.field("can_go_back", canGoBack) } else { json.field("can_go_back", nil as String?) }
+        let release: String? = canGoBack == true ? earlierRelease : nil
+        json.field("can_go_back_to", release)
         json.field("can_finalize", format < target && obstacle(to: target) == nil)
         json.key("nodes")
         json.beginArray()

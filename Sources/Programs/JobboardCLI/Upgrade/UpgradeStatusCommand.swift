@@ -8,7 +8,8 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
         commandName: "status",
         abstract: "Show each node's version and formats, and whether going back is possible.",
         discussion: """
-            A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'.
+            A cluster keeps its format when its nodes are upgraded, until 'jobboard upgrade finalize'. With format 1 it can go \
+            back to 0.1.0, and with format 2 to 0.2.0.
 
             Example:
               jobboard upgrade status --config cluster.json

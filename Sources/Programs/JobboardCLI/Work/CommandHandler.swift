@@ -64,6 +64,7 @@ struct CommandHandler: Sendable {
             "JOBBOARD_JOB=\(job.id)", "JOBBOARD_NAME=\(job.name)", "JOBBOARD_FENCE=\(claim.fence)",
             "JOBBOARD_BOARD=\(job.board)", "JOBBOARD_WHO=\(claim.worker)",
             "JOBBOARD_LAST_PROGRESS=\(String(decoding: job.lastProgress ?? [], as: UTF8.self))",
+            "JOBBOARD_CHECKPOINT=\(String(decoding: job.checkpoint ?? [], as: UTF8.self))",
             "TRACEPARENT=\(job.traceparent ?? "")",
         ].map { Array($0.utf8) }
     }
@@ -71,9 +72,11 @@ struct CommandHandler: Sendable {
     /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each
     /// job or meant for the worker alone.
     static func environment(nodes: String, credentials: [String: String] = [:]) -> [[UInt8]] {
-        let own =
-            ["JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS"]
-            .map { Array("\($0)=".utf8) } + ["TRACEPARENT", ServiceManager.variable].map { Array("\($0)=".utf8) }
+        let names = [
+            "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
+            "JOBBOARD_CHECKPOINT", "TRACEPARENT", ServiceManager.variable,
+        ]
+        let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
             !own.contains { entry.starts(with: $0) }
         }

@@ -13,7 +13,8 @@ struct WorkCommand: AsyncParsableCommand {
         abstract: "Claim jobs and run a command for each.",
         discussion: """
             The command gets the job's details on its standard input, and in its environment JOBBOARD_JOB, JOBBOARD_NAME, \
-            JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. A session of this worker owns its claims, and one \
+            JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. JOBBOARD_LAST_PROGRESS and JOBBOARD_CHECKPOINT \
+            have what earlier owners stored with 'jobboard extend'. A session of this worker owns its claims, and one \
             heartbeat keeps them all.
 
             Exit 0 consumes the job. Anything else is a failure: the job can be claimed again after a backoff that grows \
