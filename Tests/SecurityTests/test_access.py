@@ -11,16 +11,19 @@ from jobboard._nodes import PATIENCE, free_port, wait_for
 # The roles besides admin that may use each operation. Other tests cover login and logout.
 OPEN = "isLive isHealthy isReady getDocument explainError getConsole getConsoleFile logOut"
 ROLES = {
-    "read post work": "getCaller getVersion",
-    "read work": "getJob findJob getOwner explainClaim",
+    "read post work cancel schedule": "getCaller getVersion",
+    "read work": "getJob findJob getOwner explainClaim listParents",
+    "read cancel": "listBulk getBulk",
+    "read schedule": "listSchedules getSchedule listScheduleTimes",
+    "cancel": "cancelJob",
+    "schedule": "setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
     "post": "postJobs",
     "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
     "closeSession registerEntity",
-    "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listBulk getBulk "
-    "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics "
-    "listGroups listSchedules getSchedule listScheduleTimes",
+    "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listDependants "
+    "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics listGroups",
     "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk setGroupPolicy "
-    "deleteGroupPolicy restoreJobWithDependants setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
+    "deleteGroupPolicy restoreJobWithDependants",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
 # These name no board, and are confined to those of the caller.
@@ -59,7 +62,8 @@ BODIES = {
 @pytest.mark.long
 def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster):
     allowed = {operation: roles.split() for roles, operations in ROLES.items() for operation in operations.split()}
-    tokens = {role: cluster.token(role, "--roles", role) for role in ("read", "post", "work")} | {"admin": cluster.admin}
+    roles = ("read", "post", "work", "cancel", "schedule")
+    tokens = {role: cluster.token(role, "--roles", role) for role in roles} | {"admin": cluster.admin}
     elsewhere = cluster.known_token("elsewhere", "--roles", "admin", "--boards", "other")
     # Reads name a job that a worker may see. Writes name one that doesn't exist, so that they change nothing.
     held = cluster.ask("/v1/boards/matrix/jobs", cluster.admin, {"name": "a"}).json["uuid"]

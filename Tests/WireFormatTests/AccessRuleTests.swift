@@ -12,7 +12,7 @@ import WireFormat
         (.work, false, "claim claimNext extend abandon consume trash register"),
         ([.read, .work], false, "job explainClaim waitForClaimable"),
         (.read, false, "owner jobs count boards board sessions entities status digest history explain watch waitForEnd"),
-        (.read, false, "bulkPreview"), (.read, true, "bulkOperations"), ([], true, "cancelBulk"),
+        (.read, false, "bulkPreview"), ([.read, .cancel], true, "bulkOperations"), ([], true, "cancelBulk"),
         ([], false, "restore purge set release pause resume configure startBulk stepBulk expireSession"),
         ([], false, "transferLeadership raiseFormat changeMembers backup"),
     ].reduce(into: [:]) { all, row in for kind in row.2.split(separator: " ") { all[String(kind)] = (row.0, row.1) } }
@@ -41,7 +41,7 @@ import WireFormat
                 if case .register(let entity, _) = call.command { elsewhere = entity.board == nil }
             }
             if case .read(.entities(let board, _, _), _) = request { elsewhere = board == nil }
-            for role in [AccessRoles.read, .post, .work, .admin] {
+            for role in [AccessRoles.read, .post, .work, .admin, .cancel, .schedule] {
                 let (isAllowed, rule) = (role == .admin || roles.contains(role), request.accessRule)
                 var grant = Grant(principal: "p", roles: role)
                 #expect((grant.refusal(of: rule) == nil) == isAllowed, "\(kind(of: request)) as \(role.names)")

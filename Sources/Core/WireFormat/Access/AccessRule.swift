@@ -23,6 +23,9 @@ package struct AccessRule: Sendable {
     package init(_ action: StaticString, _ roles: AccessRoles, _ scope: Scope, who: String? = nil) {
         (self.action, self.roles, self.scope, self.who) = (action, roles, scope, who)
     }
+
+    /// Whether the request is logged with its principal.
+    package var isAdministrative: Bool { roles.isSubset(of: [.admin, .cancel, .schedule]) }
 }
 
 // None of these switches has a `default`, so a new request does not compile without a rule.
@@ -54,7 +57,9 @@ extension Query {
             AccessRule("read jobs", .read, .board(board))
         case .jobs(let query): AccessRule("list jobs", .read, .board(query.board))
         case .history(let query): AccessRule("read histories", .read, .board(query.board))
-        case .bulkPreview(let want, _): AccessRule("preview bulk operations", .read, .board(want.board))
+        // `cancel` is enough to prepare and follow a bulk cancel; `Grant.redacted` hides the jobs and the other operations.
+        case .bulkPreview(let want, _):
+            AccessRule("preview bulk operations", want.action == .cancel ? [.read, .cancel] : .read, .board(want.board))
         case .entities(let board, _, _): AccessRule("list workers", .read, board.map { .board($0) } ?? .callersBoards)
         // `Grant.redacted` hides the parents of jobs that a worker does not hold.
         case .flow(let board, .parents): AccessRule("read parents", [.read, .work], .board(board))
@@ -64,7 +69,7 @@ extension Query {
         case .flow(let board, .groups): AccessRule("read groups and schedules", .read, .board(board))
         case .boards: AccessRule("list boards", .read, .cluster)
         case .sessions: AccessRule("list sessions", .read, .cluster)
-        case .bulkOperations: AccessRule("list bulk operations", .read, .callersBoards)
+        case .bulkOperations: AccessRule("list bulk operations", [.read, .cancel], .callersBoards)
         case .backup: AccessRule("take backups", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }

@@ -50,6 +50,13 @@ package struct Grant: Sendable, Equatable {
             return .failed(forbidden("read jobs that it does not hold: that needs the role read"))
         case .flow(.related(let page)) where !(page.owner.map(owns) ?? false):
             return .failed(forbidden("read the parents of jobs that it does not hold: that needs the role read"))
+        case .bulkOperations(let all, let position):
+            let cancels = Response.bulkOperations(all.filter { $0.request.action == .cancel }, position: position)
+            return boards.map { Self.confined(cancels, to: $0) } ?? cancels
+        case .bulkPreview(var preview):
+            preview.sample = []
+            return .bulkPreview(preview)
+        // Without `work`, this is the answer to a cancel.
         case .outcome(.changed(let job)) where !roles.contains(.work): return .outcome(.changed(Self.forPoster(job, sent: nil)))
         case .replayed(.changed(let job)) where !roles.contains(.work): return .replayed(.changed(Self.forPoster(job, sent: nil)))
         case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted))
@@ -96,7 +103,7 @@ package struct Grant: Sendable, Equatable {
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
             if rare.tags != sent?.tags { rare.tags = [] }
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
-            if rare.flow?.values.checkpoint != nil { rare.flow = JobFlow.changing(rare.flow) { $0.checkpoint = nil } }
+            if rare.flow != nil { rare.flow = JobFlow.changing(rare.flow) { ($0.checkpoint, $0.runUntil) = (nil, nil) } }
             if sent == nil { (rare.book, rare.flow) = (nil, nil) }
         }
         (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)

@@ -31,7 +31,8 @@ extension RouteTable {
 
     private static func identity(_ grant: Grant) -> RouteResponse {
         var shown = grant
-        if grant.roles.contains(.admin) { shown.roles = .all }
+        // Not `.all`: clients that were generated for 0.2.0 refuse the names of later roles.
+        if grant.roles.contains(.admin) { shown.roles.formUnion(Grant.unrestricted.roles) }
         return .json { json in
             json.beginObject()
             json.field("principal", shown.principal)

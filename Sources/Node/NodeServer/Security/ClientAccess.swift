@@ -101,7 +101,7 @@ final class ClientAccess {
             report(.forbidden, error.message)
             return Self.refusing(request, error)
         }
-        if rule.roles == .admin { audit(request, rule, principal) }
+        if rule.isAdministrative { audit(request, rule, principal) }
         if !principal.grant.mayRead, case .write(let call, _) = request, case .post(_, let jobs) = call.command {
             restricted[number] = (principal, jobs)
         } else if forwarding != nil, principal.grant.isRestricted {
