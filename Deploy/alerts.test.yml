@@ -132,6 +132,8 @@ tests:
       - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="groups"}', values: "100x20"}
       - {series: 'jobboard_budget_used{cluster="c", node="1", budget="journal_bytes"}', values: "100x20"}
       - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="journal_bytes"}', values: "100x20"}
+      - {series: 'jobboard_budget_used{cluster="c", node="1", budget="finished_bytes"}', values: "100x20"}
+      - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="finished_bytes"}', values: "100x20"}
       - {series: 'jobboard_budget_used{cluster="c", node="1", budget="connections"}', values: "0x10 100x9"}
       - {series: 'jobboard_budget_limit{cluster="c", node="1", budget="connections"}', values: "100x20"}
       - {series: 'jobboard_budget_refused_total{cluster="c", node="1", budget="connections"}', values: "0x12 500x7"}
@@ -380,3 +382,30 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: d, severity: warning}
             exp_annotations: {summary: "Log time of cluster d is 1h 0m 0s ahead; schedules run early."}
+  # Schedule a misses a run and b did long ago. The job of a fails until it is trashed; that of b succeeds at a later attempt.
+  - interval: 1m
+    input_series:
+      - {series: 'jobboard_schedule_missed_total{cluster="c", node="1", board="d", schedule="a"}', values: "0x5 1x80"}
+      - {series: 'jobboard_schedule_missed_total{cluster="c", node="2", board="d", schedule="a"}', values: "0x5 1x80"}
+      - {series: 'jobboard_schedule_missed_total{cluster="c", node="1", board="d", schedule="b"}', values: "7x85"}
+      - {series: 'jobboard_schedule_last_outcome{cluster="c", node="1", board="d", schedule="a"}', values: "1 2x8 3x30"}
+      - {series: 'jobboard_schedule_last_outcome{cluster="c", node="1", board="d", schedule="b"}', values: "0 2x10 1x30"}
+      - {series: 'jobboard_schedules_omitted{cluster="c", node="1"}', values: "5x85"}
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: JobboardScheduleMissed
+        exp_alerts:
+          - exp_labels: {cluster: c, board: d, schedule: a, severity: warning}
+            exp_annotations: {summary: "Schedule a of board d has missed a run."}
+      - {eval_time: 70m, alertname: JobboardScheduleMissed, exp_alerts: []}
+      - {eval_time: 10m, alertname: JobboardScheduleFailing, exp_alerts: []}
+      - eval_time: 20m
+        alertname: JobboardScheduleFailing
+        exp_alerts:
+          - exp_labels: {cluster: c, board: d, schedule: a, severity: warning}
+            exp_annotations: {summary: "Schedule a of board d has failed, and not succeeded since."}
+      - eval_time: 70m
+        alertname: JobboardSchedulesUnwatched
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: info}
+            exp_annotations: {summary: "5 schedules of cluster c have no metrics, and so no alerts."}

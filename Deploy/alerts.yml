@@ -91,7 +91,7 @@ groups:
       - alert: JobboardBudgetNearlyUsed
         # Those left out are full in normal operation: they drop their oldest entries, or queue the rest.
         expr: >
-          max by (cluster, budget) (jobboard_budget_used{budget!~"idempotency_.*|journal_bytes|journal_reads|no_op_answers|retained_bytes|http_catch_ups|http_histories"}
+          max by (cluster, budget) (jobboard_budget_used{budget!~"idempotency_.*|journal_bytes|finished_bytes|journal_reads|no_op_answers|retained_bytes|http_catch_ups|http_histories"}
           / (jobboard_budget_limit > 0)) > 0.8
         for: 10m
         labels: {severity: warning}
@@ -152,6 +152,21 @@ groups:
         expr: max by (cluster, board) (increase(jobboard_events_total{event="TRASHED"}[1h])) > 100
         labels: {severity: warning}
         annotations: {summary: "Many jobs of board {{ $labels.board }} fail for good."}
+      - alert: JobboardScheduleMissed
+        expr: max by (cluster, board, schedule) (increase(jobboard_schedule_missed_total[1h])) > 0
+        labels: {severity: warning}
+        annotations: {summary: "Schedule {{ $labels.schedule }} of board {{ $labels.board }} has missed a run."}
+      - alert: JobboardScheduleFailing
+        # 2 is failed and 3 is trashed. A retry or a later run that succeeds in time ends it.
+        expr: max by (cluster, board, schedule) (jobboard_schedule_last_outcome) >= 2
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "Schedule {{ $labels.schedule }} of board {{ $labels.board }} has failed, and not succeeded since."}
+      - alert: JobboardSchedulesUnwatched
+        expr: min by (cluster) (jobboard_schedules_omitted) > 0
+        for: 1h
+        labels: {severity: info}
+        annotations: {summary: "{{ $value }} schedules of cluster {{ $labels.cluster }} have no metrics, and so no alerts."}
       - alert: JobboardVersionsMixed
         expr: count by (cluster) (count by (cluster, version) (jobboard_build_info)) > 1
         for: 24h

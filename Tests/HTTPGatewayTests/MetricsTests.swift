@@ -49,6 +49,17 @@ import WireFormat
         #expect(BoardMetrics.rows(Array(boards[..<200])) == Array(boards[..<200]))
     }
 
+    @Test func `a schedule shows its last outcome and its last success`() {
+        let time = JobTimestamp(milliseconds: 7000)
+        var status = ScheduleStatus(Schedule("s", .every(.seconds(1)), job: NewJob(name: "n")), revision: 1, due: time)
+        (status.lastOutcome, status.lastSuccess, status.missed) = (ScheduleOutcome(.failed, of: .random(), at: time), time, 3)
+        var text = MetricsText()
+        ScheduleMetrics(rows: [(board: "b", status: status)]).add([], to: &text)
+        for (name, value) in [("last_outcome", 2), ("last_success_timestamp_seconds", 7), ("missed_total", 3)] {
+            #expect(text.text.contains("jobboard_schedule_\(name){board=\"b\",schedule=\"s\"} \(value)\n"), "\(text.text)")
+        }
+    }
+
     /// A proxy may have many clients behind it, but one client must not lock out all others.
     @Test func `an address that has half of all connections leaves the last ones to others`() {
         let meters = GatewayMeters()

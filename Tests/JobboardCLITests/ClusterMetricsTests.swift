@@ -12,6 +12,7 @@ import WireFormat
         var status = NodeStatus(cluster: "a \"b\" \\", node: 2, role: .leader, term: 7)
         status.syncP99Microseconds = 1500
         status.claimed = 3
+        status.finishedSince = JobTimestamp(milliseconds: 5500)
         status.clocks = ClockStatus(offsets: [.init(node: 1, milliseconds: -1500)], logTimeAhead: 0)
         status.leaderChanges.add(LeaderChange(at: 0, term: 7, leader: 2, reason: .slowDisk))
         status.commitTimes.add(microseconds: 700)
@@ -35,6 +36,7 @@ import WireFormat
         #"jobboard_raft_leader_changes_total{address="h:2",cluster="a \"b\" \\",node="2",reason="slow_disk"} 1"#,
         #"jobboard_commit_seconds_bucket{address="h:2",cluster="a \"b\" \\",node="2",le="0.0005"} 0"#,
         #"jobboard_commit_seconds_bucket{address="h:2",cluster="a \"b\" \\",node="2",le="0.001"} 1"#,
+        #"jobboard_finished_since_timestamp_seconds{address="h:2",cluster="a \"b\" \\",node="2"} 5"#,
         "# TYPE jobboard_log_repaired_blocks_total counter",
     ])
     func `a line is as prometheus reads it`(line: String) {

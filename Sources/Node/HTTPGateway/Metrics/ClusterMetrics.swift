@@ -1,3 +1,4 @@
+import BoardRules
 import Primitives
 package import WireFormat
 
@@ -100,6 +101,9 @@ package enum ClusterMetrics {
         }.ofRepair,
         .gauge("last_backup_timestamp_seconds", "When the last backup was stored, in seconds since 1970; 0 for never.") {
             $0.lastBackup
+        },
+        .gauge("finished_since_timestamp_seconds", "Since when the node has all finished jobs on disk; 0 if it has none.") {
+            UInt64(clamping: ($0.finishedSince?.milliseconds ?? 0) / 1000)
         },
         .counter("log_scrubbed_bytes_total", "Bytes of the log that the scrubber has read to find corrupt blocks.") {
             $0.repair.scrubbedBytes

@@ -44,6 +44,7 @@ enum OwnMetrics {
             text.line("events_total", labels + [("board", board), ("event", kind.name)], Double(count))
         }
         BoardMetrics.add(services.recent.boards, labels, now: Clock.now, to: &text)
+        services.recent.schedules.add(labels, to: &text)
         add(ProcessReading(), labels, to: &text)
         return text.text
     }

@@ -11,6 +11,8 @@ final class RecentHour: Sendable {
     private static let kept = 720
     /// Boards that are counted one by one; more would make a sample expensive.
     private static let mostBoards = 5000
+    /// Schedules take a request for each board, so they are read less often.
+    private static let schedulePause = Duration.seconds(30)
 
     /// The names of a sample's values. The first is the time, in milliseconds since 1970.
     static let series =
@@ -29,12 +31,15 @@ final class RecentHour: Sendable {
         var boards: [BoardsPage.Board] = []
         var vanished = VanishedBoards()
         var commitP99: Double?
+        var schedules = ScheduleMetrics()
     }
 
     private let state = NIOLockedValueBox(State())
 
     /// The rows of `BoardMetrics` at the last sample.
     var boards: [BoardsPage.Board] { state.withLockedValue { $0.boards } }
+
+    var schedules: ScheduleMetrics { state.withLockedValue { $0.schedules } }
 
     /// Of the last seconds, in milliseconds; nil while nothing is committed.
     var commitP99: Double? { state.withLockedValue { $0.commitP99 } }
@@ -48,6 +53,7 @@ final class RecentHour: Sendable {
     func run(_ services: Services) async {
         var before = (counts: services.tail.counts, at: ContinuousClock.now)
         var leader: NodeStatus?
+        var schedulesDue = ContinuousClock.now
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.pause)
             let (counts, now) = (services.tail.counts, ContinuousClock.now)
@@ -61,7 +67,12 @@ final class RecentHour: Sendable {
                 present.flatMap { $0.node == last.node ? $0.commitTimes.since(last.commitTimes) : nil }
             }
             leader = present
-            add(rates, await Self.boards(services.client), commits?.p99, services.facts.status)
+            let boards = await Self.boards(services.client)
+            add(rates, boards, commits?.p99, services.facts.status)
+            guard now >= schedulesDue else { continue }
+            schedulesDue = now + Self.schedulePause
+            let schedules = await ScheduleMetrics.read(boards ?? [], services.client) ?? ScheduleMetrics()
+            state.withLockedValue { $0.schedules = schedules }
         }
     }
 
