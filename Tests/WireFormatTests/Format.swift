@@ -31,6 +31,10 @@ struct Format: Sendable, CustomTestStringConvertible {
         },
         recode: Recoding.commands)
 
+    static let resultCommands = Format(
+        testDescription: "commands of format 3", samples: { dice in dice.resultCalls().map { [1] + CommandCodec.encode([$0]) } },
+        recode: Recoding.commands)
+
     static let requests = Format(
         testDescription: "requests",
         samples: { dice in dice.requests().map { body(of: $0, number: dice.number()) } },

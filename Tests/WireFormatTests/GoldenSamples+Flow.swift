@@ -3,11 +3,11 @@ import WireFormat
 
 /// What format 2 adds for groups, schedules and dependencies.
 extension GoldenSamples {
-    private static let moment = JobTimestamp(milliseconds: 1000)
+    static let moment = JobTimestamp(milliseconds: 1000)
     private static let rule = GroupRule(
         pattern: "g*",
         policy: GroupPolicy(running: 2, rates: [.init(3, per: .seconds(4), burst: 5)], weight: 6, order: .fifo, maxJobs: 7))
-    private static let schedule = Schedule(
+    static let schedule = Schedule(
         "s", .cron("@daily", timeZone: "UTC"), job: NewJob(id: id, name: "n"), overlap: .skip, catchUp: .all, jitter: .seconds(1))
 
     private static var waitingPost: NewJob {

@@ -7,7 +7,8 @@ import WireFormat
 /// Decoders get bytes from unknown senders and from corrupt disks. Any bytes must result in a value or an error, never in a
 /// crash.
 struct HostileBytesTests {
-    @Test(arguments: Format.all) func `every truncation is refused`(_ format: Format) throws {
+    @Test(arguments: Format.all + [Format.resultCommands])
+    func `every truncation is refused`(_ format: Format) throws {
         var dice = Dice(seed: 10)
         for _ in 0..<5 {
             for sample in format.samples(&dice) {
@@ -45,7 +46,8 @@ struct HostileBytesTests {
     }
 
     /// If a flipped bit results in another valid message, these bytes must be the only encoding of that message.
-    @Test(arguments: Format.all) func `flipped bits never crash and nothing has two encodings`(_ format: Format) throws {
+    @Test(arguments: Format.all + [Format.resultCommands])
+    func `flipped bits never crash and nothing has two encodings`(_ format: Format) throws {
         var dice = Dice(seed: 12)
         var refused = 0
         for _ in 0..<5 {

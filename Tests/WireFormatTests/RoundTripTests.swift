@@ -14,6 +14,22 @@ struct RoundTripTests {
         }
     }
 
+    @Test func `what format 3 adds comes back as it was`() throws {
+        var dice = Dice(seed: 7)
+        for _ in 0..<200 {
+            let calls = dice.resultCalls()
+            #expect(try CommandCodec.encode(calls).withUnsafeBytes { try CommandCodec.decode($0, count: calls.count) } == calls)
+            for call in calls { #expect(call.command.needsFormatThree) }
+            for request in dice.resultRequests() {
+                #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
+            }
+            for response in dice.resultResponses() {
+                let back = try body(of: response, number: 1).withUnsafeBytes { try ClientCodec.decodeResponse($0) }
+                #expect(back.response == response)
+            }
+        }
+    }
+
     /// The writer begins with 512 bytes.
     @Test(arguments: 470...520)
     func `fields and frames are whole wherever the writer grows`(filler: Int) throws {

@@ -1,0 +1,116 @@
+import BoardRules
+import WireFormat
+
+/// What format 3 adds for parents, cancel, time limits, checkpoints and finished jobs.
+extension GoldenSamples {
+    private static var limitedPost: NewJob {
+        var (job, found) = (NewJob(id: id, name: "n"), JobParents())
+        found.jobs = [.init(id: id, position: 8)]
+        job.flow = JobFlow.changing(nil) { ($0.maxRunMilliseconds, $0.parents) = (1000, found) }
+        return job
+    }
+
+    private static func bulk(_ action: BulkAction) -> BulkRequest {
+        var want = BulkRequest(board: "d", filter: JobFilter([.name("n")]), action: action)
+        want.includesDependants = action == .restore
+        return want
+    }
+
+    private static var relatedJob: Job {
+        var (job, found, batch) = (bareJob, JobParents(), BatchRange(group: "h"))
+        (batch.series, batch.after, batch.restoredAt, batch.through, batch.isUncertain) = (2, 3, 4, 5, true)
+        found.jobs = [JobFlow.Dependency(id: id, position: 8)]
+        (found.poster, found.batch) = (JobFlow.Dependency(id: id, position: 6), batch)
+        var values = JobFlow.Values()
+        (values.maxRunMilliseconds, values.parents, values.runUntil, values.checkpoint) = (1000, found, moment, [0x31])
+        (values.part, values.marks) = (BatchPart(series: 2, number: 6), .followsDependency)
+        job.changeRare { $0.flow = JobFlow(values) }
+        return job
+    }
+
+    private static var parents: RelatedJobs {
+        var page = RelatedJobs(jobs: [bareJob], cursor: "1")
+        (page.owner, page.total) = ("w", 2)
+        return page
+    }
+
+    private static var failingSchedule: ScheduleStatus {
+        var failing = ScheduleStatus(schedule, revision: 3, due: moment)
+        (failing.lastOutcome, failing.lastSuccess) = (ScheduleOutcome(.failed, of: id, at: moment), moment)
+        return failing
+    }
+
+    private static var statusWithFinishedJobs: NodeStatus {
+        var changed = status
+        changed.finishedSince = moment
+        return changed
+    }
+
+    static let resultCommands: [(name: String, value: Command, golden: String)] = [
+        (
+            "cancel", .flow(board: "d", .cancel(id)),
+            "3200ac02050101640800112233445546778899aabbccddeeff"
+        ),
+        (
+            "purgeFinished", .flow(board: "d", .purgeFinished(FinishedJob(bareJob, consumed: 300))),
+            "3200ac020501016409ac0200000200112233445546778899aabbccddeeff0164016e00d00f01070000"
+        ),
+        (
+            "extend with a checkpoint", .extend(credential, leaseMilliseconds: nil, progress: nil, checkpoint: [0x31]),
+            "0600ac02050109016400112233445546778899aabbccddeeff0177090131"
+        ),
+        (
+            "post with a time limit and a parent", .post(board: "d", jobs: [limitedPost]),
+            "0300ac02050101640180400200112233445546778899aabbccddeeff016e008006e807000100112233445546778899aabbcc"
+                + "ddeeff08"
+        ),
+        (
+            "bulk cancel", .startBulk(bulk(.cancel)),
+            "2800ac0205011001640103016e03"
+        ),
+        (
+            "bulk restore with dependants", .startBulk(bulk(.restore)),
+            "2800ac0205012001640103016e01"
+        ),
+    ]
+
+    static let resultQueries: [(name: String, value: Query, golden: String)] = [
+        (
+            "parents", .flow(board: "d", .parents(id, from: "1", limit: 5)),
+            "1b00000064c801000101640500112233445546778899aabbccddeeff013105"
+        ),
+        (
+            "dependants", .flow(board: "d", .dependants(id, from: "1", limit: 5)),
+            "1b00000064c801000101640600112233445546778899aabbccddeeff013105"
+        ),
+    ]
+
+    static let resultResponses: [(name: String, value: Response, golden: String)] = [
+        (
+            "job with parents", .job(relatedJob),
+            "5d00000007c8015600000080808002000200112233445546778899aabbccddeeff0164016e00d00f01070000807ee8070f01"
+                + "00112233445546778899aabbccddeeff0800112233445546778899aabbccddeeff06016802030405d00f0131020601"
+        ),
+        (
+            "page of parents", .flow(.related(parents)),
+            "2f00000064c801050101310101770102011e00000000000200112233445546778899aabbccddeeff0164016e00d00f010700"
+                + "00"
+        ),
+        (
+            "schedule with an outcome", .flow(.schedules(SchedulesPage(schedules: [failingSchedule], cursor: nil))),
+            "4f00000064c80102000145000000180300000000d00f0001730006406461696c79035554430102e807000200112233445546"
+                + "778899aabbccddeeff016e000100112233445546778899aabbccddeeffd00fd00f"
+        ),
+        (
+            "status with finished jobs", .status(statusWithFinishedJobs),
+            "3c0000000bc801030201630101020000000000000000000000000000feed02030405060708090a0b0c0d0e0f02030103683a"
+                + "3110010203683a3200008001d00f"
+        ),
+    ]
+
+    static let results: [GoldenSample] = {
+        let writes = resultCommands.map { command($0.name, $0.value, $0.golden) }
+        let reads = resultQueries.map { request($0.name, .read($0.value, fresh: true), $0.golden) }
+        return writes + reads + resultResponses.map { response($0.name, $0.value, $0.golden) }
+    }()
+}
