@@ -43,6 +43,9 @@ struct FieldSample: Sendable {
             key: "lease_ms", json: "900000", arguments: ["--lease", "15m"],
             set: { $0.lease = .seconds(900) }, arrived: { $0.lease == .seconds(900) }),
         FieldSample(
+            key: "max_run_ms", json: "1800000", arguments: ["--max-run", "30m"],
+            set: { $0.maxRun = .seconds(1800) }, arrived: { $0.maxRun == .seconds(1800) }),
+        FieldSample(
             key: "max_failures", json: "7", arguments: ["--max-failures", "7"],
             set: { $0.maxFailures = 7 }, arrived: { $0.maxFailures == 7 }),
         FieldSample(

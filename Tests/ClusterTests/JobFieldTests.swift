@@ -13,7 +13,8 @@ import WireFormat
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
             lastModified: FieldSample.past)
         let flow = keys(of: JobFlow.Values())
-        let posted = keys(of: NewJob("n"), PostOptions.Values()).union(flow).subtracting(["schedule", "scheduled_for"])
+        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint", "parents", "parent_group", "posted_by"]
+        let posted = keys(of: NewJob("n"), PostOptions.Values()).union(flow).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` belongs to the response.
         let stored = keys(of: job, RareFields.Values()).union(flow).union(["duplicate"]).subtracting(["max_delay_ms"])
@@ -27,7 +28,7 @@ import WireFormat
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [], "flow": [], "turn": [],
+            "rare": [], "flow": [], "turn": [], "part": [], "marks": [], "parents": ["parents", "parent_group", "posted_by"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })
@@ -97,9 +98,11 @@ import WireFormat
     private func fillTheBoardsFields(_ interfaces: inout Interfaces) async throws {
         let (client, id, board) = (interfaces.client, FieldSample.id, "library-absolute")
         _ = try await client.claim(id, worker: "ann", board: board)
-        try await client.extend(id, worker: "ann", progressJSON: Array("[1234]".utf8), board: board)
+        try await client.extend(
+            id, worker: "ann", progressJSON: Array("[1234]".utf8), checkpoint: Array("[4321]".utf8), board: board)
         let claimed = try await interfaces.read(id, on: board).job
         #expect(claimed.owner == "ann" && claimed.progress == Array("[1234]".utf8))
+        #expect(claimed.checkpoint == Array("[4321]".utf8) && claimed.runUntil != nil)
 
         try await client.abandon(id, worker: "ann", delay: .zero, failure: "out of ink", board: board)
         _ = try await client.claimNext(worker: "bob", wait: .seconds(30), lease: .milliseconds(100), board: board)
@@ -111,6 +114,8 @@ import WireFormat
         try await client.consume(id, worker: "cy", resultJSON: Array("5678".utf8), followUps: [NewJob("next")], board: board)
         let complete = try await interfaces.read(id, on: board).job
         #expect(complete.result == Array("5678".utf8) && complete.followUps.count == 1)
+        let next = try await interfaces.read(try #require(complete.followUps.first), on: board).job
+        #expect(next.postedBy == id)
 
         // The purged job still holds its key, so a post with that key returns what is left of the job.
         try await client.purge(id, board: board)

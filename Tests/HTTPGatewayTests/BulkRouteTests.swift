@@ -58,6 +58,7 @@ import Testing
             (#"{"action":"set","filter":""}"#, "changes"), (#"{"action":"purge","filter":"","changes":{"tags":[]}}"#, "changes"),
             (#"{"action":"set","filter":"","changes":{}}"#, "changes"), (#"{"action":"eat","filter":""}"#, "action"),
             (#"{"action":"purge"}"#, "filter"), (#"{"action":"purge","filter":"","rate":0}"#, "rate"),
+            (#"{"action":"cancel","filter":"","with_dependants":true}"#, "with_dependants"),
             (#"{"action":"purge","filter":"","dry_run":true,"cursor":"7"}"#, "cursor"),
         ]
         try await TestGateway.with { gateway in

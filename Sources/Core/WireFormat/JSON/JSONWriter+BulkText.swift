@@ -25,6 +25,7 @@ extension JSONWriter {
         field("reason", want.reason)
         field("started_on", RFC3339.text(operation.startedOn))
         field("ended_on", operation.endedOn.map(RFC3339.text))
+        if want.includesDependants { field("with_dependants", true) }
         endObject()
     }
 

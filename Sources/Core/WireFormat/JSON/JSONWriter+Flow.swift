@@ -69,7 +69,26 @@ extension JSONWriter {
         field("skipped", status.skipped)
         field("live", count: status.live)
         field("problem", status.problem)
+        key("last_outcome")
+        if let outcome = status.lastOutcome { write(outcome) } else { null() }
+        field("last_success", status.lastSuccess.map(RFC3339.text))
         if let warning { field("warning", warning) }
+        endObject()
+    }
+
+    private mutating func write(_ outcome: ScheduleOutcome) {
+        beginObject()
+        field("kind", outcome.kind.name)
+        field("job", outcome.job.description)
+        field("time", RFC3339.text(outcome.time))
+        endObject()
+    }
+
+    package mutating func write(_ page: RelatedJobs) {
+        beginObject()
+        array("jobs", page.jobs) { $0.write($1) }
+        field("cursor", page.cursor)
+        if let total = page.total { field("total", count: total) }
         endObject()
     }
 
@@ -83,7 +102,7 @@ extension JSONWriter {
         let numbers = [
             ("key_for_ms", job.keyMilliseconds), ("expires_after_ms", job.expiresAfterMilliseconds),
             ("lease_ms", job.leaseMilliseconds.map(UInt64.init)), ("max_failures", job.failureLimit.map(UInt64.init)),
-            ("max_lost_claims", job.lostClaimLimit.map(UInt64.init)),
+            ("max_lost_claims", job.lostClaimLimit.map(UInt64.init)), ("max_run_ms", job.maxRunMilliseconds),
         ]
         for case (let name, let number?) in numbers { field(name, number) }
         if !job.tags.isEmpty { array("tags", job.tags) { $0.string($1) } }

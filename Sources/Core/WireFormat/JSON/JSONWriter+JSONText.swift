@@ -143,6 +143,7 @@ extension JSONWriter {
             key("last_backup")
             time(JobTimestamp(milliseconds: Int64(min(status.lastBackup, 1 << 40)) * 1000))
         }
+        if let since = status.finishedSince { field("finished_since", RFC3339.text(since)) }
         endObject()
     }
 

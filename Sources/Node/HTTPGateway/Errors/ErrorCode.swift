@@ -25,7 +25,10 @@ struct ErrorCode: Sendable {
         .init(
             "forbidden", 403, "Forbidden", "The caller lacks permission, or the request's host or origin is not allowed.",
             "See /v1/whoami for your roles. Hosts and origins must be listed in http_hosts and http_origins."),
-        .init("not_found", 404, "Not found", "There is no such job, board or route.", "Check the URL."),
+        .init(
+            "not_found", 404, "Not found",
+            "There is no such job, board or route. With the `reason` forgotten, the job or a parent is known to be gone.",
+            "Check the URL. For a forgotten job, `message` names the setting that has removed it."),
         .init(
             "unclaimable", 409, "Unclaimable",
             "The job can't be claimed now: `owner` has claimed it until `lease_until`, or `reason` says why.",

@@ -12,7 +12,7 @@ extension RouteTable {
             answers: [
                 .json("The started operation.", Schemas.bulkOperation, status: 202),
                 .json("The result of a dry run.", Schemas.bulkPreview),
-            ], refusals: ["not_found", "unavailable"], handler: start),
+            ], refusals: ["not_found", "unsupported", "unavailable"], handler: start),
         Route(
             method: .get, path: "/v1/bulk", operation: "listBulk", access: .node,
             summary: "Lists running and recently ended bulk operations, newest first.",

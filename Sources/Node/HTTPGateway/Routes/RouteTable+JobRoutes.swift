@@ -73,12 +73,13 @@ extension RouteTable {
             method: .post, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim", access: .node,
             summary: "Extends a claim; the new lease starts now.", body: Schemas.extend,
             answers: [.json("The job.", Schemas.job)],
-            refusals: holding
+            refusals: holding + ["too_large", "unsupported"]
         ) { request, services in
-            .job(
+            let checkpoint = request.body.has("checkpoint") ? request.body.json("checkpoint") : nil
+            return .job(
                 try await services.client.leading.extend(
                     request.job, worker: request.who, fence: request.fence, lease: request.body.milliseconds("lease_ms"),
-                    progressJSON: request.body.json("progress"), board: request.board))
+                    progressJSON: request.body.json("progress"), checkpoint: checkpoint, board: request.board))
         },
         Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob", access: .node,

@@ -7,7 +7,7 @@ extension RouteTable {
         Route(
             method: .get, path: "/v1/cluster", operation: "getCluster", access: .read,
             summary: "Shows the status of this node and its cluster.",
-            answers: [Route.Answer(note: "The node's status.", content: ["application/json": nil])], refusals: ["unavailable"]
+            answers: [.json("The node's status.", Schemas.status)], refusals: ["unavailable"]
         ) { _, services in
             let status = try await services.client.near.status(timeout: BoardClient.statusTimeout)
             return .json { $0.write(status) }

@@ -17,6 +17,13 @@ extension RouteTable {
                     board: request.board))
         },
         Route(
+            method: .post, path: "/v1/boards/{board}/jobs/{id}/cancel", operation: "cancelJob", access: .node,
+            summary: "Moves a job to the trash, whether it waits or runs. Repeating it succeeds.",
+            answers: [.json("The job.", Schemas.job)], refusals: ["not_found", "unclaimable", "unsupported", "unavailable"]
+        ) { request, services in
+            .job(try await services.client.leading.cancel(request.job, board: request.board))
+        },
+        Route(
             method: .post, path: "/v1/boards/{board}/jobs/{id}/restore", operation: "restoreJob", access: .node,
             summary: "Restores a trashed job, which becomes claimable immediately.",
             answers: [.json("The job.", Schemas.job)], refusals: ["not_found", "not_trashed", "duplicate", "unavailable"]

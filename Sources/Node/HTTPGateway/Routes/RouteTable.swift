@@ -14,7 +14,7 @@ enum RouteTable {
             "min_position", Schemas.cursor, "Waits until this node has applied that position, or the event with that cursor."),
     ]
 
-    private static let ofJobs = jobs + trash + histories + explanations
+    private static let ofJobs: [Route] = jobs + trash + related + histories + explanations
     private static let ofBoards = boards + groups + schedules
 
     static let idempotencyKey = Parameter(

@@ -6,6 +6,12 @@ struct OpenAPI {
     private var writer = JSONWriter()
     private var components: [(name: String, schema: Schema)] = []
 
+    /// In no route's table, since the responder handles it before the route.
+    private static let cluster = Parameter(
+        "Jobboard-Cluster", .free(bytes: 1024),
+        "Its value in the latest response. A node of another cluster does nothing, and answers 503 with the reason other_cluster."
+    )
+
     static func document(of routes: [Route], version: String) -> [UInt8] {
         var document = OpenAPI()
         document.write(routes, version)
@@ -51,6 +57,7 @@ struct OpenAPI {
         for (name, schema) in route.pathParameters { write(Parameter(name, schema), offset: "path") }
         for parameter in route.query { write(parameter, offset: "query") }
         for parameter in route.headers { write(parameter, offset: "header") }
+        if route.access.needsCaller { write(Self.cluster, offset: "header") }
         writer.endArray()
         if let body = route.body {
             writer.key("requestBody")
@@ -61,7 +68,7 @@ struct OpenAPI {
         }
         writer.key("responses")
         writer.beginObject()
-        for answer in route.answers { write(answer) }
+        for answer in route.answers { write(answer, namesCluster: route.access.needsCaller) }
         for (status, codes) in route.refusalsByStatus { writeRefusal(status, codes) }
         writer.endObject()
         writer.endObject()
@@ -82,10 +89,14 @@ struct OpenAPI {
         writer.endObject()
     }
 
-    private mutating func write(_ answer: Route.Answer) {
+    private mutating func write(_ answer: Route.Answer, namesCluster: Bool) {
         writer.key("\(answer.status)")
         writer.beginObject()
         writer.field("description", answer.note)
+        if namesCluster {
+            writer.key("headers")
+            writer.raw(Array(#"{"Jobboard-Cluster":{"description":"The cluster's history.","schema":{"type":"string"}}}"#.utf8))
+        }
         if !answer.content.isEmpty { writeContent(answer.content) }
         writer.endObject()
     }

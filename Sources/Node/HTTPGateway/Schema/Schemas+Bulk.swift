@@ -15,6 +15,7 @@ extension Schemas {
         .optional("rate", rate, "The maximum number of jobs to change per second."),
         .optional("reason", .free(bytes: limits.reasonBytes)),
         .optional("who", name, "Who started the operation; informational."),
+        .optional("with_dependants", .bool, "With restore or retry: also restores the jobs that were trashed because of these."),
         .optional("dry_run", .bool, "Count the matching jobs without changing them."),
         .optional("cursor", .text(bytes: 1...64), "Continues an incomplete dry run."),
     ])
@@ -38,7 +39,7 @@ extension Schemas {
             .required("skipped", anyNumber, "Jobs that matched but could not be changed."),
             .required("limit", .nullable(anyNumber)), .required("rate", .nullable(anyNumber)),
             .required("who", .nullable(name)), .required("reason", .nullable(anyText)), .required("started_on", moment),
-            .required("ended_on", .nullable(moment)),
+            .required("ended_on", .nullable(moment)), .optional("with_dependants", .bool, "Omitted unless true."),
         ]))
 
     static let bulkOperations = Schema.object([

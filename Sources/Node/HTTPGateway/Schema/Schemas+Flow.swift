@@ -1,6 +1,6 @@
 import BoardRules
 
-/// The schemas of groups and schedules.
+/// The schemas of groups, schedules and dependencies.
 extension Schemas {
     static let group = Schema.text(bytes: 1...limits.groupBytes)
     static let pattern = Schema.text(bytes: 1...limits.groupBytes + 1)
@@ -47,6 +47,18 @@ extension Schemas {
         policiesField, .required("groups", .array(groupStatus, count: 0...(.max))), pageCursor,
     ])
 
+    private static let relatedFields: [Schema.Field] = [
+        .required("jobs", .array(job, count: 0...(.max)), "A page can be short even if more jobs follow."), pageCursor,
+    ]
+    static let parentsPage = Schema.object(relatedFields + [.required("total", anyNumber, "The number of all parents.")])
+    static let dependantsPage = Schema.object(relatedFields)
+
+    private static let runOutcome = Schema.named(
+        "ScheduleOutcome",
+        .object([
+            .required("kind", .word(ScheduleOutcome.Kind.allCases.map(\.name)), "After failed, the job is tried again."),
+            .required("job", uuid), .required("time", moment),
+        ]))
     private static let scheduleFields: [Schema.Field] = [
         .optional("cron", name, "Five fields, or six with seconds first. Either this or every_ms is required."),
         .optional("tz", name, "The time zone of cron, such as Europe/Berlin. Default: UTC."),
@@ -67,6 +79,8 @@ extension Schemas {
                 .required("skipped", anyNumber, "Runs left out since an earlier one had not ended."),
                 .required("live", anyNumber, "Its unclaimed and claimed jobs."),
                 .required("problem", .nullable(anyText), "Why the node can't compute its times."),
+                .required("last_outcome", .nullable(runOutcome), "How an attempt at one of its jobs last ended."),
+                .required("last_success", .nullable(moment), "When one of its jobs was last consumed."),
                 .optional("warning", anyText, "Only from setSchedule: the expression may not mean what its author thinks."),
             ]))
     static let schedulesPage = Schema.object([.required("schedules", .array(schedule, count: 0...(.max))), pageCursor])

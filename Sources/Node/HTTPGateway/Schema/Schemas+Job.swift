@@ -23,7 +23,7 @@ extension Schemas {
         return switch field.output {
         case .always: .required(field.key, value, field.note)
         case .nullable, .unlessGone: .required(field.key, .nullable(value), field.note)
-        case .ifSet, .ifTrue, .ifDuplicate, nil: .optional(field.key, value, field.note)
+        case .ifSet, .inFlow, .ifTrue, .ifDuplicate, nil: .optional(field.key, value, field.note)
         }
     }
 

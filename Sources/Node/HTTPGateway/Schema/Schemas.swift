@@ -112,6 +112,9 @@ enum Schemas {
             .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
             .optional(
                 "progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),
+            .optional(
+                "checkpoint", .json(bytes: limits.checkpointBytes),
+                "State that comes with each later claim until the job is complete. Null leaves the stored one."),
         ])
     static let abandoning: [Schema.Field] = [
         .optional("delay_ms", delay), .optional("failure", reason, "Records a failure with this message."),
@@ -273,7 +276,8 @@ enum Schemas {
         .required("code", .word(ErrorCode.all.map(\.code))), .required("message", anyText),
         .required("outcome", .word(["not_applied", "applied", "unknown"])), .optional("key", anyText),
         .optional("owner", anyText), .optional("fence", anyNumber), .optional("lease_until", moment),
-        .optional("reason", anyText), .optional("oldest", anyNumber), .optional("limit", anyNumber),
+        .optional("reason", anyText, "Says more than the code; with not_found, forgotten means that a job is known to be gone."),
+        .optional("oldest", anyNumber), .optional("limit", anyNumber),
         .optional("retry_after_ms", anyNumber),
     ])
 }

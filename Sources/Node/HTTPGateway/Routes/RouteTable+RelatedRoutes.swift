@@ -1,0 +1,29 @@
+import BoardRules
+import HTTPTypes
+import Jobboard
+import WireFormat
+
+extension RouteTable {
+    private static let relating = ["not_found", "unsupported", "unavailable"]
+
+    static let related: [Route] = [
+        Route(
+            method: .get, path: "/v1/boards/{board}/jobs/{id}/parents", operation: "listParents", access: .node,
+            summary: "Lists the jobs that a job was posted after, with their results. Fails rather than omit one.",
+            query: pageOfNames, answers: [.json("A page.", Schemas.parentsPage)], refusals: relating
+        ) { request, services in
+            let page = try await services.client.leading.parentsPage(
+                of: request.job, cursor: request.text("cursor") ?? "", limit: Int(request.pageLimit), board: request.board)
+            return .json(read: .linearizable) { $0.write(page) }
+        },
+        Route(
+            method: .get, path: "/v1/boards/{board}/jobs/{id}/dependants", operation: "listDependants", access: .node,
+            summary: "Lists the jobs in memory that were posted after a job or its batch, or as its follow-ups.",
+            query: pageOfNames, answers: [.json("A page.", Schemas.dependantsPage)], refusals: relating
+        ) { request, services in
+            let page = try await services.client.leading.dependantsPage(
+                of: request.job, cursor: request.text("cursor") ?? "", limit: Int(request.pageLimit), board: request.board)
+            return .json(read: .linearizable) { $0.write(page) }
+        },
+    ]
+}
