@@ -140,6 +140,12 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case scheduledRuns = "scheduled_runs"
     case dependantsClaimed = "dependants_claimed"
     case dependantsTrashed = "dependants_trashed"
+    case jobsCancelled = "jobs_cancelled"
+    case runsTooLong = "runs_too_long"
+    case checkpointsClaimed = "checkpoints_claimed"
+    case parentsRead = "parents_read"
+    /// Jobs that a node served from its disk.
+    case finishedJobsRead = "finished_jobs_read"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

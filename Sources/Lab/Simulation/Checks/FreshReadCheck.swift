@@ -28,7 +28,7 @@ struct FreshReadCheck {
     mutating func answered(_ response: Response, _ client: ClientReference, at node: Int, index: LogIndex) throws(Violation) {
         guard let committed = mustSee[Asked(node: node, client: client)] else { return }
         switch response {
-        case .job, .jobs, .owner, .history, .alive:
+        case .job, .jobs, .owner, .history, .flow, .alive:
             guard index >= committed else {
                 throw Violation("node \(node + 1) answers a fresh read at \(index), but \(committed) was committed before it")
             }

@@ -41,5 +41,6 @@ extension SimulatedClient {
         /// The same for what concerns the whole board, and for keys and follow-up jobs.
         var board: SplitMix64?
         var flow: SimulatedFlow?
+        var results: SimulatedResults?
     }
 }

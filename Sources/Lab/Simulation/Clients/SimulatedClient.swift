@@ -19,8 +19,10 @@ struct SimulatedClient {
         case purge(JobID)
         case set(JobID, JobPriority)
         case release(JobID, toTrash: Bool)
-        /// A command that is not in the history: a pause, its end, settings, or one of `SimulatedFlow`.
+        /// A command that is not in the history: a pause, its end, settings, or one for another board.
         case board(Command)
+        /// A read of `SimulatedResults`.
+        case result(Query)
         case owner(JobID)
         case show(JobID)
         case list
@@ -74,6 +76,10 @@ struct SimulatedClient {
         operation = nil
         if session == 0 { return openSession(&random) }
         let who = name
+        if let chosen = choices.results?.goal(as: who) {
+            goal = chosen
+            return begin(at: time)
+        }
         if let command = boardCommand() ?? bulk.command() ?? choices.flow?.command(as: who) {
             goal = .board(command)
             return begin(at: time)
@@ -232,7 +238,7 @@ struct SimulatedClient {
         }
         var new: Operation
         switch goal! {
-        case .openSession, .list: return
+        case .openSession, .list, .result: return
         case .openOwning, .closeOwning, .board:
             sequence += 1
             return
@@ -278,6 +284,7 @@ struct SimulatedClient {
         switch goal! {
         case .openSession: return presentation(sessionTTL: sessionTTL, resumed: false)
         case .list: return .read(.jobs(JobsQuery(board: Self.board, limit: 10)), fresh: true)
+        case .result(let query): return .read(query, fresh: true)
         case .owner(let job): return .read(.owner(board: Self.board, job), fresh: true)
         case .show(let job): return .read(.job(board: Self.board, job), fresh: true)
         case .post(let job): command = .post(board: Self.board, jobs: [job])

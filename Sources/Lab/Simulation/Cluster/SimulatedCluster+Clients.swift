@@ -18,6 +18,7 @@ extension SimulatedCluster {
             }
             switch clients[client].goal {
             case .post(let job), .consume(_, _, let job?): checker.record.posts(job.id)
+            case .result: clients[client].choices.results?.askedAt = UInt64(checker.reference.events.count)
             default: break
             }
             if isRead(clients[client].goal) { clients[client].node.number = anyServer() }
@@ -31,7 +32,7 @@ extension SimulatedCluster {
 
     private func isRead(_ goal: SimulatedClient.Goal?) -> Bool {
         switch goal {
-        case .owner, .show, .list: true
+        case .owner, .show, .list, .result: true
         default: false
         }
     }
@@ -142,7 +143,11 @@ extension SimulatedCluster {
             finish(client, .refused(code: error.code.rawValue, owner: error.owner))
         case .jobs: finish(client, .unknown)
         case .owner(let owner): finish(client, .seen(state: nil, owner: owner, fence: nil))
+        case .flow:
+            guard case .result(let query) = goal else { throw Violation("client \(client) got \(response) for \(goal)") }
+            try takeResult(response, to: query, client)
         case .job(let job):
+            if case .result(let query) = goal { return try takeResult(response, to: query, client) }
             if job.state == .trashed { clients[client].jobs.trashed = job.id }
             let isClaimed = job.state == .claimed
             finish(client, .seen(state: job.state, owner: isClaimed ? job.owner : nil, fence: isClaimed ? job.fence : nil))
@@ -155,7 +160,7 @@ extension SimulatedCluster {
             try take(outcome, for: goal, client)
         case .count, .boards, .board, .bulkOperations, .bulkPreview, .explanation, .claimExplanation, .sessions, .entities,
             .status, .digest, .ready, .alive,
-            .watching, .events, .history, .caller, .backup, .flow:
+            .watching, .events, .history, .caller, .backup:
             throw Violation("client \(client) got an answer to a different request: \(response)")
         }
     }
@@ -165,6 +170,12 @@ extension SimulatedCluster {
     }
 
     private mutating func take(_ outcome: Outcome, for goal: SimulatedClient.Goal, _ client: Int) throws {
+        if case .board(let command) = goal, command.facts.board == SimulatedResults.board {
+            if case .refused(let error) = outcome { return refused(client, error) }
+            clients[client].goal = nil
+            clients[client].choices.results?.took(outcome)
+            return
+        }
         switch (goal, outcome) {
         case (.openSession, .sessionOpened(let session)):
             if clients[client].opened(session) { askAgainSoon(client) }

@@ -97,10 +97,11 @@ extension SimulatedCluster {
         }
     }
 
-    /// Without those of `SimulatedFlow`, whose schedules go on posting.
+    /// Without those of `SimulatedFlow`, whose schedules go on posting, and of `SimulatedResults`.
     private var openJobs: Int {
         let machine = checker.reference.state.machine
         return machine.totals(state: nil) - machine.count(board: SimulatedFlow.board, state: nil)
+            - machine.count(board: SimulatedResults.board, state: nil)
     }
 
     /// Schedules keep up with log time, unless memory is short.

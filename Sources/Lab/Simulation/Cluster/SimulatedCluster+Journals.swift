@@ -12,7 +12,10 @@ extension SimulatedCluster {
             let before = service.oldest
             service.write(page)
             if service.oldest != before { plan(.tell, at: node, after: 1) }
-        case .store(let page): service.store(page)
+        case .store(let page):
+            service.store(page)
+            // A real node writes unfilled blocks every few seconds.
+            if page.positions.upperBound % 8 == 0 { service.finished?.flush() }
         case .read(let number, let question):
             // Often so slow that events leave the memory meanwhile.
             let longest: UInt64 = number % 2 == 0 ? 5000 : 200_000

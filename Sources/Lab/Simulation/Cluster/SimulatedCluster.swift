@@ -68,6 +68,7 @@ package struct SimulatedCluster {
             if workload.hasSettings { clients[client].choices.board = SplitMix64(seed: random.next()) }
             if workload.hasBulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
             if workload.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
+            if workload.hasResults { clients[client].choices.results = SimulatedResults(seed: random.next()) }
             if workload.hasIdempotencyKeys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
         }
         checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count, founders: setup.voters)

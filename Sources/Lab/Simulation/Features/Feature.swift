@@ -15,7 +15,7 @@ package enum Feature: String, Sendable, CaseIterable {
     case sessions
     case smallBudgets = "small_budgets"
     case memoryLimits = "memory_limits"
-    case journals
+    case journals, results
 
     /// Whether the run of this seed tries to reach it.
     package func isDrawn(by seed: UInt64) -> Bool {
@@ -35,6 +35,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .smallBudgets: plan.smallBudgets > 0
         case .memoryLimits: workload.memoryScale > 0
         case .journals: workload.hasJournals
+        case .results: workload.hasResults
         }
     }
 
@@ -56,6 +57,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .smallBudgets: met(.smallBudgets) && met(.requestsShed, .workDeferred)
         case .memoryLimits: met(.memoryShort)
         case .journals: met(.journalReads)
+        case .results: met(.jobsCancelled, .runsTooLong, .checkpointsClaimed, .parentsRead, .finishedJobsRead)
         }
     }
 
@@ -64,6 +66,7 @@ package enum Feature: String, Sendable, CaseIterable {
         switch self {
         case .upgrade, .newestFormat: .newest
         case .members, .groups, .schedules, .dependencies: .two
+        case .results: .three
         default: .one
         }
     }

@@ -15,6 +15,8 @@ struct Workload {
     /// Not 0: each node has a memory limit of its own, this many times 9 to 20 KiB. Under the smallest, few jobs are posted.
     let memoryScale: UInt64
     let hasJournals: Bool
+    /// Cancel, time limits, checkpoints, parents and jobs that leave the memory.
+    let hasResults: Bool
 
     init(seed: UInt64, plan: FaultPlan) {
         func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
@@ -27,5 +29,6 @@ struct Workload {
         var memory = SplitMix64(seed: seed, for: "memory limits", percent: 33)
         memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
         hasJournals = has("journals", percent: 50)
+        hasResults = has("results", percent: 25) && plan.lastFormat >= .three
     }
 }

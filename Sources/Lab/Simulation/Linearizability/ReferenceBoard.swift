@@ -18,6 +18,7 @@ struct ReferenceBoard {
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
     private var flow = FlowCheck()
+    private(set) var results = ResultCheck()
     private var last = (fence: UInt64(0), time: UInt64(0))
     /// The requests that had an effect, in log order.
     private(set) var effects: [(key: CallKey, index: LogIndex, term: Term)] = []
@@ -54,6 +55,7 @@ struct ReferenceBoard {
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)
             flow.take(call.command, at: before + 1)
+            try results.take(call.command, outcome, &coverage)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
             if case .extend(_, let lease?, _, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
                 end.milliseconds != Int64(entry.time) + Int64(lease)
@@ -68,6 +70,7 @@ struct ReferenceBoard {
         }
         if entry.kind == .tick { coverage.add(.timeEntries) }
         for event in new { try take(event, &coverage) }
+        try results.checkTimeLimits(in: state.machine)
         events += new
     }
 
@@ -106,6 +109,7 @@ struct ReferenceBoard {
     /// Fences increase, a job has at most one live claim, and a finished job is not claimed again.
     private mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
         try flow.take(event, in: state.machine, &coverage)
+        try results.take(event, &coverage)
         if event.bulk != nil {
             try bulk.take(event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { places[$0] })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
@@ -156,7 +160,8 @@ struct ReferenceBoard {
             purged.insert(job)
             coverage.add(.jobsPurged)
         case .changed:
-            guard live[job] == nil, !gone.contains(job) else {
+            // A job that is in the trash because of a dependency can still be cancelled.
+            guard live[job] == nil, !gone.contains(job) || event.failure == BoardMachine.cancelled else {
                 throw Violation("job \(job) was changed while it was claimed or gone")
             }
             coverage.add(.jobsChanged)
