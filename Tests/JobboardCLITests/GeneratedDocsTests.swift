@@ -66,6 +66,7 @@ import Testing
             "election_timeout_ms": "\(read.electionTimeoutMilliseconds)",
             "segment_bytes": "\(read.segmentBytes)",
             "journal_bytes": "\(read.journalBytes)",
+            "finished_bytes": "journal_bytes",
             "journal_days": "\(read.journalDays)",
             "memory_bytes": read.memoryBytes?.description ?? memory,
             "snapshot_bytes": "\(read.snapshotBytes)",

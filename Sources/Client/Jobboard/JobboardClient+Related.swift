@@ -32,7 +32,7 @@ extension JobboardClient {
 
     /// Throws `miss`, unless it says to ask the other nodes. Then they are all asked at once, and the first answer counts.
     func askOthers(_ work: Work, after miss: JobboardError, timeout: Duration?) async throws(JobboardError) -> Response {
-        guard miss.reason == .askOthers else { throw miss }
+        guard miss.settled.reason != miss.reason else { throw miss }
         let nodes = connection.otherNodes
         let limit = min(timeout ?? configuration.timeouts.call, Self.otherNodesTimeout)
         let reply = await withTaskGroup(of: Reply.self, returning: Reply.self) { group in
@@ -53,11 +53,11 @@ extension JobboardClient {
 }
 
 extension JobboardError {
-    /// This error once no node is left to ask. Only the message tells a missing parent, which did exist, from a missing job.
+    /// This error once no node is left to ask.
     fileprivate var settled: JobboardError {
-        guard reason == .askOthers else { return self }
+        guard reason == .askOthers || reason == .askOthersForParent else { return self }
         var error = self
-        error.reason = message.hasPrefix("a parent of") ? .forgotten : nil
+        error.reason = reason == .askOthersForParent ? .forgotten : nil
         return error
     }
 }

@@ -45,7 +45,7 @@ extension JobboardClient {
                 found.state == .complete
             else { throw error }
             // A read does not name the event that ended the job, so this takes the earliest possible one.
-            let finished = FinishedJob(found, consumed: found.position + 1).outline
+            let finished = FinishedJob(found, consumed: 0).outline
             return try await change(.flow(board: board, .purgeFinished(finished)), timeout: timeout)
         }
     }

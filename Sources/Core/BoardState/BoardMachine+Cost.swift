@@ -16,6 +16,7 @@ extension BoardMachine {
     }
 
     private var flowBytes: Int {
-        format == .one ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending + batches.bytes + deletions.bytes
+        format == .one
+            ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending + batches.bytes + deletions.bytes
     }
 }

@@ -104,7 +104,10 @@ package final class NodeServer: Service {
             logger: logger, report: { relay.pass($0) },
             send: { relay.send($1, to: $0) }, noted: { relay.noted($0, $1) }, failed: { ending.yield(.broken($0)) })
         let journal = recovered.journal.map {
-            JournalWorker($0, maxBytes: configuration.journalBytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0, logger: logger) { relay.pass($0) }
+            JournalWorker(
+                $0, maxBytes: configuration.journalBytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0,
+                logger: logger
+            ) { relay.pass($0) }
         }
         let snapshots: SnapshotWorker
         do {

@@ -41,7 +41,8 @@ extension FinishedStore {
         return .finished(found, reach)
     }
 
-    private func parts(from first: BatchPart, through last: UInt64, _ rebuilds: inout Int) throws(EventLogError) -> [FinishedJob] {
+    private func parts(from first: BatchPart, through last: UInt64, _ rebuilds: inout Int) throws(EventLogError) -> [FinishedJob]
+    {
         var (found, last): ([(number: UInt64, job: FinishedJob)], UInt64) = ([], last)
         try search(first.runHash, after: first.series >> 1, &rebuilds) { jobs in
             for job in jobs {

@@ -1,14 +1,14 @@
 import BoardRules
 import EventLog
-import NodeEngine
+package import NodeEngine
 import WireFormat
 
 /// A node's finished jobs, in files like those of its event journal. See `Docs/Design/Results.md`.
 ///
 /// Nothing that happens to them harms the node: what can't be written or read leaves a gap, for which clients ask other nodes.
 package final class FinishedStore {
-    /// A block ends at this size: a read decodes all of it.
-    private static let (blockJobs, blockBytes) = (256, 256 << 10)
+    /// A block ends at this many jobs: a read decodes all of it.
+    private static let blockJobs = 256
     /// The first byte of a block.
     private static let format: UInt8 = 1
 
@@ -39,7 +39,7 @@ package final class FinishedStore {
             guard error.code != .transient else { throw error }
             beginAgain(error)
         }
-        positions = files.next..<files.next
+        (positions, newestTime) = (files.next..<files.next, files.newestTime ?? 0)
     }
 
     package var bytes: UInt64 { files.bytes }
@@ -72,7 +72,7 @@ package final class FinishedStore {
             pending.append(page.jobs[offset])
             pendingBytes += page.jobs[offset].job.answerBytes
             positions = positions.lowerBound..<page.jobs[offset].consumed + 1
-            if pending.count >= Self.blockJobs || pendingBytes >= Self.blockBytes { flush() }
+            if pending.count >= Self.blockJobs || pendingBytes >= files.mostBlockBytes { flush() }
         }
         positions = positions.lowerBound..<page.positions.upperBound
     }
@@ -148,7 +148,9 @@ package final class FinishedStore {
             guard (try? reader.u8()) == format else { return nil }
             var jobs: [FinishedJob] = []
             while reader.remaining > 0 {
-                guard let job = try? reader.finished(), job.job.state == .complete, job.consumed >= block.first else { return nil }
+                guard let job = try? reader.finished(), job.job.state == .complete, job.consumed >= block.first else {
+                    return nil
+                }
                 // The rest was cut off.
                 if job.consumed < block.end { jobs.append(job) }
             }

@@ -37,7 +37,9 @@ package final class JournalService: EventRecorder {
     package init(
         on disk: any Disk, cluster: String, options: JournalOptions, finished: JournalOptions? = nil, budgets: Budgets = Budgets()
     ) throws(EventLogError) {
-        self.finished = try finished.map { options throws(EventLogError) in try FinishedStore(on: disk, cluster: cluster, options: options) }
+        self.finished = try finished.map { options throws(EventLogError) in
+            try FinishedStore(on: disk, cluster: cluster, options: options)
+        }
         mostWaitingBytes = budgets[.journalQueueBytes]
         journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options)
         do throws(EventLogError) {

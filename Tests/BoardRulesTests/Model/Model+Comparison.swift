@@ -99,9 +99,7 @@ extension Model {
         let all = (board.items + board.complete).sorted { $0.position < $1.position }
         var dependants: [UInt64: [JobID]] = [:]
         for item in all { for parent in Set(item.relatives.map(\.position)) { dependants[parent, default: []].append(item.id) } }
-        // The machine looks at no more than 16 ranges of a group's parts.
-        let crowded = board.series.keys.filter { name in all.count(where: { $0.new.afterGroup == name }) > 16 }
-        for item in all where !crowded.contains(item.group ?? "") {
+        for item in all {
             let found = machine.dependants(of: item.id, on: board.name)?.map(\.id)
             try ModelDifference.check("the dependants of job \(item.id.low)", found, dependants[item.position] ?? [])
         }

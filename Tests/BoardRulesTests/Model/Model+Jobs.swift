@@ -27,6 +27,7 @@ extension Model {
 
     /// Changes an unclaimed job. Before format 3 it is not ready meanwhile, which can cost its group its turn.
     func rearrange(_ item: Item, delayedUntil end: Int64, _ change: () -> Void = {}) {
+        if format >= .three, item.turn != nil, end > now, end != item.delayedUntil { item.keepsTurn = true }
         if format < .three { delay(item, until: .max) }
         change()
         delay(item, until: end)

@@ -108,6 +108,8 @@ class Request:
     #: The whole body.
     body: bytes | None = None
     key: str | None = None
+    #: It is safe to repeat without the key too, should the cluster have no room for that.
+    key_is_optional: bool = False
     #: By the monotonic clock: until when the server may wait.
     wait_until: float | None = None
     #: An attempt may have had an effect without an answer.
@@ -179,6 +181,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         except TRANSIENT as error:
             errors[node] = error
             request.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
+            if request.key_is_optional and isinstance(error, Overloaded) and not request.was_repeated:
+                request.key = None
             log.debug("a request to %s failed: %s", node, error)
         except JobboardError as error:
             if isinstance(error, Unauthorized) and cluster.security.reload() != replacements:

@@ -108,15 +108,18 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     if not jobs:
         return []
     key = idempotency_key
-    # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry.
-    if key is None and any("key" in job.fields and job.fields.get("on_conflict") != "refuse" for job in jobs):
+    # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
+    # changes to the holder, such a retry still has one effect, only later. So that kind does without a key where one costs much.
+    conflicts = {job.fields.get("on_conflict") or "same" for job in jobs if "key" in job.fields} - {"refuse"}
+    is_optional = key is None and conflicts == {"same"}
+    if key is None and conflicts and not (is_optional and len(jobs) > 16):
         key = new_key()
     # The caller's key must meet the same content in another call.
     uuids = [None if idempotency_key is not None else str(uuid4()) for _ in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     body = values.encode_array(items) if len(items) > 1 else items[0]
-    answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key))
+    answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional))
     posted = [Job.from_json(job) for job in answer.get("jobs", [answer])]
     return [_as_first_answered(job, new, uuid) for job, new, uuid in zip(posted, jobs, uuids, strict=True)]
 

@@ -143,7 +143,8 @@ extension CommandFacts {
         self.init(
             credential, newJobs: followUps, jsonBytes: result?.count,
             fixedGrowth: result == nil && followUps.isEmpty
-                ? 0 : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
+                ? 0
+                : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
                     + followUps.count * (StateCost.flow + StateCost.parent))
         if !followUps.isEmpty { answer = .consumed(followUps.count) }
     }

@@ -90,6 +90,8 @@ public struct JobboardError: Error, Sendable {
         public static let forgotten = Reason(rawValue: "forgotten")
         /// For `not_found`: the node lacks some of the finished jobs that other nodes may have on disk. The client asks those.
         package static let askOthers = Reason(rawValue: "ask_others")
+        /// The same for a parent, which is known to have existed.
+        package static let askOthersForParent = Reason(rawValue: "ask_others_for_parent")
     }
 
     /// Whether the request was applied.

@@ -140,5 +140,7 @@ extension Command {
 }
 
 extension NewJob {
-    fileprivate var needsFormatThree: Bool { flow.map { $0.values.maxRunMilliseconds != nil || $0.values.parents != nil } ?? false }
+    fileprivate var needsFormatThree: Bool {
+        flow.map { $0.values.maxRunMilliseconds != nil || $0.values.parents != nil } ?? false
+    }
 }

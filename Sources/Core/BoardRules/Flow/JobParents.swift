@@ -62,7 +62,7 @@ public struct RelatedJobs: Sendable, Equatable {
 /// A complete job with its details, as a node stores it on disk.
 package struct FinishedJob: Sendable, Equatable {
     package var job: Job
-    /// The position of its CONSUMED event.
+    /// The position of its CONSUMED event; 0 from a client, which does not know it.
     package var consumed: UInt64
 
     package init(_ job: Job, consumed: UInt64) { (self.job, self.consumed) = (job, consumed) }

@@ -167,7 +167,7 @@ extension NewJob {
         let bytes = name.utf8.count + details.count
         guard options != nil else { return bytes }
         return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
-            + (flow?.cost ?? 0)
+            + (flow?.cost ?? 0) - (flow?.values.parents?.cost ?? 0)
     }
 
     /// Whether the job holds its key until a certain time.

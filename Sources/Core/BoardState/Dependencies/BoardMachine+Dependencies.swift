@@ -27,7 +27,9 @@ extension BoardMachine {
     mutating func link(_ slot: Int32, isNew: Bool) {
         for source in sources(of: slot) {
             dependencies.edges.insert(edge(from: source, to: slot))
-            guard isNew, fate(of: source, for: slot) != .pending, ending(of: source, on: slots[slot].board) == nil else { continue }
+            guard isNew, fate(of: source, for: slot) != .pending, ending(of: source, on: slots[slot].board) == nil else {
+                continue
+            }
             ended(source, on: slots[slot].board, .check, after: slots[slot].position - 1)
         }
         if slots[slot].isExposed { countExposed(slot, 1) }
@@ -132,7 +134,8 @@ extension BoardMachine {
     }
 
     private func hasTrashedPart(awaitedBy slot: Int32) -> Bool {
-        slots[slot].flow?.values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }.map { groups[$0].trashed > 0 } ?? false
+        slots[slot].flow?.values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }.map { groups[$0].trashed > 0 }
+            ?? false
     }
 
     // MARK: Explanations

@@ -48,7 +48,9 @@ extension BoardMachine {
     /// The newest source goes first, so that a job with a million dependants does not hold up later ones.
     private mutating func takeSteps(_ most: Int, on board: Int32, into events: inout [JobEvent]) {
         for _ in 0..<most {
-            guard dependencies.visited < limits.dependantsPerBlock, let ending = dependencies.nextEnding(on: board) else { return }
+            guard dependencies.visited < limits.dependantsPerBlock, let ending = dependencies.nextEnding(on: board) else {
+                return
+            }
             dependencies.endings.remove(ending)
             dependencies.visited += 1
             switch ending.kind {

@@ -5,7 +5,9 @@ extension BoardMachine {
     typealias KeyHolders = [JobID: (index: Int, job: JobFlow.Dependency)]
 
     func keyHolders(_ steps: [PostStep], _ jobs: [NewJob], on board: String) -> KeyHolders {
-        guard !follows(.ignoresKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else { return [:] }
+        guard !follows(.ignoresKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else {
+            return [:]
+        }
         var holders: KeyHolders = [:]
         for (index, id) in ids(after: steps, jobs, on: board).enumerated() where id != jobs[index].id {
             var position: UInt64 = 0
@@ -14,7 +16,9 @@ extension BoardMachine {
                 guard gone.state == .complete else { continue }
                 position = gone.position
             }
-            if holders[jobs[index].id] == nil { holders[jobs[index].id] = (index, JobFlow.Dependency(id: id, position: position)) }
+            if holders[jobs[index].id] == nil {
+                holders[jobs[index].id] = (index, JobFlow.Dependency(id: id, position: position))
+            }
         }
         return holders
     }
@@ -66,7 +70,8 @@ extension BoardMachine {
     private mutating func range(of key: GroupKey, isMet: Bool) -> BatchRange {
         var range = BatchRange(group: key.name)
         // An odd series, since the same job may begin that of its own group.
-        guard var batch = batches[key] ?? groups.indexes[key].map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) }) else {
+        guard var batch = batches[key] ?? groups.indexes[key].map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) })
+        else {
             (range.through, range.isUncertain) = (0, batches.mayHaveLost(on: key.board, isOpen: false, at: now))
             return range
         }

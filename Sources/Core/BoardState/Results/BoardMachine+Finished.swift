@@ -6,7 +6,8 @@ extension BoardMachine {
     package var storesFinished: Bool { !follows(.forgetsOldestResult) }
     /// Whether a job that is not in memory may be on a disk.
     package var hasForgottenJobs: Bool {
-        storesFinished && boards.totals.complete > slots.count - boards.totals.unclaimed - boards.totals.claimed - boards.totals.trashed
+        storesFinished
+            && boards.totals.complete > slots.count - boards.totals.unclaimed - boards.totals.claimed - boards.totals.trashed
     }
     /// No node has stored a job that was consumed up to this position.
     package var finishedStoredAfter: UInt64 { deletions.storedAfter }
@@ -78,7 +79,7 @@ extension BoardMachine {
     /// Throws `not_found`.
     func checkPurgeable(_ finished: FinishedJob, on board: String) throws(JobboardError) {
         let job = finished.job
-        let isPossible = job.position >= 1 && job.position < finished.consumed && finished.consumed <= lastPosition
+        let isPossible = job.position >= 1 && max(job.position, finished.consumed) <= lastPosition
         guard isPossible, job.board == board, job.lastModified <= now, self.job(job.id, on: board)?.position != job.position,
             deletion(of: job, at: now) == nil
         else { throw Self.noJob(job.id, on: board) }
@@ -91,7 +92,7 @@ extension BoardMachine {
         events.append(
             JobEvent(
                 position: lastPosition, kind: .purged, time: now, board: job.board, job: job.id, name: job.name,
-                previous: finished.consumed))
+                previous: finished.consumed > job.position ? finished.consumed : nil))
         return job
     }
 }

@@ -31,11 +31,14 @@ extension BoardMachine {
 
     /// Answers a question for the parents or the dependants of a job. `stored`: what the node's disk has given for an earlier
     /// step.
-    package func related(_ query: FlowQuery, of job: Job, stored: [Job], at time: JobTimestamp) throws(JobboardError) -> ParentsStep {
+    package func related(_ query: FlowQuery, of job: Job, stored: [Job], at time: JobTimestamp) throws(JobboardError)
+        -> ParentsStep
+    {
         guard !follows(.keepsNoParents) else { throw Self.needsFormatThree }
         func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), limits.pageBoards)) }
         return switch query {
-        case .parents(_, let cursor, let limit): try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
+        case .parents(_, let cursor, let limit):
+            try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
         case .dependants(_, let cursor, let limit): .page(try dependants(of: job, from: cursor, limit: bounded(limit)))
         case .groups, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
         }
@@ -61,7 +64,9 @@ extension BoardMachine {
                 guard page.jobs.isEmpty else { break }
                 var query = FinishedQuery(board: job.board, jobs: Array(jobs.dropFirst(index)))
                 if case .part(let part) = parent {
-                    (query.firstPart, query.lastPart) = (part, min(numbers.upperBound - 1, part.number | (FinishedQuery.partsPerRun - 1)))
+                    (query.firstPart, query.lastPart) = (
+                        part, min(numbers.upperBound - 1, part.number | (FinishedQuery.partsPerRun - 1))
+                    )
                 }
                 return .needs(query)
             }
@@ -106,7 +111,8 @@ extension BoardMachine {
         let near: Job? =
             switch parent {
             case .job(let wanted): job(wanted.id, on: board)
-            case .part(let part): kin.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
+            case .part(let part):
+                kin.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
             }
         if let near, fits(near.id, near.position, near.flow?.values.part) { return near }
         let onDisk = stored.first { fits($0.id, $0.position, $0.flow?.values.part) }
@@ -126,7 +132,7 @@ extension BoardMachine {
         let start = try Self.number(in: cursor)
         var page = RelatedJobs(jobs: [], cursor: nil)
         guard let board = boards.indexes[job.board] else { return page }
-        let ranges = job.flow?.values.part.map { kin.ties.ranges(with: $0, on: board) } ?? []
+        let ranges = job.flow?.values.part.map { kin.ties.ranges(with: $0, on: board, most: .max) } ?? []
         var heads = (ranges + [Kin.Tie(board: board, source: .job(job.position))])
             .compactMap { kin.ties.next(after: $0.with(position: start)) }
         var bytes = 0

@@ -46,7 +46,8 @@ extension BoardMachine {
     mutating func greatestHolder(likely: Int32) -> Int32 {
         let byJobs = completed.count > limits.completedJobs
         let (own, all) =
-            byJobs ? (boards[Int(likely)].completed.count, completed.count) : (boards[Int(likely)].completed.bytes, completed.bytes)
+            byJobs
+            ? (boards[Int(likely)].completed.count, completed.count) : (boards[Int(likely)].completed.bytes, completed.bytes)
         if own == all || own > all / 2 && !follows(.forgetsOldestResult) { return likely }
         listSharedChanges()
         guard let board = completed.first(byJobs: byJobs) else { fatalError("no complete job is remembered") }

@@ -30,6 +30,9 @@ extension BoardMachine {
     /// Puts the job back into them. `moment`: when it can be claimed; nil for now.
     mutating func takePlace(_ slot: Int32, from moment: JobTimestamp?) {
         let moment = moment.flatMap { $0 > now ? $0 : nil }
+        if moment != nil, moment != slots[slot].notBefore, slots[slot].flow?.values.turn != nil, !follows(.losesTurns) {
+            set(.keepsTurn, true, of: slot)
+        }
         if slots[slot].notBefore != moment { changeRare(of: slot) { $0.notBefore = moment } }
         lanes[lane(of: slot)].onBoard.insert(ordered(slot))
         slots[slot].lastModified = now

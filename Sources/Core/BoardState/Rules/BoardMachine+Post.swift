@@ -104,6 +104,8 @@ extension BoardMachine {
             return self.job(in: slot)
         case .amend(_, let id):
             guard let slot = try? find(id, on: board) else { fatalError("job \(id) of the same post is missing") }
+            // A dependency that has failed for good takes a new job to the trash at once.
+            guard slots[slot].state == .unclaimed else { return self.job(in: slot) }
             return carryOut(job.onConflict == .replace ? .replace(slot) : .delay(slot), job, on: board, earlier, &events)
         default: return answer(step, job, on: board, earlier)
         }

@@ -37,7 +37,8 @@ struct IdempotencyKeys: Sendable {
     mutating func keep(_ key: SavedKey, _ limits: BoardLimits) {
         append(key)
         while count > limits.idempotencyKeys || bytes > limits.idempotencyBytes,
-            key.board == 0 || entries[entries.start].applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= key.applied
+            key.board == 0
+                || entries[entries.start].applied.adding(milliseconds: limits.idempotencyMilliseconds.lowerBound) <= key.applied
         {
             forgetFirst()
         }

@@ -29,7 +29,8 @@ extension BoardMachine {
             }
         }
         if lastPositionOfOldFormats > 0 || deletions.storedAfter > 0 || deletions.floor > 0 {
-            parts.append(.positions(ofOldFormats: lastPositionOfOldFormats, storedAfter: deletions.storedAfter, floor: deletions.floor))
+            parts.append(
+                .positions(ofOldFormats: lastPositionOfOldFormats, storedAfter: deletions.storedAfter, floor: deletions.floor))
         }
         for (name, record) in deletions.boards.sorted(by: { $0.key < $1.key }) {
             parts += [.deletions(board: name, floor: record.floor)] + record.tombstones.map { .tombstone(board: name, $0) }
@@ -55,7 +56,9 @@ extension BoardRestorer {
             try require(times.contains(losses.open) && times.contains(losses.any), "a batch was lost at an impossible time")
             machine.batches.losses[try board(number)] = losses
         case .formerRule(let number, let name, let rule):
-            guard let index = machine.groups.indexes[try board(number), name] else { throw BrokenInvariant("a rule without a group") }
+            guard let index = machine.groups.indexes[try board(number), name] else {
+                throw BrokenInvariant("a rule without a group")
+            }
             try check(rule.map { [$0] } ?? [], of: machine.boards[Int(number)].name)
             machine.groups[index].rule = rule.map(Group.Rule.init)
         case .positions(let old, let stored, let floor):
@@ -68,7 +71,8 @@ extension BoardRestorer {
             machine.deletions.raiseFloor(of: name, to: floor, mostBoards: .max)
         case .tombstone(let name, let stone):
             let count = machine.deletions.boards[name]?.tombstones.count ?? .max
-            try require(count < machine.limits.tombstones && times.contains(stone.completedOn ?? 0), "a tombstone is out of place")
+            try require(
+                count < machine.limits.tombstones && times.contains(stone.completedOn ?? 0), "a tombstone is out of place")
             machine.deletions.insert(stone, on: name)
         }
     }
@@ -78,7 +82,8 @@ extension BoardRestorer {
         guard let values = job.flow?.values else { return }
         let isPlain = values.maxRunMilliseconds == nil && values.checkpoint == nil && values.parents == nil && values.part == nil
         try require(isPlain && values.marks.isEmpty || !machine.follows(.keepsNoParents), "\(job.id) is of a later format")
-        try require(values.checkpoint?.count ?? 0 <= machine.limits.checkpointBytes, "\(job.id) has a checkpoint that is too long")
+        try require(
+            values.checkpoint?.count ?? 0 <= machine.limits.checkpointBytes, "\(job.id) has a checkpoint that is too long")
         let runs = job.state == .claimed && values.maxRunMilliseconds != nil
         try require((values.runUntil != nil) == runs, "\(job.id): its time limit and its state differ")
         try require(!values.marks.contains(.isPinned) || job.state == .complete, "\(job.id) is pinned and not complete")
@@ -91,7 +96,9 @@ extension BoardRestorer {
         guard let parents = values.parents else { return }
         let positions = parents.jobs.map(\.position) + [parents.poster?.position ?? 1, (parents.batch?.series ?? 0) >> 1 | 1]
         try require(positions.allSatisfy { $0 >= 1 && $0 <= job.position | 1 }, "\(job.id) has a parent that is younger")
-        try require((parents.batch.map { $0.through == nil } ?? false) == (values.afterGroup != nil) || parents.batch == nil, "\(job.id): bad batch")
+        try require(
+            (parents.batch.map { $0.through == nil } ?? false) == (values.afterGroup != nil) || parents.batch == nil,
+            "\(job.id): bad batch")
     }
 }
 
@@ -109,7 +116,8 @@ extension Mixer {
             combine(UInt64(board))
             combine(name)
             if let rule { combine(rule) }
-        case .positions(let old, let stored, let floor): for number in [old, stored, UInt64(bitPattern: floor)] { combine(number) }
+        case .positions(let old, let stored, let floor):
+            for number in [old, stored, UInt64(bitPattern: floor)] { combine(number) }
         case .deletions(let board, let floor):
             combine(board)
             combine(UInt64(bitPattern: floor))

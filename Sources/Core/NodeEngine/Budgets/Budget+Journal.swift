@@ -25,7 +25,8 @@ extension Budget {
 
     package static let journalQueueBytes = Budget(
         "journal_queue_bytes", per: .node, 32 << 20, .bytes,
-        meaning: "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
+        meaning:
+            "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
         whenExceeded: "Events are dropped, and watches can only start after them.")
 
     package static let journalReads = Budget(

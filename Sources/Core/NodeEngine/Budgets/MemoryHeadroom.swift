@@ -28,7 +28,9 @@ struct MemoryHeadroom: Sendable {
     /// Why a command that can add `growth` bytes is refused; nil if it is accepted, and then it counts as in flight.
     mutating func refusal(of command: CommandFacts, growth: UInt64, isOfSmallBoard: Bool = false) -> JobboardError? {
         guard growth > 0 else { return nil }
-        if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true), let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit) {
+        if let limit, !isOfSmallBoard || !hasRoomForPost(of: growth, isOfSmallBoard: true),
+            let reason = Self.refusal(of: command, total: total + growth, isShort: isShort, limit: limit)
+        {
             if command.onlyAddsWork { isShort = true }
             return JobboardError(.readOnly, reason)
         }

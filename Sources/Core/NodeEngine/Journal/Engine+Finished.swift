@@ -6,6 +6,7 @@ import WireFormat
 struct FinishedRead: Sendable {
     enum Purpose: Sendable {
         case job
+        case owner
         /// The job whose parents or dependants are wanted.
         case subject(FlowQuery)
         case parents(of: Job, FlowQuery)
@@ -30,7 +31,9 @@ extension Engine {
     }
 
     /// Answers a read of a job that is not in memory.
-    mutating func findFinished(_ id: JobID, on board: String?, _ client: ClientReference, for purpose: FinishedRead.Purpose = .job) {
+    mutating func findFinished(
+        _ id: JobID, on board: String?, _ client: ClientReference, for purpose: FinishedRead.Purpose = .job
+    ) {
         guard state.machine.hasForgottenJobs else { return reply(.failed(BoardMachine.noJob(id, on: board)), to: client) }
         find(FinishedRead(client: client, query: FinishedQuery(board: board, jobs: [.init(id: id)]), purpose: purpose))
     }
@@ -43,10 +46,13 @@ extension Engine {
     mutating func take(_ answer: JournalAnswer, for read: FinishedRead) {
         guard case .finished(let found, let reach) = answer else { return reply(.failed(Self.unreadable), to: read.client) }
         switch read.purpose {
-        case .job, .subject:
+        case .job, .owner, .subject:
             let id = read.query.jobs[0].id
-            guard let job = found.first?.job else { return reply(.failed(noJob(id, on: read.query.board, reach)), to: read.client) }
+            guard let job = found.first?.job else {
+                return reply(.failed(noJob(id, on: read.query.board, reach)), to: read.client)
+            }
             if let error = state.machine.deletion(of: job, at: time) { return reply(.failed(error), to: read.client) }
+            if case .owner = read.purpose { return reply(.owner(nil), to: read.client) }
             guard case .subject(let query) = read.purpose else { return reply(.job(job), to: read.client) }
             answerRelated(query, of: job, read.client)
         case .parents(let job, let query): answerRelated(query, of: job, read.client, stored: (found.map(\.job), reach))
@@ -96,9 +102,11 @@ extension Engine {
             switch try state.machine.related(query, of: job, stored: stored?.jobs ?? [], at: time) {
             case .page(let page): reply(.flow(.related(page)), to: client)
             case .needs(let wanted):
-                guard let stored else { return find(FinishedRead(client: client, query: wanted, purpose: .parents(of: job, query))) }
+                guard let stored else {
+                    return find(FinishedRead(client: client, query: wanted, purpose: .parents(of: job, query)))
+                }
                 let text = "a parent of job \(job.id) is forgotten: \(Self.text(of: stored.reach))"
-                throw JobboardError(.notFound, text, reason: replica.peers.isEmpty ? .forgotten : .askOthers)
+                throw JobboardError(.notFound, text, reason: replica.peers.isEmpty ? .forgotten : .askOthersForParent)
             }
         } catch {
             reply(.failed(error), to: client)
@@ -122,6 +130,15 @@ extension Engine {
         (query.isOutline, write.isLookedUp) = (true, true)
         find(FinishedRead(client: write.client, query: query, purpose: .write(write, term: leader.term)))
         return true
+    }
+
+    /// Names the positions of a post's complete dependencies, since the board may forget those before the entry is applied.
+    func resolveCompleteParents(of command: inout Command, _ facts: CommandFacts) {
+        guard facts.newJobs.indices.contains(where: { facts.newJobs[$0].flow?.values.after.isEmpty == false }),
+            state.machine.storesFinished, let board = facts.board
+        else { return }
+        let jobs = facts.newJobs.lazy.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
+        command.resolve(with: jobs.filter { $0.state == .complete }.map { FinishedJob($0, consumed: 0) })
     }
 }
 

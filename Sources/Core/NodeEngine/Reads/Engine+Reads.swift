@@ -88,6 +88,9 @@ extension Engine {
                 turn.records -= records(for: query, response)
                 return findFinished(id, on: board, read.client)
             }
+            if case .owner(let board, let id) = query, case .failed = response {
+                return findFinished(id, on: board, read.client, for: .owner)
+            }
             turn.bytes -= response.byteCount
             turn.records -= records(for: query, response)
             effects.append(.reply(read.client, response))

@@ -14,7 +14,9 @@ extension Engine {
     mutating func proposeScheduleSteps() {
         guard leader.term > 0, let due = state.machine.nextScheduleTime, leader.schedules.entry <= state.index else { return }
         let now = JobTimestamp(milliseconds: Int64(clamping: replica.stamp()))
-        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort else { return }
+        guard due <= now, turn.now.monotonic >= leader.schedules.pausedUntil, mayProposeStep, !headroom.disk.isShort else {
+            return
+        }
         if leader.schedules.planner == nil || turn.now.monotonic >= leader.schedules.since + ScheduleSteps.refreshAfter {
             leader.schedules = ScheduleSteps(
                 planner: SchedulePlanner(timeZoneFile: settings.timeZoneFile), since: turn.now.monotonic)

@@ -19,6 +19,7 @@ extension Engine {
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
         let facts = write.call.command.facts
         if refusesForQueueLimit(write, facts, waited: waited) { return }
+        resolveCompleteParents(of: &write.call.command, facts)
         // A write that would change nothing is answered like a read and costs no log entry.
         switch state.machine.precheck(write.call) {
         case .effect: break
@@ -38,7 +39,9 @@ extension Engine {
             return answerNoOp(write, .refused(refusal))
         }
         let growth = UInt64(facts.growth)
-        let isSmall = headroom.memory.isShort && facts.board.map(state.machine.isSmall(board:)) == true
+        let isSmall =
+            !headroom.memory.hasRoomForPost(of: growth, isOfSmallBoard: false)
+            && facts.board.map(state.machine.isSmall(board:)) == true
         if let refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall) {
             report.refused(over: .memory)
             return answerNoOp(write, .refused(refusal))

@@ -183,7 +183,9 @@ extension ByteReader {
         var status = ScheduleStatus(try schedule(), revision: revision, due: due)
         (status.runs, status.missed, status.skipped, status.live) = counts
         (status.isPaused, status.isPlanned, status.lastRun, status.problem) = (flags.has(0), flags.has(1), lastRun, problem)
-        if flags.has(3) { status.lastOutcome = ScheduleOutcome(try tag("outcome of a run"), of: try jobID(), at: try timestamp()) }
+        if flags.has(3) {
+            status.lastOutcome = ScheduleOutcome(try tag("outcome of a run"), of: try jobID(), at: try timestamp())
+        }
         if flags.has(4) { status.lastSuccess = try timestamp() }
         return status
     }

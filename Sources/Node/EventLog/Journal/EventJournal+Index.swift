@@ -19,6 +19,10 @@ extension EventJournal {
     /// The time of the first file after the last gap, in milliseconds since the Unix epoch.
     package var oldestTime: UInt64? { segments.first { $0.first >= whole }?.time }
 
+    package var newestTime: UInt64? { segments.last?.time }
+    /// The size at which a block should end.
+    package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
+
     /// Whether it has removed files for their size or age, or soon will. `time`: that of its newest block.
     package func isFull(at time: UInt64) -> Bool {
         guard let first = segments.first, whole <= first.first else { return false }

@@ -45,7 +45,9 @@ extension ClusterConfiguration {
             throw ConfigurationError("\"journal_bytes\" must be 0 or at least 1048576")
         }
         let finished = try section.number("finished_bytes", in: 0...1 << 38, otherwise: configuration.journalBytes)
-        guard finished == 0 || finished >= 1 << 20 else { throw ConfigurationError("\"finished_bytes\" must be 0 or at least 1048576") }
+        guard finished == 0 || finished >= 1 << 20 else {
+            throw ConfigurationError("\"finished_bytes\" must be 0 or at least 1048576")
+        }
         guard finished == 0 || configuration.journalBytes > 0 else {
             throw ConfigurationError("\"finished_bytes\" requires a journal, but \"journal_bytes\" is 0")
         }

@@ -37,8 +37,10 @@ final class JournalWorker: @unchecked Sendable {
         self.report = report
         unwritten = BudgetMeter(.journalQueueBytes, budgets)
         unstored = BudgetMeter(.journalQueueBytes, budgets)
-        let events = BudgetReading(name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures)
-        size = NIOLockedValueBox((events, BudgetReading(name: Budget.finishedBytes.name, used: 0, limit: finishedBytes, refused: 0)))
+        let events = BudgetReading(
+            name: Budget.journalBytes.name, used: service.bytes, limit: maxBytes, refused: service.failures)
+        size = NIOLockedValueBox(
+            (events, BudgetReading(name: Budget.finishedBytes.name, used: 0, limit: finishedBytes, refused: 0)))
     }
 
     /// Tells the engine how far the journal reaches back.
