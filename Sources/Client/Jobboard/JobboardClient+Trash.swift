@@ -44,7 +44,6 @@ extension JobboardClient {
             guard error.code == .notFound, let found = try? await job(id, board: board, timeout: timeout),
                 found.state == .complete
             else { throw error }
-            // A read does not name the event that ended the job, so this takes the earliest possible one.
             let finished = FinishedJob(found, consumed: 0).outline
             return try await change(.flow(board: board, .purgeFinished(finished)), timeout: timeout)
         }

@@ -58,7 +58,7 @@ enum JournalReading {
             case .events(let events, _): return events.first
             case .missing: return nil
             case .unfinished(let position): before = position
-            case .unavailable: fatalError("broken promise: a search fails without a reason")
+            case .unavailable, .finished: fatalError("broken promise: a search fails without a reason")
             }
         }
         fatalError("broken promise: a search does not end")

@@ -6,7 +6,8 @@ struct Kin: Sendable {
         /// A job, or as a group a series of parts.
         let source: DependencySource
         /// The range of the parts; 0 for a job.
-        var (after, through): (UInt64, UInt64) = (0, 0)
+        var after: UInt64 = 0
+        var through: UInt64 = 0
         /// The posting position of the dependant.
         var position: UInt64 = 0
         var slot: Int32 = -1

@@ -54,7 +54,7 @@ extension ByteReader {
         switch try tag("part of batches or deletions") as SavedResultTag {
         case .batch:
             let (board, group, flags) = (try varint32(), try string(), try flags(known: 0b111))
-            var batch = Batch(series: try varint())
+            var batch = BoardState.Batch(series: try varint())
             (batch.after, batch.posted) = (try varint(), try varint())
             (batch.lastPurged, batch.lastPurgedFailure) = (try varint(), try varint())
             (batch.isClosed, batch.isUncertain) = (flags.has(0), flags.has(1))

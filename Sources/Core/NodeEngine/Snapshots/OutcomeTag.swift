@@ -276,7 +276,7 @@ extension ByteReader {
         case .refused:
             return .refused(try error())
         case .storedRefusal:
-            let kind: StoredRefusal.Kind = try tag("refusal")
+            let kind: StoredRefusal.Kind = try self.tag("refusal")
             var values: [String] = []
             for _ in 0..<(try count(minimumSize: 1, maximum: StoredRefusal.mostValues)) { values.append(try string()) }
             return .refused(StoredRefusal(kind, values).error)

@@ -1,3 +1,4 @@
+package import BoardRules
 package import Primitives
 
 /// The status of a node and of its cluster, as the node sees it.
