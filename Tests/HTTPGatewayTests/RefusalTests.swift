@@ -175,6 +175,14 @@ import WireFormat
                 (held, Case("trashJob", #"{"who":"w1","reason":"\#(long)"}"#, 413, "too_large")),
                 (unknown, Case("findExplanation", nil, 404, "not_found")),
             ]
+            let done = Self.id.replacing("0192", with: "4192")
+            _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a","uuid":"\#(done)"}"#)
+            for step in ["claim", "consume"] { _ = try await gateway.post("/v1/boards/b/jobs/\(done)/\(step)", #"{"who":"w1"}"#) }
+            cases += ["cancelJob", "listParents", "listDependants"].map { (unknown, Case($0, nil, 404, "not_found")) }
+            cases += [
+                (done, Case("cancelJob", nil, 409, "unclaimable")),
+                (held, Case("extendClaim", #"{"who":"w1","checkpoint":\#(huge)}"#, 413, "too_large")),
+            ]
             let (grouped, full) = (#"{"name":"a","group":"full"}"#, "/v1/boards/b/schedules/full")
             _ = try await gateway.post("/v1/boards/b/groups/set", #"{"pattern":"full","max_jobs":0}"#)
             _ = try await gateway.post("\(full)/set", #"{"cron":"@yearly","job":\#(grouped)}"#)

@@ -32,7 +32,7 @@ final class TestGateway: Sendable {
         var configuration = ClusterConfiguration.singleNode(clientPort: ports[0], peerPort: ports[1])
         if isSmall {
             configuration.memoryBytes = 64 << 20
-            configuration.journalBytes = 0
+            configuration.journal.bytes = 0
         }
         let logger = Logger(label: "test", factory: { _ in SwiftLogNoOpLogHandler() })
         let address = "127.0.0.1:\(ports[0])"

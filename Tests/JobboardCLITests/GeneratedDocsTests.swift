@@ -65,9 +65,9 @@ import Testing
             "heartbeat_ms": "\(read.heartbeatMilliseconds)",
             "election_timeout_ms": "\(read.electionTimeoutMilliseconds)",
             "segment_bytes": "\(read.segmentBytes)",
-            "journal_bytes": "\(read.journalBytes)",
+            "journal_bytes": "\(read.journal.bytes)",
             "finished_bytes": "journal_bytes",
-            "journal_days": "\(read.journalDays)",
+            "journal_days": "\(read.journal.days)",
             "memory_bytes": read.memoryBytes?.description ?? memory,
             "snapshot_bytes": "\(read.snapshotBytes)",
         ]

@@ -20,7 +20,7 @@ import WireFormat
         try #require(await requests.next()).answer(.failed(Self.miss))
         try #require(await others.next()).answer(.job(job))
         let purge = try #require(await requests.next())
-        let outline = FinishedJob(job, consumed: 2).outline
+        let outline = FinishedJob(job, consumed: 0).outline
         #expect(purge.command?.command == Command.flow(board: "b", .purgeFinished(outline)))
         purge.answer(.outcome(.changed(job)))
         let answer = try await purged
@@ -36,7 +36,7 @@ import WireFormat
         var requests = node.requests.makeAsyncIterator()
         let reading = Task { try await client.parentsPage(of: JobID(high: 1, low: 2)) }
         var miss = Self.miss
-        if isParent { miss.message = "a parent of job 1 is forgotten" }
+        if isParent { miss.reason = .askOthersForParent }
         try #require(await requests.next()).answer(.failed(miss))
         let error = await #expect(throws: JobboardError.self) { try await reading.value }
         let reason: JobboardError.Reason? = isParent ? .forgotten : nil

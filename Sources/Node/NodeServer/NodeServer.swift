@@ -105,7 +105,7 @@ package final class NodeServer: Service {
             send: { relay.send($1, to: $0) }, noted: { relay.noted($0, $1) }, failed: { ending.yield(.broken($0)) })
         let journal = recovered.journal.map {
             JournalWorker(
-                $0, maxBytes: configuration.journalBytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0,
+                $0, maxBytes: configuration.journal.bytes, finishedBytes: configuration.finishedOptions?.maxBytes ?? 0,
                 logger: logger
             ) { relay.pass($0) }
         }

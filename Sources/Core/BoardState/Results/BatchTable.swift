@@ -1,28 +1,3 @@
-/// The count of the jobs that were posted to a group. A batch ends once a dependant has seen the group empty; the next job that
-/// is posted to the group begins another.
-package struct Batch: Sendable, Equatable {
-    /// See `BatchPart`.
-    package var series: UInt64
-    /// The numbers of the last part before this batch, and of the last part.
-    package var (after, posted): (UInt64, UInt64) = (0, 0)
-    package var isClosed = false
-    /// It may have had parts before the count began.
-    package var isUncertain = false
-    /// Of the parts that were purged from the trash: the highest number, and the latest position at which one was trashed.
-    package var (lastPurged, lastPurgedFailure): (UInt64, UInt64) = (0, 0)
-    /// Since when the group has no jobs, in milliseconds of log time; nil while it exists.
-    package var idleSince: Int64?
-
-    package init(series: UInt64) { self.series = series }
-}
-
-/// When the batches were last used that a board had no room for, in milliseconds of log time; 0 if it has lost none.
-package struct BatchLosses: Sendable, Equatable {
-    package var (open, any): (Int64, Int64) = (0, 0)
-
-    package init() {}
-}
-
 /// The batches of all boards. Those of groups that exist always stay. Of the others, each board keeps a limited number.
 struct BatchTable: Sendable {
     /// Closed batches are forgotten first, since no further part belongs to them.
@@ -84,4 +59,29 @@ struct BatchTable: Sendable {
         entries.forEach { self[GroupKey(board: board, name: $0.name)] = nil }
         losses[board] = nil
     }
+}
+
+/// The count of the jobs that were posted to a group. A batch ends once a dependant has seen the group empty; the next job that
+/// is posted to the group begins another.
+package struct Batch: Sendable, Equatable {
+    /// See `BatchPart`.
+    package var series: UInt64
+    /// The numbers of the last part before this batch, and of the last part.
+    package var (after, posted): (UInt64, UInt64) = (0, 0)
+    package var isClosed = false
+    /// It may have had parts before the count began.
+    package var isUncertain = false
+    /// Of the parts that were purged from the trash: the highest number, and the latest position at which one was trashed.
+    package var (lastPurged, lastPurgedFailure): (UInt64, UInt64) = (0, 0)
+    /// Since when the group has no jobs, in milliseconds of log time; nil while it exists.
+    package var idleSince: Int64?
+
+    package init(series: UInt64) { self.series = series }
+}
+
+/// When the batches were last used that a board had no room for, in milliseconds of log time; 0 if it has lost none.
+package struct BatchLosses: Sendable, Equatable {
+    package var (open, any): (Int64, Int64) = (0, 0)
+
+    package init() {}
 }

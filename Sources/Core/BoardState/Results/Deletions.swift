@@ -1,19 +1,5 @@
 import DequeModule
 
-/// A job that was purged.
-package struct Tombstone: Sendable, Equatable {
-    package var job: JobID
-    /// Its posting position.
-    package var position: UInt64
-    package var part: BatchPart?
-    /// When it was consumed, in milliseconds of log time; nil if it was purged from the trash.
-    package var completedOn: Int64?
-
-    package init(job: JobID, position: UInt64, part: BatchPart?, completedOn: Int64?) {
-        (self.job, self.position, self.part, self.completedOn) = (job, position, part, completedOn)
-    }
-}
-
 /// What nodes must not serve from their disks. It is replicated, so that a node which catches up by snapshot learns of it. Boards
 /// go by name here, since their finished jobs outlast them.
 struct Deletions: Sendable {
@@ -64,5 +50,19 @@ struct Deletions: Sendable {
         let reaches = boards.lazy.map { (time: max($1.floor, $1.tombstones.last?.completedOn ?? 0), name: $0) }
         guard let oldest = reaches.min(by: <), let record = boards.removeValue(forKey: oldest.name) else { return }
         (floor, count) = (max(floor, oldest.time), count - record.tombstones.count)
+    }
+}
+
+/// A job that was purged.
+package struct Tombstone: Sendable, Equatable {
+    package var job: JobID
+    /// Its posting position.
+    package var position: UInt64
+    package var part: BatchPart?
+    /// When it was consumed, in milliseconds of log time; nil if it was purged from the trash.
+    package var completedOn: Int64?
+
+    package init(job: JobID, position: UInt64, part: BatchPart?, completedOn: Int64?) {
+        (self.job, self.position, self.part, self.completedOn) = (job, position, part, completedOn)
     }
 }

@@ -40,19 +40,19 @@ extension ClusterConfiguration {
         configuration.electionTimeoutMilliseconds = try section.number("election_timeout_ms", in: 50...60_000, otherwise: 500)
         configuration.snapshotBytes = try section.number("snapshot_bytes", in: 64 << 10...1 << 40, otherwise: 64 << 20)
         configuration.segmentBytes = try section.number("segment_bytes", in: 8 << 20...1 << 30, otherwise: 64 << 20)
-        configuration.journalBytes = try section.number("journal_bytes", in: 0...1 << 38, otherwise: configuration.journalBytes)
-        guard configuration.journalBytes == 0 || configuration.journalBytes >= 1 << 20 else {
+        configuration.journal.bytes = try section.number("journal_bytes", in: 0...1 << 38, otherwise: configuration.journal.bytes)
+        guard configuration.journal.bytes == 0 || configuration.journal.bytes >= 1 << 20 else {
             throw ConfigurationError("\"journal_bytes\" must be 0 or at least 1048576")
         }
-        let finished = try section.number("finished_bytes", in: 0...1 << 38, otherwise: configuration.journalBytes)
+        let finished = try section.number("finished_bytes", in: 0...1 << 38, otherwise: configuration.journal.bytes)
         guard finished == 0 || finished >= 1 << 20 else {
             throw ConfigurationError("\"finished_bytes\" must be 0 or at least 1048576")
         }
-        guard finished == 0 || configuration.journalBytes > 0 else {
+        guard finished == 0 || configuration.journal.bytes > 0 else {
             throw ConfigurationError("\"finished_bytes\" requires a journal, but \"journal_bytes\" is 0")
         }
-        configuration.finishedBytes = finished == configuration.journalBytes ? nil : finished
-        configuration.journalDays = try section.number("journal_days", in: 1...36_500, otherwise: configuration.journalDays)
+        configuration.journal.finishedBytes = finished
+        configuration.journal.days = try section.number("journal_days", in: 1...36_500, otherwise: configuration.journal.days)
         let memory = try section.number("memory_bytes", in: 0...1 << 50, otherwise: 0)
         guard memory == 0 || memory >= 64 << 20 else { throw ConfigurationError("\"memory_bytes\" must be at least 67108864") }
         configuration.memoryBytes = memory == 0 ? nil : memory

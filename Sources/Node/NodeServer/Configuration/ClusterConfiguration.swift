@@ -66,12 +66,7 @@ package struct ClusterConfiguration: Sendable, Equatable {
     /// A snapshot is taken after this many bytes of log.
     package var snapshotBytes: UInt64 = 64 << 20
 
-    /// How much old events may take on disk; 0 for no event journal.
-    package var journalBytes = UInt64(Budget.journalBytes.limit)
-    /// The same for finished jobs, which need the journal; nil for as much as `journalBytes`.
-    package var finishedBytes: UInt64?
-    /// How long old events and finished jobs are kept.
-    package var journalDays: UInt64 = 30
+    package var journal = Journal()
 
     /// The most memory that a node's state may use, in bytes; nil for a share of the machine's memory.
     package var memoryBytes: UInt64?
@@ -122,14 +117,14 @@ package struct ClusterConfiguration: Sendable, Equatable {
 
     /// Nil if the node is to keep no event journal. The log needs space for its next segments.
     var journalOptions: JournalOptions? {
-        guard journalBytes > 0 else { return nil }
-        return JournalOptions(maxBytes: journalBytes, maxAge: journalDays * 86_400_000, freeBytes: 4 * segmentBytes)
+        guard journal.bytes > 0 else { return nil }
+        return JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000, freeBytes: 4 * segmentBytes)
     }
 
     /// Nil if the node is to store no finished jobs. On a full disk they give way before the events do.
     var finishedOptions: JournalOptions? {
-        guard var options = journalOptions, finishedBytes != 0 else { return nil }
-        (options.maxBytes, options.freeBytes) = (finishedBytes ?? journalBytes, 2 * options.freeBytes)
+        guard var options = journalOptions, journal.finishedBytes > 0 else { return nil }
+        (options.maxBytes, options.freeBytes) = (journal.finishedBytes, 2 * options.freeBytes)
         return options
     }
 
@@ -159,5 +154,16 @@ package struct ConfigurationError: UsageError {
     package init(_ description: String, mayPass: Bool = false) {
         self.description = description
         self.mayPass = mayPass
+    }
+}
+
+extension ClusterConfiguration {
+    /// What a node keeps on disk of the past.
+    package struct Journal: Sendable, Equatable {
+        /// For old events; 0 for no event journal.
+        package var bytes = UInt64(Budget.journalBytes.limit)
+        /// For finished jobs, which need the event journal.
+        package var finishedBytes = UInt64(Budget.finishedBytes.limit)
+        package var days: UInt64 = 30
     }
 }

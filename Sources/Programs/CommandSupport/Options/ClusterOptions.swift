@@ -62,7 +62,7 @@ package struct ClusterOptions: ParsableArguments {
     }
 
     /// Nil without a cluster file, since nodes don't report it.
-    package var journalDays: UInt64? { (try? clusterFile())?.journalDays }
+    package var journalDays: UInt64? { (try? clusterFile())?.journal.days }
 
     /// The nodes' client addresses, and the cluster's name; that is empty if unknown.
     package func addresses() throws -> (addresses: [String], cluster: String) { try addresses(try clusterFile()) }
