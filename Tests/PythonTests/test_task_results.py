@@ -39,15 +39,17 @@ def test_a_result_is_read_from_disk_until_it_is_forgotten(app, job_board, direct
     direct.configure(keep_complete=1)
     first, second, _ = echo.post(1), echo.post(2), echo.post(3)
     job_board.run_until_idle(app)
-    wait_for(lambda: direct.count("complete") == 1)
     assert (first.result(0), first.job.details) == (1, {"value": 1})
     child = direct.post("child", after=second)
     assert child.parents == (second.uuid,)
     direct.purge(second)
-    with pytest.raises(errors.Forgotten, match="forgotten"):
+    with pytest.raises(errors.NotFound):
         second.result(0)
     with pytest.raises(errors.Forgotten):
         list(direct.parents(child))
+    direct.configure(keep_complete=0)
+    with pytest.raises(errors.Forgotten, match="keep_complete"):
+        first.result(0)
 
 
 def test_a_worker_notices_a_cancel_and_max_run_long_before_its_next_heartbeat(app, direct):
