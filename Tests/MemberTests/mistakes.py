@@ -93,14 +93,14 @@ class Operator:
             assert jobs[job].get("fence") == fence, f"the claim with fence {fence} is gone: {jobs[job]}"
         self.load.check_fences()
 
-    def await_verdict(self, wrong, right, or_alert=False):
+    def await_verdict(self, wrong, right, or_alert=False, unless=lambda: False):
         """Each `wrong` node must end or join the side of the `right` ones, which must not end."""
         cluster = self.cluster
         proof = cluster.post_through(right[0])
 
         def is_harmless(node):
             cluster.check(*right)
-            if cluster.running[node].poll() is not None or (or_alert and cluster.has_rivals(node)):
+            if cluster.running[node].poll() is not None or (or_alert and cluster.has_rivals(node)) or unless():
                 return True
             # Its gateway might use a node of the other side, so its own status must agree too.
             own, theirs = (json.loads(cluster.call(each, "/v1/cluster", seconds=1) or "{}") for each in (node, right[0]))
@@ -239,7 +239,7 @@ class Operator:
             self.grow()
 
     def leftover_bootstrap(self):
-        """One emptied node with the option can only join. Two found a cluster while the third is away."""
+        """One emptied node with the option founds nothing. Two found a cluster while the third is away."""
         cluster, (kept, others) = self.cluster, self.victim()
         if self.draw("on two nodes"):
             self.bootstrap_two(kept, others)
@@ -248,8 +248,14 @@ class Operator:
         with self.away(others) if self.draw("cut off at first") else nullcontext():
             cluster.launch(kept, "--bootstrap")
             wait_for(lambda: cluster.call(kept, "/livez"), "the emptied node")
-        self.await_verdict([kept], others)
-        if cluster.running[kept].poll() is not None:
+
+        def is_refused():
+            """If it could ask nobody at its start, it waits for a new cluster, leads nothing, and the others raise the alert."""
+            own = json.loads(cluster.call(kept, "/v1/cluster", seconds=1) or "{}")
+            return own.get("last_index") == 0 and own["role"] != "repairing" and all(map(cluster.has_rivals, others))
+
+        self.await_verdict([kept], others, unless=is_refused)
+        if cluster.running[kept].poll() is not None or is_refused():
             self.clear_away([kept], others)
 
     def bootstrap_two(self, kept, emptied):

@@ -42,7 +42,8 @@ struct NodeConnector: Sendable {
 
     /// Connects and reports the result to `owner`. Must be called on the event loop.
     func connect(to node: String, as connection: UInt64, unreachable: String? = nil, owner: any NodeConversation) {
-        let hello = ClientHello(cluster: cluster, unreachable: unreachable).with(token?.current)
+        let plain = ClientHello(cluster: cluster, unreachable: unreachable).with(token?.current)
+        let hello = clusterGuard == nil ? plain : plain.followingHistory
         let bound = NIOLoopBound(owner, eventLoop: eventLoop)
         guard let address = JobboardClient.Endpoint.parse(node) else {
             // Report this later: the owner may still be carrying out other actions.

@@ -57,10 +57,17 @@ extension ClientHello {
     private static let historyType: UInt64 = 4
 
     package func naming(_ history: ClusterHistory?) -> ClientHello {
-        guard let history else { return self }
+        history.map { with(historyText: $0.description) } ?? self
+    }
+
+    /// For a client that is to be disconnected when the history changes, so that it learns the new one.
+    package var followingHistory: ClientHello { with(historyText: "") }
+    package var followsHistory: Bool { extensions.contains { $0.type == Self.historyType } }
+
+    private func with(historyText text: String) -> ClientHello {
         var hello = self
         hello.extensions.removeAll { $0.type >= Self.historyType }
-        hello.extensions.append(GreetingExtension(type: Self.historyType, value: Array(history.description.utf8)))
+        hello.extensions.append(GreetingExtension(type: Self.historyType, value: Array(text.utf8)))
         hello.extensions += extensions.filter { $0.type > Self.historyType }
         return hello
     }

@@ -22,8 +22,8 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var connection: UInt64 = 0
     private var context: ChannelHandlerContext?
     private var splitter = FrameSplitter()
-    /// The node's hello when the client greeted.
-    private(set) var told: ClientHello?
+    /// The history that the client was told, and whether it cares; nil until it has greeted.
+    private(set) var told: (history: ClusterHistory?, isFollowed: Bool)?
     private var handshakeTimer: Scheduled<Void>?
     private var output: [UInt8] = []
     private var unsent = UnsentBytes()
@@ -160,7 +160,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private func greet(_ hello: ClientHello) throws(WireError) {
         let delay = try access?.greet(hello)
         let own = node.hello
-        told = own
+        told = (own.history, hello.followsHistory)
         if access?.isRefused == true, let context {
             // It learns no addresses, and still counts as a handshake: its requests are refused until the time for that is up.
             output += ClientCodec.encode(ClientHello(cluster: own.cluster, node: 0, leader: nil))

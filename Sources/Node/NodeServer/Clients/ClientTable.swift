@@ -42,7 +42,7 @@ final class ClientTable<Node: ClientListener> {
     func announce(_ addresses: [String], _ new: ClusterHistory?) {
         if let new, new != history {
             history = new
-            outdated += clients.filter { $1.told.map { $0.history?.isSame(as: new) != true } ?? false }.keys
+            outdated += clients.filter { $1.told.map { $0.isFollowed && $0.history?.isSame(as: new) != true } ?? false }.keys
         }
         if !announced.isEmpty, !addresses.allSatisfy(announced.contains) { outdated = Array(clients.keys) }
         announced = addresses
