@@ -41,7 +41,13 @@ def datagram_key(cluster):
     with cluster.connect("peer_port", "pki/node-2") as connection:
         facts = b"\x03" + b"\x01\x12\x01\x00" + bytes(16) + b"\x02\x02\x01\x01" + b"\x03\x08" + bytes(8)
         connection.sendall(frame(peer_hello(2)[4:-1] + facts))
-        return read_frame(connection)[-32:]
+        hello = read_frame(connection)
+    # The extensions follow the nonce and their count. Each has a type, a length and a value; all here are short.
+    rest = hello[len(peer_hello(2)) - 4 :]
+    while rest[0] != 7:
+        rest = rest[2 + rest[1] :]
+    assert rest[1] == 32
+    return rest[2:34]
 
 
 def openssl(cluster, *arguments, **options):
