@@ -93,7 +93,7 @@ extension Model {
     private func fail(_ item: Item, because dependency: Dependency, by rule: Rule) {
         guard item.state == .unclaimed else { return }
         note(dependency.job?.lastFailure == Self.dependencyFailed ? .cascade : rule)
-        if dependency.group != nil { item.parents?.batch?.series.isClosed = true }
+        if dependency.group != nil { closeBatch(of: item) }
         item.followsDependency = true
         trash(item, because: Self.dependencyFailed)
     }

@@ -60,8 +60,14 @@ extension Model {
     /// The job no longer waits for its group.
     func endBatch(of item: Item) {
         guard let awaited = item.parents?.batch?.series else { return }
-        awaited.isClosed = true
+        closeBatch(of: item)
         item.parents?.batch?.end = awaited.parts.count
+    }
+
+    /// The job has seen its group empty, which ends no later batch.
+    func closeBatch(of item: Item) {
+        guard let batch = item.parents?.batch, batch.start == batch.series.start else { return }
+        batch.series.isClosed = true
     }
 
     /// Whether a part of the job's batch was purged from the trash. A restore forgives the failures before it.

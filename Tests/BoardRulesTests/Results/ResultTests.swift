@@ -68,6 +68,28 @@ import Testing
         #expect(errors.allSatisfy { $0?.code == .notFound && $0?.reason == .forgotten } && board.parents(5) == [3])
     }
 
+    @Test func `a dependant of an earlier batch does not cut a later one short`() {
+        var board = BoardFixture()
+        board.post(newJob(1) { $0.group = "a" }, newJob(2) { $0.afterGroup = "a" })
+        board.trash(1)
+        board.post(3...3, group: "a")
+        board.finish(3)
+        board.purge(1)
+        board.post(newJob(4) { $0.group = "a" }, newJob(5) { $0.afterGroup = "a" })
+        #expect(board.parents(5) == [3, 4])
+    }
+
+    @Test func `a finished parent is not taken for a later job of the same post`() {
+        var board = BoardFixture(changing: { $0.completedJobs = 0 })
+        let parent = board.post(newJob(3))[0]
+        board.finish(3)
+        var (child, found) = (newJob(1, after: [3]), JobParents())
+        found.jobs = [JobFlow.Dependency(id: parent.id, position: parent.position)]
+        child.flow = JobFlow.changing(child.flow) { $0.parents = found }
+        board.post(child, newJob(2) { $0.key = "k" }, newJob(3) { ($0.key, $0.onConflict) = ("k", .same) })
+        #expect(board.job(1)?.flow?.values.parents == found)
+    }
+
     @Test func `a job says if its group was not known`() {
         var board = BoardFixture()
         board.post(1...1, group: "parts")

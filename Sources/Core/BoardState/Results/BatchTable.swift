@@ -55,9 +55,9 @@ struct BatchTable: Sendable {
 
     /// The board is dropped, and so has no groups.
     mutating func removeAll(on board: Int32) {
+        losses[board] = nil
         guard let entries = idle.removeValue(forKey: board) else { return }
         entries.forEach { self[GroupKey(board: board, name: $0.name)] = nil }
-        losses[board] = nil
     }
 }
 

@@ -33,11 +33,13 @@ extension BoardMachine {
         var (values, parents) = (new.flow?.values ?? JobFlow.Values(), JobParents())
         (values.after, values.maxDelayMilliseconds, values.parents) = ([], nil, nil)
         for named in new.after {
-            let id = holders[named]?.job.id ?? named
+            // A holder that comes later in the post has no position yet.
+            let holder = (holders[named]?.job).flatMap { $0.position > 0 || slots.find($0.id, on: board) != nil ? $0 : nil }
+            let id = holder?.id ?? named
             guard !parents.jobs.contains(where: { $0.id == id }) else { continue }
             let slot = slots.find(id, on: board)
             let known = slot.map { JobFlow.Dependency(id: id, position: slots[$0].position) }
-            guard let parent = known ?? holders[named]?.job ?? finishedParent(id, of: new) else { continue }
+            guard let parent = known ?? holder ?? finishedParent(id, of: new) else { continue }
             parents.jobs.append(parent)
             if let slot, slots[slot].state != .complete { values.after.append(parent) }
         }
@@ -94,9 +96,10 @@ extension BoardMachine {
         return batch.lastPurged > range.after && batch.lastPurgedFailure > range.restoredAt
     }
 
-    /// The job has seen its group empty.
+    /// The job has seen its group empty. It ends only its own batch, since a later one may still get parts.
     mutating func closeBatch(of slot: Int32) {
-        if let (key, batch) = batch(awaitedBy: slot), !batch.isClosed { batches[key]?.isClosed = true }
+        let start = slots[slot].flow?.values.parents?.batch?.after
+        if let (key, batch) = batch(awaitedBy: slot), !batch.isClosed, batch.after == start { batches[key]?.isClosed = true }
     }
 
     /// The job stops waiting for its group, so it is now known which parts are its parents.
