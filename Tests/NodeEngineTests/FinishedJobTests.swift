@@ -52,6 +52,17 @@ import WireFormat
         #expect((reach.position ?? 0) > (before.position ?? .max) && !reach.isFull)
     }
 
+    /// As after catching up by a snapshot.
+    @Test func `a node knows that it lacks the newest jobs, even if nothing happens after them`() throws {
+        var node = try StoringNode()
+        try node.finish(0..<40)
+        let complete = try node.missing(30..<31)
+        #expect(complete.isEmpty && node.store.reach.position != nil)
+        node.service.cutFinished(at: 10)
+        let missing = try node.missing(30..<31)
+        #expect(missing == [30] && node.store.reach.position == nil)
+    }
+
     @Test func `damaged and missing indexes are made again`() throws {
         let files = SimulatedDisk()
         var node = try StoringNode(files: files)
@@ -148,6 +159,7 @@ import WireFormat
 private struct StoringNode {
     private let log: SimulatedDisk
     private let files: SimulatedDisk
+    let service: JournalService
     let store: FinishedStore
     var node: LoneEngine
 
@@ -156,6 +168,7 @@ private struct StoringNode {
         let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
         self.log = log
         self.files = files
+        self.service = service
         store = try #require(service.finished)
         let isNew = try log.list().isEmpty
         // After a restart it only reads: its session would repeat the numbers of its requests.

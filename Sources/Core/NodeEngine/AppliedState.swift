@@ -126,8 +126,15 @@ package struct AppliedState: Sendable {
         guard machine.finished?.count ?? -1 >= count, machine.storesFinished, unstored <= machine.lastPosition else { return nil }
         let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished ?? [])
         beginStoring()
-        machine.finished?.reserveCapacity(count)
+        machine.finished?.reserveCapacity(page.jobs.count)
         return page
+    }
+
+    /// The same before a read. Even an empty page tells the journal where its jobs should end, and so that it lacks the last
+    /// ones, for example those that a snapshot has skipped.
+    mutating func takeFinishedForRead() -> FinishedPage {
+        if let page = takeFinished(atLeast: 0) { return page }
+        return FinishedPage(positions: unstored..<unstored, jobs: [])
     }
 
     /// This state replaces the one with that history, whose journal continues.

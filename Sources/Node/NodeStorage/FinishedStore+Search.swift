@@ -15,6 +15,8 @@ extension FinishedStore {
             // The file before it is complete. If its index is not, or can't be written, it is made when it is needed.
             if let latest, latest.next == files.file(before: file.first)?.end { try? files.write(latest) }
             latest = JournalIndex(first: file.first)
+            // The disk takes files again.
+            unindexed = []
         }
         if latest?.next == block.first { latest?.add(jobs, end: block.end) }
     }

@@ -18,7 +18,7 @@ package final class FinishedStore {
     private var (positions, pendingBytes): (Range<UInt64>, Int) = (0..<0, 0)
     /// The index of the last file, as far as it was made.
     var latest: JournalIndex?
-    /// The first positions of complete files whose indexes can't be written, and which are therefore not searched.
+    /// The first positions of complete files whose indexes can't be written. They are not searched until the next file begins.
     var unindexed: Set<UInt64> = []
     private var lastRead: (positions: Range<UInt64>, jobs: [FinishedJob]) = (0..<0, [])
     private var newestTime: UInt64 = 0
@@ -46,8 +46,7 @@ package final class FinishedStore {
 
     package var reach: FinishedReach {
         var reach = FinishedReach()
-        let isContinued = positions.lowerBound == files.next || positions.isEmpty
-        let oldest = isContinued ? files.oldest : nil
+        let oldest = positions.lowerBound == files.next ? files.oldest : nil
         reach.position = unindexed.isEmpty ? oldest ?? (positions.isEmpty ? nil : positions.lowerBound) : nil
         let stored = oldest == nil ? nil : files.oldestTime.map { JobTimestamp(milliseconds: Int64($0)) }
         reach.time = stored ?? pending.first?.job.lastModified
@@ -68,11 +67,20 @@ package final class FinishedStore {
             let start = max(page.positions.lowerBound, positions.upperBound)
             positions = start..<start
         }
-        for offset in page.jobs.indices where page.jobs[offset].consumed >= positions.upperBound {
-            pending.append(page.jobs[offset])
-            pendingBytes += page.jobs[offset].job.answerBytes
-            positions = positions.lowerBound..<page.jobs[offset].consumed + 1
-            if pending.count >= Self.blockJobs || pendingBytes >= files.mostBlockBytes { flush() }
+        // In runs, since each access to a property of a class is checked.
+        let (jobs, next, mostBytes) = (page.jobs, positions.upperBound, files.mostBlockBytes)
+        var start = jobs.firstIndex { $0.consumed >= next } ?? jobs.count
+        while start < jobs.count {
+            let limit = min(jobs.count, start + Self.blockJobs - pending.count)
+            var (end, bytes) = (start, pendingBytes)
+            repeat {
+                bytes += jobs[end].job.answerBytes
+                end += 1
+            } while end < limit && bytes < mostBytes
+            pending.append(contentsOf: jobs[start..<end])
+            positions = positions.lowerBound..<jobs[end - 1].consumed + 1
+            (pendingBytes, start) = (bytes, end)
+            if pending.count >= Self.blockJobs || bytes >= mostBytes { flush() }
         }
         positions = positions.lowerBound..<page.positions.upperBound
     }
@@ -81,13 +89,11 @@ package final class FinishedStore {
     /// restart.
     package func flush(isThorough: Bool = false) {
         guard !pending.isEmpty || isThorough && !positions.isEmpty && positions.lowerBound == files.next else { return }
-        var writer = ByteWriter()
-        writer.u8(Self.format)
-        for offset in pending.indices { writer.finished(pending[offset]) }
+        let payload = Self.payload(of: pending)
         let time = pending.first.map { UInt64(max(0, $0.job.lastModified.milliseconds)) } ?? newestTime
         newestTime = min(time, JournalOptions.latestTime)
         let block = JournalBlock(
-            first: positions.lowerBound, count: UInt32(clamping: positions.count), time: newestTime, payload: writer.bytes)
+            first: positions.lowerBound, count: UInt32(clamping: positions.count), time: newestTime, payload: payload)
         do throws(EventLogError) {
             if !pending.isEmpty || newestTime > 0 {
                 try files.append(block)
@@ -99,6 +105,13 @@ package final class FinishedStore {
         }
         pending.removeAll(keepingCapacity: true)
         (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)
+    }
+
+    private static func payload(of jobs: [FinishedJob]) -> [UInt8] {
+        var writer = ByteWriter()
+        writer.u8(format)
+        for offset in jobs.indices { writer.finished(jobs[offset]) }
+        return writer.bytes
     }
 
     func cut(at position: UInt64) {

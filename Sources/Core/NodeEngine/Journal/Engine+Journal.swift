@@ -17,7 +17,10 @@ extension Engine {
     mutating func startJournalReads() {
         while let reader = parked.journal.nextReader(limit: settings.journalReads) {
             guard let question = question(of: reader) else { continue }
-            if case .finished = question { storeFinished(atLeast: 1) }
+            if case .finished = question {
+                let page = state.takeFinishedForRead()
+                effects.append(.journal(.store(page)))
+            }
             effects.append(.journal(.read(parked.journal.begin(reader), question)))
         }
     }

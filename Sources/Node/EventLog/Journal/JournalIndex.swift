@@ -36,9 +36,27 @@ package struct JournalIndex: Sendable, Equatable {
         return found.map { first + $0 & UInt64(UInt32.max) }
     }
 
+    /// A radix sort by the hashes, which takes a fraction of the time of `sorted()`. It is stable, and the entries were added in
+    /// the order of their positions.
+    private var sortedEntries: [UInt64] {
+        var (sorted, spare) = (entries, entries)
+        for shift: UInt64 in [32, 40, 48, 56] {
+            var starts = [Int](repeating: 0, count: 257)
+            for entry in sorted { starts[Int((entry >> shift) & 0xff) + 1] += 1 }
+            for byte in 1..<256 { starts[byte] += starts[byte - 1] }
+            for entry in sorted {
+                let byte = Int((entry >> shift) & 0xff)
+                spare[starts[byte]] = entry
+                starts[byte] += 1
+            }
+            swap(&sorted, &spare)
+        }
+        return sorted
+    }
+
     /// The pages of the index as a file. `end`: the position after the last event of the journal file.
     func file(to end: UInt64, cluster: UInt64) -> [UInt8] {
-        let sorted = entries.sorted()
+        let sorted = sortedEntries
         let count = max(1, (sorted.count + JournalIndexPage.entryCount - 1) / JournalIndexPage.entryCount)
         return (0..<count).flatMap { number in
             let start = number * JournalIndexPage.entryCount
