@@ -58,8 +58,11 @@ import Testing
         }
     }
 
+    /// Under a tiny memory limit, all posts may be refused, and then nothing is written.
+    static let seeds = (1...30 as ClosedRange<UInt64>).filter { Workload(seed: $0, plan: FaultPlan()).memoryScale == 0 }
+
     /// If pre-votes also used datagrams, the old leader would be elected again in some of these runs.
-    @Test(arguments: [3, 5], 1...20 as ClosedRange<UInt64>)
+    @Test(arguments: [3, 5], seeds)
     func `a leader without streams gives way and does not come back`(nodes: Int, seed: UInt64) throws {
         var run = try Run(seed: seed, nodes: nodes)
         try run.advanceUntilStuck()

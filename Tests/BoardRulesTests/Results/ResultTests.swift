@@ -117,6 +117,19 @@ import Testing
         #expect(served() == [5] && board.machine.deletion(of: stored[0].job, at: board.machine.now)?.reason == .forgotten)
     }
 
+    @Test func `the board with the most tombstones makes room for those of others`() {
+        var board = BoardFixture(changing: { $0.tombstones = 2 })
+        func purge(_ number: UInt64, on name: String) {
+            let stone = Tombstone(job: jobID(number), position: number, part: nil, completedOn: Int64(number))
+            board.machine.bury(stone, on: name)
+        }
+        let names = ["a", "b", "c", "d", "quiet"]
+        for number in 0..<8 { purge(UInt64(number + 1), on: names[number / 2]) }
+        purge(9, on: "quiet")
+        #expect(names.map { board.machine.deletions.count(on: $0) } == [1, 2, 2, 2, 1])
+        #expect(names.map { board.machine.deletions.floor(of: $0) } == [1, 0, 0, 0, 0])
+    }
+
     @Test func `what a setting has deleted does not come back without it`() throws {
         var (board, settings) = (BoardFixture(), BoardSettings())
         settings.keepCompleteFor = .seconds(10)

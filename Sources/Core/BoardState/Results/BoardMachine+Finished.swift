@@ -53,13 +53,12 @@ extension BoardMachine {
         bury(stone, on: boardName(of: slot))
     }
 
-    private mutating func bury(_ stone: Tombstone, on board: String) {
+    mutating func bury(_ stone: Tombstone, on board: String) {
         guard stone.completedOn ?? .max > deletions.floor(of: board) else { return }
         deletions.raiseFloor(of: board, to: 0, mostBoards: limits.boards)
-        let own = deletions.boards[board]?.tombstones.count ?? 0
-        let hasRoom = own < limits.tombstones && hasShare(of: 2 * limits.tombstones, all: deletions.count, own: own, adding: 1)
         deletions.insert(stone, on: board)
-        if !hasRoom { deletions.dropTombstone(on: board) }
+        guard deletions.count(on: board) > limits.tombstones || deletions.count > 4 * limits.tombstones else { return }
+        if let greatest = deletions.greatestHolder { deletions.dropTombstone(on: greatest) }
     }
 
     /// Deletes from the disks all jobs of a board that were consumed up to a time.

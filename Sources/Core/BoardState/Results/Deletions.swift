@@ -10,7 +10,16 @@ struct Deletions: Sendable {
         var tombstones: Deque<Tombstone> = []
     }
 
+    /// The board with the most tombstones is first.
+    private struct Holder: Sendable, Comparable {
+        let count: Int
+        let board: String
+
+        static func < (left: Holder, right: Holder) -> Bool { (right.count, left.board) < (left.count, right.board) }
+    }
+
     private(set) var boards: [String: Record] = [:]
+    private var holders = SortedPages<Holder>()
     private(set) var count = 0
     /// The floor of all boards, from the records that there was no room for.
     var floor: Int64 = 0
@@ -19,6 +28,11 @@ struct Deletions: Sendable {
 
     /// The accounted size.
     var bytes: Int { boards.count * StateCost.deletions + count * StateCost.tombstone }
+
+    /// The board with the most tombstones.
+    var greatestHolder: String? { holders.first?.board }
+
+    func count(on board: String) -> Int { boards[board]?.tombstones.count ?? 0 }
 
     func floor(of board: String) -> Int64 { max(floor, boards[board]?.floor ?? 0) }
 
@@ -30,26 +44,35 @@ struct Deletions: Sendable {
     /// Precondition: the board has a record.
     mutating func insert(_ new: Tombstone, on board: String) {
         let rank = new.completedOn ?? -1
-        var (low, high) = (0, boards[board]?.tombstones.count ?? 0)
+        var (low, high) = (0, count(on: board))
         while low < high {
             let middle = (low + high) / 2
             if boards[board]?.tombstones[middle].completedOn ?? -1 <= rank { low = middle + 1 } else { high = middle }
         }
         boards[board]?.tombstones.insert(new, at: low)
-        count += 1
+        recount(board, by: 1)
     }
 
     /// The floor takes its place, and so also deletes all jobs that were consumed before it.
     mutating func dropTombstone(on board: String) {
         guard let first = boards[board]?.tombstones.popFirst() else { return }
-        count -= 1
+        recount(board, by: -1)
         raiseFloor(of: board, to: first.completedOn ?? 0, mostBoards: .max)
     }
 
     private mutating func dropOldestRecord() {
         let reaches = boards.lazy.map { (time: max($1.floor, $1.tombstones.last?.completedOn ?? 0), name: $0) }
         guard let oldest = reaches.min(by: <), let record = boards.removeValue(forKey: oldest.name) else { return }
-        (floor, count) = (max(floor, oldest.time), count - record.tombstones.count)
+        floor = max(floor, oldest.time)
+        recount(oldest.name, by: -record.tombstones.count)
+    }
+
+    /// To be called after the board's tombstones have changed.
+    private mutating func recount(_ board: String, by change: Int) {
+        let own = count(on: board)
+        if own > change { holders.remove(Holder(count: own - change, board: board)) }
+        if own > 0 { holders.insert(Holder(count: own, board: board)) }
+        count += change
     }
 }
 

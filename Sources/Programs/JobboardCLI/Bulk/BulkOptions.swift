@@ -43,9 +43,7 @@ struct BulkOptions: ParsableArguments {
         var request = request
         request.includesDependants = withDependants
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
-            if try await lacksRead(for: request, client) {
-                guard try confirmation.allows("cancel the jobs on \(scope(of: request))") else { return }
-            } else if !confirmation.yes {
+            if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 guard preview.matched > preview.skipped, try confirmation.allows(deed(request, preview)) else {
@@ -62,18 +60,6 @@ struct BulkOptions: ParsableArguments {
         }
     }
 
-    /// Only the role `cancel` starts an operation without being able to read. Throws if the options need that.
-    private func lacksRead(for request: BulkRequest, _ client: JobboardClient) async throws -> Bool {
-        guard request.action == .cancel, let grant = try? await client.grant(), !grant.mayRead else { return false }
-        let reading = AccessRule("use --dry-run or --wait", .read, .callersBoards)
-        if wait || confirmation.dryRun, let refusal = grant.refusal(of: reading) { throw refusal }
-        return true
-    }
-
-    private func scope(of request: BulkRequest) -> String {
-        "board \(request.board)" + (request.filter.isEmpty ? "" : " that match '\(request.filter)'")
-    }
-
     /// Counts what matches.
     private func look(_ request: BulkRequest, _ client: JobboardClient) async throws -> BulkPreview {
         var bar = ProgressBar()
@@ -88,7 +74,8 @@ struct BulkOptions: ParsableArguments {
         let count = min(preview.matched - preview.skipped, request.limit ?? .max)
         let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) more match but can't be changed)" : ""
         let end = request.action == .purge ? " permanently" : request.includesDependants ? ", and their dependants" : ""
-        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope(of: request))\(end)\(left)"
+        let scope = "board \(request.board)" + (request.filter.isEmpty ? "" : " that match '\(request.filter)'")
+        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope)\(end)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {
