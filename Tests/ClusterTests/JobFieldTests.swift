@@ -8,12 +8,14 @@ import WireFormat
 
 /// Fails when a field is added to `NewJob` or `Job` but not to `JobField.all`, or to the table but not to every interface.
 @Suite(.alone) struct JobFieldTests {
+    let kin = ["parents", "parent_group", "after_unknown_group", "posted_by"]
+
     @Test func `the table has every stored property of a new job and of a job`() {
         let job = Job(
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
             lastModified: FieldSample.past)
         let flow = keys(of: JobFlow.Values())
-        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint", "parents", "parent_group", "posted_by"]
+        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(flow).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` belongs to the response.
@@ -28,7 +30,7 @@ import WireFormat
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [], "flow": [], "turn": [], "part": [], "marks": [], "parents": ["parents", "parent_group", "posted_by"],
+            "rare": [], "flow": [], "turn": [], "part": [], "marks": [], "parents": kin,
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })

@@ -96,6 +96,14 @@ def test_a_checkpoint_reaches_the_next_run(app, job_board):
     assert (handle.result(0), handle.job.claims, handle.job.checkpoint) == (2, 3, None)
 
 
+def test_an_unknown_after_group_is_logged(direct, caplog):
+    direct.post("part", group="parts")
+    direct.post("sum", after_group="parts")
+    assert not caplog.records
+    direct.post("sum", after_group="prats")
+    assert "no job is known in group 'prats'" in caplog.text
+
+
 def test_bulk_cancel_and_restore_with_dependants(direct):
     child = direct.post("child", after=direct.post("root"))
     direct.start_bulk("cancel", "name=root")

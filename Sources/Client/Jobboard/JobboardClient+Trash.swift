@@ -20,7 +20,16 @@ extension JobboardClient {
     /// - Throws: `not_found`; `unclaimable` with the reason `complete`; `unsupported` until the cluster has format 3.
     @discardableResult
     public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
-        try await change(.flow(board: board ?? self.board, .cancel(id)), timeout: timeout)
+        let board = board ?? self.board
+        do throws(JobboardError) {
+            return try await change(.flow(board: board, .cancel(id)), timeout: timeout)
+        } catch {
+            // The rules don't see the jobs that are only on disk.
+            guard error.code == .notFound, (try? await job(id, board: board, timeout: timeout))?.state == .complete else {
+                throw error
+            }
+            throw StoredRefusal(.cancelComplete, ["\(id)"]).error
+        }
     }
 
     /// Puts a job from the trash back on the board, at its old place and claimable at once. Its failures and lost claims are

@@ -232,7 +232,7 @@ package struct BoardMachine: Sendable {
         case .trash(let credential, let reason):
             return .changed(trash(try trashable(credential), because: reason, into: &events))
         case .restore(let board, let id): return .changed(restore(try restorable(id, on: board), into: &events))
-        case .purge(let board, let id): return .changed(purge(try purgeable(id, on: board), into: &events))
+        case .purge(let board, let id): return .changed(purge(try purgeable(id, on: board), byID: true, into: &events))
         case .set(let board, let id, let changes):
             return .changed(change(try changeable(id, on: board), changes, into: &events))
         case .release(let board, let id, let reason, let toTrash):

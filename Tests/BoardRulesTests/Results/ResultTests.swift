@@ -117,6 +117,19 @@ import Testing
         #expect(served() == [5] && board.machine.deletion(of: stored[0].job, at: board.machine.now)?.reason == .forgotten)
     }
 
+    @Test func `a purge also hides an earlier job with the same id`() throws {
+        var board = BoardFixture(changing: { $0.completedJobs = 0 })
+        board.machine.finished = []
+        board.post(newJob(1))
+        board.finish(1)
+        board.post(newJob(1))
+        #expect(board.flow(.cancel(jobID(1))).error == nil)
+        let earlier = try #require(board.machine.finished?.first).job
+        #expect(board.machine.deletion(of: earlier, at: board.machine.now) == nil)
+        board.purge(1)
+        #expect(board.machine.deletion(of: earlier, at: board.machine.now)?.code == .notFound)
+    }
+
     @Test func `the board with the most tombstones makes room for those of others`() {
         var board = BoardFixture(changing: { $0.tombstones = 2 })
         func purge(_ number: UInt64, on name: String) {

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 
 from jobboard._core import values
-from jobboard._core.calls import Call, Request, new_key, send
+from jobboard._core.calls import Call, Request, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.values import Duration
@@ -120,7 +120,10 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     # An error about a single job then names its key without an index.
     body = values.encode_array(items) if len(items) > 1 else items[0]
     answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional))
-    posted = [Job.from_json(job) for job in answer.get("jobs", [answer])]
+    answers = answer.get("jobs", [answer])
+    for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
+        log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
+    posted = [Job.from_json(job) for job in answers]
     return [_as_first_answered(job, new, uuid) for job, new, uuid in zip(posted, jobs, uuids, strict=True)]
 
 

@@ -58,6 +58,12 @@ extension BulkRequest {
         }
     }
 
+    /// Whether it also deletes the board's finished jobs from the nodes' disks, where no filter can be applied.
+    package var purgesDisks: Bool {
+        action == .purge && states.contains(.complete) && mostJobs == nil
+            && filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
+    }
+
     /// Why the filter does not fit the board or the action; nil if it does.
     package var refusal: JobboardError? {
         if let named = filter.board, named != board {

@@ -44,10 +44,7 @@ extension BoardMachine {
     mutating func startBulk(_ want: BulkRequest, on board: Int32, into events: inout [JobEvent]) -> BulkOperation {
         let expected = recordCount(of: want, on: board)
         emit(.bulkStarted, of: want, id: lastPosition + 1, text: want.reason, into: &events)
-        let takesAll = want.mostJobs == nil && want.filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
-        if want.action == .purge, want.states.contains(.complete), takesAll {
-            deleteFinished(on: want.board, through: now.milliseconds)
-        }
+        if want.purgesDisks { deleteFinished(on: want.board, through: now.milliseconds) }
         let operation = BulkOperation(id: lastPosition, want, startedOn: now, expected: expected)
         bulk.add(operation, remembered: limits.endedBulkOperations)
         return operation

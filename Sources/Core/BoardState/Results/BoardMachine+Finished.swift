@@ -42,11 +42,12 @@ extension BoardMachine {
 
     // MARK: Deleting
 
-    /// A job in memory is about to be purged. A trashed one leaves a tombstone only if it may be asked for as a parent.
-    mutating func bury(_ slot: Int32) {
+    /// A job in memory is about to be purged. A trashed one leaves a tombstone only if it may be asked for as a parent, or to
+    /// hide an earlier job with its id.
+    mutating func bury(_ slot: Int32, hidesEarlier: Bool) {
         let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
         if !isComplete { losePart(slot) }
-        guard isComplete || record.flow?.values.part != nil || isNeeded(slot) else { return }
+        guard isComplete || hidesEarlier || record.flow?.values.part != nil || isNeeded(slot) else { return }
         let stone = Tombstone(
             job: record.id, position: record.position, part: record.flow?.values.part,
             completedOn: isComplete ? record.lastModified.milliseconds : nil)

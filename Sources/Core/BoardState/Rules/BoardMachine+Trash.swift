@@ -118,11 +118,12 @@ extension BoardMachine {
     }
 
     /// Deletes the job, and returns it as it was, but without the owner that consumed it: a repeated answer can't name that.
-    mutating func purge(_ slot: Int32, into events: inout [JobEvent]) -> Job {
+    /// `byID`: the user has named it, so no earlier job with its id may be served either.
+    mutating func purge(_ slot: Int32, byID: Bool = false, into events: inout [JobEvent]) -> Job {
         var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
-        if !follows(.keepsNoParents) { bury(slot) }
+        if !follows(.keepsNoParents) { bury(slot, hidesEarlier: byID && hasForgottenJobs) }
         emit(.purged, slot, into: &events)
         if let remembered {
             forgetRemembered(remembered)

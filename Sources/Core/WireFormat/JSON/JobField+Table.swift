@@ -88,6 +88,9 @@ extension JobField {
         JobField(
             "parent_group", .group, "The group that it was posted after.", get: .inFlow { $0.parentGroup.map { .text($0) } }),
         JobField(
+            "after_unknown_group", .flag, "True if no job of parent_group was known, so that the job did not wait for it.",
+            get: .ifTrue { $0.isAfterUnknownGroup }),
+        JobField(
             "posted_by", .uuid, "The job that posted it as a follow-up.",
             get: .inFlow { $0.postedBy.map { .text($0.description) } }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),

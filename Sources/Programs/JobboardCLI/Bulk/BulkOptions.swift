@@ -2,7 +2,6 @@ import ArgumentParser
 import BoardRules
 import CommandSupport
 import Jobboard
-import WireFormat
 
 /// What all commands have that begin a bulk operation, and how they do it.
 struct BulkOptions: ParsableArguments {
@@ -46,12 +45,13 @@ struct BulkOptions: ParsableArguments {
             if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
-                guard preview.matched > preview.skipped, try confirmation.allows(deed(request, preview)) else {
-                    if preview.sample.isEmpty { Console.note("no jobs to \(request.action.name)") }
+                let hasEffect = preview.matched > preview.skipped || request.purgesDisks
+                guard hasEffect, try confirmation.allows(deed(request, preview)) else {
+                    if preview.sample.isEmpty, !request.purgesDisks { Console.note("no jobs to \(request.action.name)") }
                     return try BulkPrinter.print(preview, output.format)
                 }
                 // What was posted since was not counted. But a request that is made again under its key must be the same.
-                if idempotency.key == nil, request.filter.terms.count < BoardLimits().filterTerms {
+                if idempotency.key == nil, !request.purgesDisks, request.filter.terms.count < BoardLimits().filterTerms {
                     try? request.filter.add(.position(atMost: preview.position))
                 }
             }
@@ -75,7 +75,8 @@ struct BulkOptions: ParsableArguments {
         let left = preview.skipped > 0 ? " (\(Figures.grouped(preview.skipped)) more match but can't be changed)" : ""
         let end = request.action == .purge ? " permanently" : request.includesDependants ? ", and their dependants" : ""
         let scope = "board \(request.board)" + (request.filter.isEmpty ? "" : " that match '\(request.filter)'")
-        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope)\(end)\(left)"
+        let disks = request.purgesDisks ? ", and all its finished jobs on the nodes' disks" : ""
+        return "\(request.action.name) \(Figures.grouped(count)) jobs on \(scope)\(end)\(disks)\(left)"
     }
 
     private func end(of operation: BulkOperation, _ client: JobboardClient) async throws -> BulkOperation {

@@ -48,7 +48,7 @@ struct ExtendCommand: AsyncParsableCommand, JobCommand {
         let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
             try await $0.extend(
                 credential.job, worker: credential.who, fence: credential.fence, lease: lease, progressJSON: json,
-                checkpoint: saved
+                checkpoint: saved == Array("null".utf8) ? nil : saved
             )
             .withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
