@@ -95,12 +95,13 @@ def test_a_job_still_waits_for_a_group_whose_jobs_are_replaced(rule):
         assert flows.jobs(board) == before
 
 
-def test_a_taken_key_keeps_out_only_its_job_and_the_dependants():
+def test_the_holder_of_a_taken_key_stands_in_for_its_job():
     with Board() as old, Board() as new:
         flows.post(old.start(), {"name": "keyed", "key": "k"}, {"name": "next", "after": ["keyed"]}, {"name": "other"})
         flows.post(new.start(), {"name": "holder", "key": "k"})
-        new.refuse(4, "2 jobs not copied", "board", "copy", "--from-nodes", old.addresses, "--yes", *flows.BOARD)
-        assert flows.jobs(new).keys() == {"holder", "other"}
+        new.refuse(4, "1 job not copied", "board", "copy", "--from-nodes", old.addresses, "--yes", *flows.BOARD)
+        jobs = flows.jobs(new)
+        assert jobs.keys() == {"holder", "next", "other"} and jobs["next"]["after"] == [flows.named("holder")]
 
 
 def test_the_confirmation_names_what_the_copied_limits_delete():

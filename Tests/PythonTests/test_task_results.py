@@ -49,7 +49,7 @@ def test_a_result_is_read_from_disk_until_it_is_forgotten(app, job_board, direct
         list(direct.parents(child))
     direct.configure(keep_complete=0)
     with pytest.raises(errors.Forgotten, match="keep_complete"):
-        first.result(0)
+        direct.wait(first.uuid, 0)
 
 
 def test_a_worker_notices_a_cancel_and_max_run_long_before_its_next_heartbeat(app, direct):

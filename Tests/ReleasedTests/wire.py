@@ -12,6 +12,7 @@ from collections import defaultdict
 from contextlib import ExitStack, suppress
 
 from jobboard._nodes import PATIENCE, free_port
+from job_bytes import Reader, without_additions
 from matching import differences, relative_time
 
 _HELLO = b"JBCL"
@@ -21,32 +22,11 @@ _BACKUP, _FLOW = 90, 100
 _TIME = re.compile(rb"([\x80-\xff]{5}[\x00-\x7f])")
 
 
-class _Reader:
-    def __init__(self, data):
-        self.rest = data
-
-    def take(self, count):
-        if count > len(self.rest):
-            raise AssertionError("an answer ends in the middle of a field")
-        taken, self.rest = self.rest[:count], self.rest[count:]
-        return taken
-
-    def varint(self):
-        byte = self.take(1)[0]
-        return byte if byte < 0x80 else byte - 0x80 + (self.varint() << 7)
-
-    def varints(self, count):
-        return [self.varint() for _ in range(count)]
-
-    def string(self):
-        return self.take(self.varint()).decode()
-
-
 def _text(data):
     """The bytes as text, with placeholders for ports and times."""
 
     def placeholder(match):
-        return (relative_time(_Reader(match[0]).varint() / 2000) or "").encode() or match[0]
+        return (relative_time(Reader(match[0]).varint() / 2000) or "").encode() or match[0]
 
     data = re.sub(rb"127\.0\.0\.1:\d{5}", b"<address>", data)
     return repr(_TIME.sub(placeholder, data))[2:-1]
@@ -55,7 +35,7 @@ def _text(data):
 def _recorded_request(body):
     """In hex, with placeholders for times that the client has computed from its clock."""
     parts = enumerate(_TIME.split(body))
-    return "".join((index % 2 and relative_time(_Reader(part).varint() / 2000)) or part.hex() for index, part in parts)
+    return "".join((index % 2 and relative_time(Reader(part).varint() / 2000)) or part.hex() for index, part in parts)
 
 
 def _replayed_request(text):
@@ -112,7 +92,7 @@ def _without_history(hello):
     """Released clients skip this extension, which is the last one."""
     if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
         return hello
-    reader = _Reader(hello[8:])
+    reader = Reader(hello[8:])
     reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
     count = len(hello) - len(reader.rest)
     return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : history.start()]
@@ -122,7 +102,7 @@ def described(body):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
         return {"number": "hello", "body": _text(_without_history(body))}
-    reader = _Reader(body)
+    reader = Reader(without_additions(body))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
         return answer | _status(reader)
@@ -144,7 +124,7 @@ def described(body):
     elif answer["tag"] == _FLOW and reader.rest.startswith(b"\x02\x00"):
         reader.take(2)
         items = [reader.take(int.from_bytes(reader.take(4), "little")) for _ in range(reader.varint())]
-        answer["schedules"] = [_schedule(_Reader(item)) for item in items]
+        answer["schedules"] = [_schedule(Reader(item)) for item in items]
     elif answer["tag"] == _FLOW and reader.rest.startswith(b"\x04\x00"):
         reader.take(2)
         answer["offsets of times"] = reader.varints(2 * reader.varint())[1::2]
@@ -156,7 +136,7 @@ def described(body):
 
 def _is_keepalive(body):
     """Whether this is a watch's frame without events, which comes when enough time has passed."""
-    reader = _Reader(body)
+    reader = Reader(body)
     if reader.take(1)[0] != _EVENTS:
         return False
     reader.varint(), reader.string(), reader.string()

@@ -31,7 +31,7 @@ class Cluster(Nodes):
         self.output("certs", "node", "--dir", folder, "--config", "cluster.json", "--host", "localhost")
 
     def token(self, name, *options):
-        token = self.output("tokens", "add", name, *options, "--access-file", "access.json").splitlines()[-1]
+        token = self.run(["tokens", "add", name, *options, "--access-file", "access.json"]).stdout.splitlines()[-1]
         (self.folder / f"{name}.token").write_text(token)
         return token
 

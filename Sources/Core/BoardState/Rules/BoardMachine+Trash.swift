@@ -13,6 +13,10 @@ extension BoardMachine {
 
     mutating func trash(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
         if slots[slot].state == .claimed { return trashClaimed(slot, because: reason, into: &events) }
+        // This is how `board copy` and `post --keep-state`, also those of 0.2.0, repeat what a cascade did.
+        if reason == Self.dependencyFailed, slots[slot].isDependent, !follows(.hasPlainCascades) {
+            set(.followsDependency, true, of: slot)
+        }
         trashUnclaimed(slot, because: reason, into: &events)
         return job(in: slot).withoutBody
     }

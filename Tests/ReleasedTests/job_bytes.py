@@ -1,0 +1,75 @@
+"""Reads the jobs in a node's binary answers as 0.2.0 does, which skips the flow fields that it doesn't know."""
+
+import re
+
+_FLOW = 1 << 22
+# A job's length, and four bytes of flags that announce flow fields.
+_JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
+# The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; (…): a list.
+_JOB_FIELDS = {
+    0: "s", 1: "v", 2: "v", 20: "v", 3: "is", 4: "s", 5: "v", 6: "v", 7: "v", 8: "v", 9: "s", 10: "s", 12: "v", 13: "v",
+    14: "(s)", 15: "s", 16: "s", 17: "s", 18: "e", 19: "(i)v",
+}
+_FLOW_FIELDS = {0: "s", 1: "(iv)", 2: "s", 3: "b", 5: "s", 6: "v", 7: "v"}
+
+
+class Reader:
+    def __init__(self, data):
+        self.rest = data
+
+    def take(self, count):
+        if count > len(self.rest):
+            raise AssertionError("an answer ends in the middle of a field")
+        taken, self.rest = self.rest[:count], self.rest[count:]
+        return taken
+
+    def varint(self):
+        byte = self.take(1)[0]
+        return byte if byte < 0x80 else byte - 0x80 + (self.varint() << 7)
+
+    def varints(self, count):
+        return [self.varint() for _ in range(count)]
+
+    def string(self):
+        return self.take(self.varint()).decode()
+
+
+def _skip(reader, layout):
+    for field in re.findall(r"\(.*?\)|.", layout):
+        if field[0] == "(":
+            _skip(reader, field[1:-1] * reader.varint())
+        elif field == "e":
+            reader.varints(reader.take(1)[0])
+        elif field == "v":
+            reader.varint()
+        else:
+            reader.take(reader.varint() if field == "s" else {"b": 1, "i": 16}[field])
+
+
+def _read(reader, flags, fields, always=""):
+    start = reader.rest
+    _skip(reader, always + "".join(layout for bit, layout in fields.items() if flags >> bit & 1))
+    return start[: len(start) - len(reader.rest)]
+
+
+def _varint(value):
+    return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + _varint(value >> 7)
+
+
+def _as_released(job):
+    reader = Reader(job)
+    flags = reader.varint()
+    fields = _read(reader, flags, _JOB_FIELDS, always="bbisssvvvvv")
+    if flow := reader.varint() & 0xFF:
+        return _varint(flags) + fields + _varint(flow) + _read(reader, flow, _FLOW_FIELDS)
+    return _varint(flags & ~_FLOW) + fields
+
+
+def without_additions(body):
+    """An answer whose jobs are cut to what 0.2.0 reads."""
+    done = b""
+    while match := _JOB.search(body):
+        reader = Reader(body[match.start() :])
+        job = _as_released(reader.take(int.from_bytes(reader.take(4), "little")))
+        done, body = done + body[: match.start()] + len(job).to_bytes(4, "little") + job, reader.rest
+    return done + body
