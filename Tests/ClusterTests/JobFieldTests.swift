@@ -91,6 +91,10 @@ import WireFormat
             FieldSample.common + FieldSample.relative + FieldSample.waiting + [debounced], on: board, way)
         let (job, json) = try await interfaces.read(FieldSample.id, on: board)
         for sample in FieldSample.waiting { #expect(sample.arrived(job), "\(sample.key) by \(way): \(json)") }
+        var stray = NewJob("stray")
+        stray.afterGroup = "typo"
+        try await client.post(stray, board: board)
+        #expect(try await interfaces.read(stray.id, on: board).job.isAfterUnknownGroup)
         let flow = client.flowControl(board: board)
         try await flow.set(Schedule("yearly", .cron("@yearly"), job: NewJob("n")))
         _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
