@@ -11,8 +11,8 @@ import time
 from collections import defaultdict
 from contextlib import ExitStack, suppress
 
-from jobboard._nodes import PATIENCE, free_port
 from job_bytes import Reader, without_additions
+from jobboard._nodes import PATIENCE, free_port
 from matching import differences, relative_time
 
 _HELLO = b"JBCL"
