@@ -121,7 +121,7 @@ extension SimulatedCluster {
         }
         guard isAgreed else { throw Violation("no agreement at the end:\n\(description)") }
         guard watchersAreDone else { throw Violation("a watcher has not received all events at the end") }
-        guard clients.allSatisfy({ $0.goal == nil }) else { throw Violation("a client was never answered") }
+        if let goal = clients.compactMap(\.goal).first { throw Violation("a client was never answered: \(goal)") }
     }
 
     /// Whether there is a leader and every node has applied the whole log.
