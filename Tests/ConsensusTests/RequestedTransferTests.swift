@@ -39,6 +39,18 @@ import Testing
         #expect(harness.nodes[NodeID(wanted)]?.commit == 3)
     }
 
+    @Test mutating func `a read that the former leader never confirmed is answered by the new one`() {
+        harness.setCut(NodeID(2), true)
+        harness.step(NodeID(2), .read(7))
+        harness.run()
+        harness.setCut(NodeID(2), false)
+        harness.step(NodeID(1), .transferLeadership(to: NodeID(2)))
+        harness.run()
+        #expect(!harness.transcript.lines.contains("2 may answer read 7 at 2"))
+        pass(50)
+        #expect(harness.transcript.lines.contains("2 may answer read 7 at 2"))
+    }
+
     @Test func `only a leader transfers, and only to a follower`() {
         #expect(refusal(of: 3, at: 2) == .notNow)
         #expect(refusal(of: 1) == .notFollower && refusal(of: 4) == .notFollower)

@@ -153,6 +153,8 @@ package struct Replica: Sendable {
     private mutating func tick(_ outputs: inout [ReplicaOutput]) {
         switch role {
         case .leader:
+            // Reads from its time as a follower would wait for the former leader as long as this node leads.
+            for read in followerReads.removeAll() { startRead(read, &outputs) }
             leaderTick(&outputs)
         case .follower, .preCandidate, .candidate:
             if now.monotonic >= election.deadline { startPreVote(&outputs) }
