@@ -48,6 +48,17 @@ import Testing
         #expect((board.job(2)?.state == .trashed) == (format == .three))
     }
 
+    @Test func `a dependant that is cancelled in the trash stays there, and a copied one comes back`() {
+        var board = BoardFixture()
+        board.post(newJob(1), after(2, 1), after(3, 1))
+        let copied = ClaimCredential(job: jobID(3), who: "w")
+        #expect(board.run(.trash(copied, reason: "dependency failed")).error == nil)
+        board.trash(1)
+        #expect(board.flow(.cancel(jobID(2))).error == nil && board.flow(.revive(jobID(1))).error == nil)
+        board.settle()
+        #expect(board.job(2)?.state == .trashed && board.job(3)?.state == .unclaimed)
+    }
+
     @Test(arguments: formats)
     func `a restore with dependants leaves a job that another dependency has failed`(format: DataFormat) {
         var board = BoardFixture(format: format)
