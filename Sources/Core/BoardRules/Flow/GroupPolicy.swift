@@ -95,17 +95,22 @@ public struct GroupRule: Sendable, Equatable {
     }
 
     package static func index(in rules: [GroupRule], for group: String) -> Int? {
-        var (best, longest): (Int?, Int) = (nil, 0)
-        for index in rules.indices {
-            var length = 0
-            let fits = rules[index].pattern.withBytes(and: group) { pattern, name in
-                let isPrefix = pattern.last == UInt8(ascii: "*")
-                length = isPrefix ? pattern.count : .max
-                return isPrefix ? name.starts(with: pattern.dropLast()) : name.elementsEqual(pattern)
+        var group = group
+        return group.withUTF8 { name in
+            var (best, longest): (Int?, Int) = (nil, 0)
+            for index in rules.indices {
+                var text = rules[index].pattern
+                let length = text.withUTF8 { pattern in
+                    let isPrefix = pattern.last == UInt8(ascii: "*")
+                    let count = isPrefix ? pattern.count - 1 : pattern.count
+                    guard isPrefix ? count <= name.count : count == name.count else { return 0 }
+                    for offset in 0..<count where pattern[offset] != name[offset] { return 0 }
+                    return isPrefix ? pattern.count : Int.max
+                }
+                if length > longest { (best, longest) = (index, length) }
             }
-            if fits, length > longest { (best, longest) = (index, length) }
+            return best
         }
-        return best
     }
 }
 

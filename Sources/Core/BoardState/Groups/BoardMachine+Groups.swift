@@ -152,8 +152,10 @@ extension BoardMachine {
     mutating func regroup(_ ending: DependencyEnding) -> DependencyEnding? {
         let entries = matching("*", on: ending.board, from: ending.name, limit: 2)
         guard let entry = entries.first else { return nil }
-        if groups[entry.index].rule?.value != rule(for: entry.name, on: entry.board) {
-            followPolicy(entry)
+        let rule = sharedRule(for: entry.name, on: entry.board)
+        if groups[entry.index].rule?.value != rule?.value {
+            groups[entry.index].rule = rule
+            reconsider(group: entry.index)
             reopen(entry.board)
         }
         var rest = ending
