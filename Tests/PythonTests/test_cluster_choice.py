@@ -132,9 +132,12 @@ def empty(node):
 
 def gives_up(client, monkeypatch):
     """The error of a post after one round."""
-    with monkeypatch.context() as patch, pytest.raises(errors.Unavailable) as raised:
+    with monkeypatch.context() as patch:
         patch.setattr(calls, "backoff", lambda _: 2 * PATIENCE)
-        client.post("x")
+        # The first may be sent on an open connection to a killed node, and then its outcome is unknown.
+        for _ in range(2):
+            with pytest.raises(errors.Unavailable) as raised:
+                client.post("x")
     assert raised.value.outcome == "not_applied"
     return str(raised.value)
 

@@ -31,7 +31,9 @@ class Cluster(Nodes):
         self.output("certs", "node", "--dir", folder, "--config", "cluster.json", "--host", "localhost")
 
     def token(self, name, *options):
-        token = self.run(["tokens", "add", name, *options, "--access-file", "access.json"]).stdout.splitlines()[-1]
+        done = self.run(["tokens", "add", name, *options, "--access-file", "access.json"])
+        assert done.returncode == 0, done
+        token = done.stdout.strip()
         (self.folder / f"{name}.token").write_text(token)
         return token
 

@@ -186,6 +186,9 @@ class Pin:
         if own is not None and not history.mark and history.admits(own) and time.time() * 1000 < own.began + 1000:
             # The node may be about to get the entry with the mark.
             return
+        if own is not None and url in self.members and history.name == own.name and not (history.birth or history.configuration):
+            # One of our nodes was emptied, and has no history yet.
+            return
         with self._lock.get():
             is_new = history.identity not in self._reported
             self._reported.add(history.identity)
