@@ -14,12 +14,7 @@ from steps import Conversation
 
 
 def expected_of(archive):
-    expected = load(archive.with_name(f"{archive.name.partition('.')[0]}.expected.json.xz"))
-    for step in expected["reads"] + expected["writes"]:
-        # Format 2 was the newest when this was recorded. Now such a cluster can go back to the last release.
-        if step.get("run", [])[:2] == ["upgrade", "status"] and step["out"][0]["format"] == 2:
-            step["out"][0]["can_go_back"] = True
-    return expected
+    return load(archive.with_name(f"{archive.name.partition('.')[0]}.expected.json.xz"))
 
 
 def holds_after_restore(step):

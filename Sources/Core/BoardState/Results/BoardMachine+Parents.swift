@@ -118,7 +118,7 @@ extension BoardMachine {
         let onDisk = stored.first { fits($0.id, $0.position, $0.flow?.values.part) }
         if let onDisk, deletion(of: onDisk, at: time) == nil { return onDisk }
         if let stone = tombstone(on: board, where: { fits($0.job, $0.position, $0.part) || $0.job == onDisk?.id }) {
-            // It may be that of a later job with the same id, whose failure says nothing about this one.
+            // The tombstone may belong to a later job with the same id, whose failure says nothing about this one.
             guard stone.completedOn == nil, fits(stone.job, stone.position, stone.part) else {
                 throw JobboardError(.notFound, "parent \(stone.job) is forgotten: it was purged", reason: .forgotten)
             }

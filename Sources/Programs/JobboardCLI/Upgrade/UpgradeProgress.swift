@@ -70,7 +70,9 @@ struct UpgradeProgress {
     func write(wanted: UInt16, to json: inout JSONWriter) {
         let target = max(wanted, newest)
         json.field("format", UInt64(format))
-        if let canGoBack { json.field("can_go_back", canGoBack) } else { json.field("can_go_back", nil as String?) }
+        // This key has always meant "to 0.1.0".
+        let toFirst: Bool? = reached == 1 ? canGoBack : false
+        if let toFirst { json.field("can_go_back", toFirst) } else { json.field("can_go_back", nil as String?) }
         let release: String? = canGoBack == true ? earlierRelease : nil
         json.field("can_go_back_to", release)
         json.field("can_finalize", format < target && obstacle(to: target) == nil)
