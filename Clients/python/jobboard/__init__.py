@@ -3,11 +3,14 @@
 from typing import TYPE_CHECKING, Any
 
 from jobboard import errors, models
-from jobboard._app import App, JobHandle, Task
+from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._context import Context, Reject, Retry, current
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.posts import JobOptions, NewJob
+from jobboard._handle import JobHandle
+from jobboard._rules import Backoff
+from jobboard._task import Post, Task
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
 from jobboard.models import Book, Claim, Event, Job, Rate
@@ -30,6 +33,7 @@ __version__ = "0.3.0"
 __all__ = [
     "Abandon",
     "App",
+    "Backoff",
     "Book",
     "Claim",
     "Client",
@@ -45,6 +49,7 @@ __all__ = [
     "JobOptions",
     "JobboardError",
     "NewJob",
+    "Post",
     "Rate",
     "Reject",
     "Retry",

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import argparse
+import functools
 import importlib
-import logging
 import os
 import sys
 from collections.abc import Sequence
@@ -13,7 +13,7 @@ from typing import NoReturn
 import jobboard
 from jobboard._app import App
 from jobboard._core.security import without_tokens
-from jobboard._worker import command
+from jobboard._worker import command, logs
 from jobboard._worker.supervisor import INVALID, exit_code
 from jobboard.errors import InvalidArgument, JobboardError
 
@@ -33,7 +33,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--url", help="the nodes, separated by commas (default: the app's, JOBBOARD_URL or 127.0.0.1:7301)")
     command.add_arguments(parser)
     levels = ["debug", "info", "warning", "error"]
-    parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="debug logs every job")
+    parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="also for the tasks' loggers")
     parser.add_argument("--version", action="version", version=jobboard.__version__)
     return parser
 
@@ -63,21 +63,26 @@ def _load(target: str) -> App:
 def main(arguments: Sequence[str] | None = None) -> int:
     # Children start as this process did, so that interpreter options and gevent's patching apply to them too.
     again = sys.orig_argv[1:] if arguments is None else ["-m", "jobboard", *arguments]
-    options = _parser().parse_args(arguments)
+    parser = _parser()
+    options = parser.parse_args(arguments)
+    has_level = parser.parse_args(arguments, argparse.Namespace(log_level=None)).log_level is not None
     if options.url is not None:
         # Also for other clients that the tasks create.
         os.environ["JOBBOARD_URL"] = options.url
-    command.export_credentials(options)
-    try:
+
+    def load() -> App:
         app = _load(options.app)
         if options.url is not None:
             app._urls, app._client = options.url, None
         if not app.tasks and type(app) is App:
             raise InvalidArgument(f"{options.app} has no tasks; import the modules that define them")
-        # After the import, so that the app's own configuration wins.
-        logging.basicConfig(format=command.LOG_FORMAT)
-        logging.getLogger("jobboard").setLevel(options.log_level.upper())
-        return command.work(app, options, [sys.executable, *again])
+        return app
+
+    # A program that calls this function keeps its tasks in its own process.
+    is_supervised = arguments is None or options.processes > 1
+    try:
+        set_up_logs = functools.partial(logs.configure, options.log_level, has_level)
+        return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
         print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)
         return exit_code(error)

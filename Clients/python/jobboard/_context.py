@@ -2,32 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Iterator
-from contextvars import ContextVar
+import inspect
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from itertools import islice
-from typing import TYPE_CHECKING, Any, ParamSpec
+from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
+from jobboard import _convert
+from jobboard._checkpoint import STEPS, VALUE, Checkpoint, copied
 from jobboard._client import Client, Session
-from jobboard._core import values
+from jobboard._core import calls, formats, values
+from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
-from jobboard.errors import InvalidArgument
+from jobboard._core.running import running
+from jobboard._rules import DEFAULT, final
+from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError, TooLarge, Unsupported
 from jobboard.models import Job
 
 if TYPE_CHECKING:
-    from jobboard._app import Task
+    from jobboard._task import Task
 
 _P = ParamSpec("_P")
+_T = TypeVar("_T")
 
 
 class Retry(Exception):
-    """Raise it in a task to run the job again after `delay`, without counting a failure."""
+    """Raise it in a task to run the job again after `delay`.
 
-    delay: values.Duration = 1
+    With `failure`, it counts towards `max_failures` and its cause is recorded; a `delay` of None then means the backoff.
+    """
 
-    def __init__(self, delay: values.Duration = 1) -> None:
+    delay: values.Duration | None = 1
+    failure = False
+
+    def __init__(self, delay: values.Duration | None = 1, *, failure: bool = False) -> None:
         values.milliseconds(delay, "delay")
         super().__init__(delay)
-        self.delay = delay
+        self.delay, self.failure = delay, failure
 
 
 class Reject(Exception):
@@ -35,17 +47,21 @@ class Reject(Exception):
 
 
 class Failure(Exception):
-    """A failure that was logged already, and is recorded with this text instead of a traceback."""
+    """A failure that was logged already, and is recorded with this text instead of a traceback. Raise it from its cause."""
 
 
 class Parents:
-    """A job's parents, for `for` and `async for`. Each loop reads them anew."""
+    """A job's parents, for `for` and `async for`. Each loop reads them again."""
 
     def __init__(self, client: Client, job: Job) -> None:
         self._client, self._job = client, job
 
     def __iter__(self) -> Iterator[Job]:
-        return self._client.parents(self._job)
+        try:
+            yield from self._client.parents(self._job)
+        except Forgotten as error:
+            final(error)
+            raise
 
     async def __aiter__(self) -> AsyncIterator[Job]:
         import asyncio
@@ -58,11 +74,21 @@ class Parents:
 
 
 class Context:
+    """What `current()` returns in a task."""
+
+    _rules = DEFAULT
+    #: The worker has given up on this run.
+    _is_over = False
+    #: How many of its calls are waiting for other jobs.
+    _waits = 0
+
     def __init__(self, job: Job, client: Client, session: Session) -> None:
         self.job = job
         self.follow_ups: list[NewJob] = []
         self._client, self._session = client, session
-        self._checkpoint = job.checkpoint
+        self._checkpoint = Checkpoint(job, client)
+        #: The steps that this run has begun.
+        self._steps: dict[str, object] = {}
 
     @property
     def fence(self) -> int:
@@ -71,8 +97,8 @@ class Context:
 
     @property
     def lost(self) -> bool:
-        """True once the claim has ended, as by a cancel or `max_run`. A long task should check it and return."""
-        return not self._session.holds(self.job)
+        """True once the claim has ended, as by a cancel or a time limit. A long task should check it and return."""
+        return self._is_over or not self._session.holds(self.job)
 
     def progress(self, value: Any) -> None:
         """Records up to 1 KiB of JSON. If this run ends early, the next one finds it in `job.last_progress`."""
@@ -87,16 +113,13 @@ class Context:
     @property
     def checkpoint(self) -> Any:
         """What this or an earlier run has saved last, or None."""
-        return self._checkpoint
+        return copied(self._checkpoint.members.get(VALUE), "the checkpoint")
 
     def save_checkpoint(self, value: Any) -> None:
         """Stores up to 64 KiB of JSON with the job until it is complete. Raises `ClaimLost` if this run no longer owns it."""
         if value is None:
             raise InvalidArgument("a checkpoint can't be None; to start over, save an empty value such as {}")
-        # As a later run will see it.
-        saved = values.decode(values.encode(value, "the checkpoint"))
-        self._client.extend(self.job, checkpoint=saved)
-        self._checkpoint = saved
+        self._checkpoint.save_value(copied(value, "the checkpoint"))
 
     async def asave_checkpoint(self, value: Any) -> None:
         """`save_checkpoint` for coroutines."""
@@ -104,18 +127,124 @@ class Context:
 
         await asyncio.to_thread(self.save_checkpoint, value)
 
+    def step(self, name: str, function: Callable[[], _T], *, returns: Any = None) -> _T:
+        """Calls the function and stores its result with the job. A later run gets that result without the call.
+
+        The result comes back as JSON would give it, or converted to `returns`. With `convert`, the default for that is
+        the function's return annotation.
+        """
+        with _Step(self, name, function, returns) as step:
+            if not step.is_recorded:
+                step.prepare()
+                result = function()
+                if inspect.iscoroutine(result):
+                    result.close()
+                    raise final(InvalidArgument(f"the step {name!r} is a coroutine; use astep"))
+                step.record(result)
+            value: _T = step.result()
+            return value
+
+    @overload
+    async def astep(self, name: str, function: Callable[[], Awaitable[_T]], *, returns: Any = None) -> _T: ...
+
+    @overload
+    async def astep(self, name: str, function: Callable[[], _T], *, returns: Any = None) -> _T: ...
+
+    async def astep(self, name: str, function: Callable[[], Any], *, returns: Any = None) -> Any:
+        """`step` for coroutines. It awaits what the function returns."""
+        import asyncio
+
+        with _Step(self, name, function, returns) as step:
+            if not step.is_recorded:
+                await asyncio.to_thread(step.prepare)
+                result = function()
+                result = await result if inspect.isawaitable(result) else result
+                # The work is done, so a cancel must not keep it from being recorded.
+                await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, step.record, result))
+            return step.result()
+
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
         return Parents(self._client, self.job)
 
     def post(self, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, in the same step as its result."""
-        if task.board is not None and task.client.board != self.job.board:
-            raise InvalidArgument(f"a follow-up job must be on the board {self.job.board}, but {task.name} is on {task.board}")
-        self.follow_ups.append(task.job(*args, **kwargs))
+        try:
+            job = task.job(*args, **kwargs)
+            check_follow_up(self.job, job)
+        except (InvalidArgument, TooLarge, TypeError) as error:
+            final(error)
+            raise
+        self.follow_ups.append(job)
+
+    def _has_format_3(self) -> bool:
+        return self._insist(lambda: self._client._transport.run(formats.has_format_3(self._client._cluster, self.job)))
+
+    def _insist(self, call: Callable[[], _T]) -> _T:
+        """Outlasts an outage for as long as the claim does."""
+        while True:
+            try:
+                return call()
+            except calls.TRANSIENT:
+                if self.lost:
+                    raise
+                time.sleep(calls.backoff(5))
+
+    @contextmanager
+    def _waiting(self) -> Iterator[None]:
+        self._count_waits(1)
+        try:
+            yield
+        finally:
+            self._count_waits(-1)
+
+    def _count_waits(self, change: int) -> None:
+        self._waits += change
 
 
-running: ContextVar[Context | None] = ContextVar("jobboard", default=None)
+class _Step:
+    """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
+
+    def __init__(self, context: Context, name: str, function: Callable[[], Any], returns: Any) -> None:
+        if not isinstance(name, str) or not name or not callable(function):
+            raise final(InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))'))
+        self._context, self._name, self._what = context, name, f"the result of the step {name!r}"
+        self._type: _convert.Type | None = None
+        if returns is not None:
+            self._type = _convert.Type(returns, self._what)
+        elif context._rules.convert:
+            self._type = _convert.result_of(function, self._what)
+
+    def __enter__(self) -> _Step:
+        if self._context._steps.setdefault(self._name, self) is not self:
+            raise final(InvalidArgument(f"the step {self._name!r} is used twice in one run; give each its own name"))
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if not self.is_recorded:
+            del self._context._steps[self._name]
+
+    @property
+    def is_recorded(self) -> bool:
+        return self._name in self._context._checkpoint.members[STEPS]
+
+    def prepare(self) -> None:
+        if not self._context._has_format_3():
+            raise final(Unsupported("steps need format 3: upgrade all nodes, then run 'jobboard upgrade finalize'"))
+        if self._context.lost:
+            raise ClaimLost(f"the step {self._name!r} was not started, since the job's claim has ended")
+
+    def record(self, result: Any) -> None:
+        try:
+            plain = copied(result if self._type is None else self._type.dump_loosely(result), "it")
+            self._context._insist(lambda: self._context._checkpoint.save_step(self._name, plain))
+        except (InvalidArgument, TooLarge) as error:
+            cause: JobboardError = _convert.advised(error) if isinstance(error, InvalidArgument) else error
+            raise final(type(cause)(f"the step {self._name!r} has run, but its result can't be stored: {cause}")) from None
+
+    def result(self) -> Any:
+        plain = copied(self._context._checkpoint.members[STEPS][self._name], self._what)
+        return plain if self._type is None else self._type.load(plain)
 
 
 def current() -> Context:

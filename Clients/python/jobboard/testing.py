@@ -6,19 +6,22 @@ import os
 import shutil
 import signal
 import subprocess
+import threading
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
+from typing import Any
 from uuid import uuid4
 
-from jobboard._app import App, JobHandle
+from jobboard._app import App
 from jobboard._client import Client
 from jobboard._core import calls, values
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
+from jobboard._handle import JobHandle
 from jobboard._nodes import Failure, Nodes, find_executable, inherited_environment, wait_for
 from jobboard._worker.worker import Worker
-from jobboard.errors import JobboardError, Unauthorized, Unavailable
+from jobboard.errors import JobboardError, NotFound, Unauthorized, Unavailable
 
 _PATIENCE = 60
 
@@ -136,7 +139,10 @@ class LocalCluster:
 
 
 class TestBoard:
-    """A new, empty board. Inside `with`, all apps and all new clients of this process and its children use it."""
+    """A new, empty board. Inside `with`, all new clients of this process and its children use it.
+
+    It stands in for the first board that an app or task uses. Each further one gets its own; see `client_for`.
+    """
 
     __test__ = False
 
@@ -145,18 +151,49 @@ class TestBoard:
         self.client = Client(nodes, self.name, timeout=30) if isinstance(nodes, str) else nodes._client(nodes.urls, 30, self.name)
         self.url = ",".join(self.client.urls)
         self._nodes = nodes
+        self._default = os.environ.get("JOBBOARD_BOARD") or "default"
+        self._stand_ins: dict[str, str] = {}
+        self._lock = threading.Lock()
+
+    def client_for(self, board: str) -> Client:
+        """A client for what stands in for one of the program's boards."""
+        return self.client.using(board=self._stand_in(values.board_name(board)))
+
+    def _stand_in(self, board: str | None) -> str:
+        board = board or self._default
+        with self._lock:
+            if board.startswith(self.name):
+                return board
+            if board not in self._stand_ins:
+                name = f"{self.name}.{len(self._stand_ins)}.{board}"[:128] if self._stand_ins else self.name
+                if name != self.name:
+                    self._copy_settings(self.client.using(board=name))
+                self._stand_ins[board] = name
+            return self._stand_ins[board]
+
+    def _copy_settings(self, to: Client) -> None:
+        """So that `client.configure` and `client.set_group` at the start of a test hold for all its tasks."""
+        with suppress(NotFound):
+            settings = self.client.status().settings
+            if given := {key: value for key, value in (vars(settings) if settings else {}).items() if value is not None}:
+                to.configure(**given)
+            for policy in self.client.group_policies():
+                to.set_group(**vars(policy))
+
+    def _boards(self) -> list[str]:
+        return list(dict.fromkeys([self.name, *self._stand_ins.values()]))
 
     def __enter__(self) -> TestBoard:
         variables = {"JOBBOARD_URL": self.url, "JOBBOARD_BOARD": self.name}
         if not isinstance(self._nodes, str):
             variables |= {CA_VARIABLE: self._nodes.tls_ca, TOKEN_VARIABLE: self._nodes.token_file}
-        self._previous = App._redirect, {key: os.environ.get(key) for key in variables}
+        self._previous = App._redirect, App._stand_in, {key: os.environ.get(key) for key in variables}
         os.environ.update(variables)
-        App._redirect = self.client
+        App._redirect, App._stand_in = self.client, self._stand_in
         return self
 
     def __exit__(self, *_: object) -> None:
-        App._redirect, variables = self._previous
+        App._redirect, App._stand_in, variables = self._previous
         for key, value in variables.items():
             if value is None:
                 os.environ.pop(key, None)
@@ -166,18 +203,25 @@ class TestBoard:
         nodes = self._nodes
         is_up = not isinstance(nodes, str) and [process.poll() for process in nodes.processes.values()] == [None] * nodes.size
         with suppress(JobboardError):
-            client = self.client if is_up else self.client.using(timeout=2)
-            for schedule in client.schedules():
-                client.delete_schedule(schedule.schedule)
+            for client in (self.client.using(board=board, timeout=None if is_up else 2) for board in self._boards()):
+                for schedule in client.schedules():
+                    client.delete_schedule(schedule.schedule)
         self.client.close()
 
     def run_until_idle(self, app: App, *, idle: Duration = 0, concurrency: int = 1) -> None:
         """Runs jobs and their follow-ups until none has been ready for `idle`. A failed job first waits out its backoff."""
-        Worker(app, [self.name], concurrency=concurrency, until_idle=idle).run()
+        served: set[str] = set()
+        # A task may post to a board that was not known before.
+        while served != (boards := {*app.boards, *self._boards()}):
+            for_worker = [board for board in sorted(boards) if board.startswith(self.name)]
+            Worker(app, for_worker, concurrency=concurrency, until_idle=idle).run()
+            served = boards
 
-    def run_schedule(self, app: App, name: str) -> JobHandle:
+    def run_schedule(self, app: App, name: str) -> JobHandle[Any]:
         """Posts a schedule's job without waiting for its time, and then runs jobs like `run_until_idle`."""
-        handle = JobHandle(app, self.client.run_schedule(name))
+        clients = [self.client.using(board=board) for board in self._boards()]
+        client = next((each for each in clients if name in (found.schedule for found in each.schedules())), self.client)
+        handle = JobHandle(app, client.run_schedule(name))
         self.run_until_idle(app)
         return handle
 

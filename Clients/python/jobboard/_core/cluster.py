@@ -59,6 +59,8 @@ class Nodes:
         self.lack_history = False
         #: By the monotonic clock: until when calls wait for another call's first survey.
         self.surveyed_until = 0.0
+        #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown format 3.
+        self.lack_format_3_until = 0.0
 
     @property
     def need_survey(self) -> bool:

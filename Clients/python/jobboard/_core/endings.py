@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from jobboard._core import calls, jobs, values
+from jobboard._core import calls, formats, jobs, values
 from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
@@ -57,9 +57,16 @@ class Ending:
         return f"<{type(self).__name__} {self.claim.uuid}>"
 
 
+def check_follow_up(claim: Claim | Job, job: NewJob) -> None:
+    if job._board is not None and job._board != claim.board:
+        raise InvalidArgument(f"a follow-up job must be on the board {claim.board}, but {job.fields['name']} is on {job._board}")
+
+
 class Consume(Ending):
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
         follow_ups = new_jobs(post, "post")
+        for job in follow_ups:
+            check_follow_up(claim, job)
         self._has_dependencies = any(job.fields.get("after") for job in follow_ups)
         encoded = {
             "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
@@ -94,6 +101,10 @@ def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
 
 def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> Call[Job]:
     """Completes a claimed job, and posts follow-up jobs to its board in the same step."""
+    post = new_jobs(post, "post")
+    if any(job._time_limit_ms is not None for job in post):
+        has_time_limits = yield from formats.has_format_3(cluster, claim)
+        post = [job._limited(has_time_limits) for job in post]
     return Job.from_json((yield from _end(cluster, Consume(claim, result, post=post))))
 
 

@@ -9,7 +9,7 @@ from jobboard._core import calls, values
 from jobboard._core.boards import pages
 from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
-from jobboard._core.posts import NewJob
+from jobboard._core.posts import NewJob, deliver
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Group, GroupPolicy, Job, Rate, Schedule, ScheduleTimes
@@ -107,8 +107,12 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
     """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing."""
     if not isinstance(job, NewJob):
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
-    request = Request("POST", f"{_path(cluster, name)}/set", _fields(options), {"job": job.encode()}, key=calls.new_key())
-    return Schedule.from_json((yield from calls.send(cluster, request)))
+
+    def send(target: Cluster, jobs: list[NewJob]) -> Call[Any]:
+        request = Request("POST", f"{_path(target, name)}/set", _fields(options), {"job": jobs[0].encode()}, key=calls.new_key())
+        return calls.send(target, request)
+
+    return Schedule.from_json((yield from deliver(cluster, [job], send)))
 
 
 def pause_schedule(cluster: Cluster, name: str) -> Call[Schedule]:

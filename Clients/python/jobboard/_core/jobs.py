@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
+from contextlib import nullcontext
 from datetime import datetime, timedelta, timezone
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, TypedDict
@@ -12,6 +13,7 @@ from uuid import UUID
 from jobboard._core import calls, values
 from jobboard._core.calls import Call, Items, Request, Stream
 from jobboard._core.cluster import Cluster
+from jobboard._core.running import running
 from jobboard._core.values import Duration
 from jobboard.models import Claim, Explanation, History, Job, JobPage
 
@@ -81,10 +83,11 @@ def get(cluster: Cluster, job: JobRef, *, any_board: bool = False, fresh: bool =
 def wait(cluster: Cluster, job: JobRef, timeout: Duration | None = None) -> Call[Job]:
     """Waits until the job is COMPLETE or TRASHED. Returns it in its current state if the timeout passes first."""
     end = calls.deadline(timeout, "timeout")
-    while True:
-        found = Job.from_json((yield from calls.send(cluster, Request("GET", path(cluster, job), {}, wait_until=end))))
-        if found.state in ("COMPLETE", "TRASHED") or time.monotonic() >= end:
-            return found
+    with nullcontext() if (context := running.get()) is None else context._waiting():
+        while True:
+            found = Job.from_json((yield from calls.send(cluster, Request("GET", path(cluster, job), {}, wait_until=end))))
+            if found.state in ("COMPLETE", "TRASHED") or time.monotonic() >= end:
+                return found
 
 
 def owner(cluster: Cluster, job: JobRef) -> Call[str | None]:

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from jobboard._core.forking import PerProcess
@@ -21,6 +21,8 @@ class Ledger:
         self.token = token
         #: By the monotonic clock: the time to live after the last answered heartbeat was sent.
         self.expires = expires
+        #: The same for the heartbeats of a supervisor, which sends them while this process can't.
+        self.vouched: Callable[[], float] = lambda: 0
         self._lock = threading.Lock()
         self._jobs: dict[int | None, Job] = {}
         #: Fences that their owner is ending, so a heartbeat that lacks them shows no loss.
@@ -33,7 +35,9 @@ class Ledger:
 
     @property
     def is_live(self) -> bool:
-        return not self._has_ended and time.monotonic() < self.expires
+        if (now := time.monotonic()) >= self.expires:
+            self.expires = max(self.expires, self.vouched())
+        return not self._has_ended and now < self.expires
 
     def holds(self, claim: Claim | Job) -> bool:
         job = self._jobs.get(claim.fence)

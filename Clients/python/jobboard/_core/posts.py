@@ -1,13 +1,14 @@
 from __future__ import annotations
 
+import copy
 import dataclasses
 from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 
-from jobboard._core import values
-from jobboard._core.calls import Call, Request, log, new_key, send
+from jobboard._core import formats, values
+from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.values import Duration
@@ -79,12 +80,24 @@ def option_fields(options: Mapping[str, Any]) -> dict[str, Any]:
 class NewJob:
     """A job to post. `details` is any value that `json` can encode; later changes to it have no effect."""
 
+    #: Set for the job of a task that has its own board.
+    _board: str | None = None
+    #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
+    _time_limit_ms: int | None = None
+
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
         self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
 
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
+
+    def _limited(self, has_time_limits: bool) -> NewJob:
+        if self._time_limit_ms is None or not has_time_limits:
+            return self
+        other = copy.copy(self)
+        other.fields = {"max_run_ms": self._time_limit_ms, **self.fields}
+        return other
 
     def __repr__(self) -> str:
         return f"<NewJob {self.fields['name']}>"
@@ -97,6 +110,16 @@ def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
     return checked
 
 
+def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[NewJob]], Call[T]]) -> Call[T]:
+    """Applies what the jobs' tasks ask for beyond their fields: their board and their time limit."""
+    if len(boards := {job._board or cluster.board for job in jobs}) > 1:
+        raise InvalidArgument(f"one post is atomic on one board, but these jobs belong on {' and '.join(sorted(boards))}")
+    target = cluster if cluster.board in boards else cluster.using(boards.pop())
+    if all(job._time_limit_ms is None for job in jobs):
+        return send(target, jobs)
+    return formats.with_time_limits(target, lambda has_them: send(target, [job._limited(has_them) for job in jobs]))
+
+
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
     """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set."""
     return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
@@ -107,6 +130,10 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     jobs = new_jobs(jobs, "post_many")
     if not jobs:
         return []
+    return (yield from deliver(cluster, jobs, lambda target, ready: _post(target, ready, idempotency_key)))
+
+
+def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     key = idempotency_key
     # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
     # changes to the holder, such a retry still has one effect, only later. So that kind does without a key where one costs much.

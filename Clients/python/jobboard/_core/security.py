@@ -85,6 +85,12 @@ class Security:
         return None if self._ca_file is None else self._ca_file.content
 
     @property
+    def credentials(self) -> Credentials:
+        """For another process, whatever its folder and environment."""
+        ca_file, token_file = ("" if file is None else file._path for file in (self._ca_file, self._token_file))
+        return Credentials(ca_file, None if token_file else self._token, token_file)
+
+    @property
     def has_token(self) -> bool:
         return self._token is not None
 

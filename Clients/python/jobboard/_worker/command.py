@@ -4,27 +4,46 @@ from __future__ import annotations
 
 import argparse
 import dataclasses
+import math
 import os
 import re
 import signal
-import threading
+import subprocess
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 
 from jobboard._app import App
+from jobboard._core import values
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
+from jobboard._worker import isolation, logs, processes
+from jobboard._worker.child import Supervision
+from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops
-from jobboard._worker.supervisor import PARENT_VARIABLE, supervise
+from jobboard._worker.supervisor import INVALID, NO_ACCESS, UNAVAILABLE, Supervisor
+from jobboard._worker.ward import Terms
 from jobboard._worker.worker import Worker
-
-LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
-_UNITS = {"ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400}
+from jobboard.errors import InvalidArgument
 
 
 def duration(text: str) -> float:
-    if not (match := re.fullmatch(r"\s*(\d+\.?\d*|\.\d+)\s*(ms|s|m|h|d)?\s*", text.lower())):
-        raise argparse.ArgumentTypeError(f"{text!r} is not a duration; write it like 500ms, 30s or 5m")
-    return float(match[1]) * _UNITS[match[2] or "s"]
+    try:
+        return values.seconds(text, "it")
+    except InvalidArgument:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a duration; write it like 500ms, 30s or 1m30s") from None
+
+
+def _size(text: str) -> float:
+    match = re.fullmatch(r"\s*(\d+\.?\d*|\.\d+)\s*([kmgt])(?:i|b|ib)?\s*", text.lower(), re.ASCII)
+    if not match or not float(match[1]):
+        raise argparse.ArgumentTypeError(f"{text!r} is not a size; write it like 500M or 2G")
+    return float(match[1]) * (1024 << 10 * "kmgt".index(match[2]))
+
+
+def _jobs(text: str) -> int:
+    if not text.isdecimal() or not int(text):
+        raise argparse.ArgumentTypeError(f"must be a number of at least 1, not {text!r}")
+    return int(text)
 
 
 def _boards(text: str) -> list[tuple[str, int]]:
@@ -47,6 +66,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
     add("--prefetch", type=int, default=0, metavar="N", help="jobs to claim beyond those, for short tasks (default: 0)")
     add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")
+    add("--max-jobs-per-process", type=_jobs, metavar="N", help="replace a process after this many jobs")
+    add("--max-memory", type=_size, metavar="SIZE", help="replace a process that uses more after a job, such as 500M")
     add("--who", metavar="NAME", help="the owner of its claims (default: the token's prefix, host name and process id)")
     add("--ttl", type=duration, default=30, metavar="TIME", help="how long a dead worker keeps its jobs (default: 30s)")
     add("--grace", type=duration, default=30, metavar="TIME", help="time for tasks to finish after SIGTERM (default: 30s)")
@@ -55,22 +76,43 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--token-file", metavar="FILE", help=f"a file with the worker's token (default: the app's, or {TOKEN_VARIABLE})")
 
 
-def export_credentials(options: argparse.Namespace) -> None:
+def _export_credentials(options: argparse.Namespace) -> None:
     """For other clients and programs that the tasks start, perhaps in another folder."""
     for option, variable in (("tls_ca", CA_VARIABLE), ("token_file", TOKEN_VARIABLE)):
         if (path := getattr(options, option)) is not None:
             os.environ[variable] = path and os.path.abspath(path)
 
 
-def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
-    """Runs a worker, or several processes of `command`. Returns the exit code. Call `export_credentials` first."""
+def work(
+    load: Callable[[], App], set_up_logs: Callable[[], None], options: argparse.Namespace, again: Sequence[str] | None
+) -> int:
+    """Runs the worker, and returns its exit code. `load` imports the app; only processes that run tasks call it.
+
+    `again`: the command line that leads here in another process. Without one, the tasks run in this process.
+    """
+    role = processes.role()
+    command = Command.of(again or ())
+    if role is None and again is not None and (os.name == "posix" or options.processes > 1):
+        set_up_logs()
+        if os.name != "posix":
+            return _restart_plainly([*again, "--processes=1"], options.processes)
+        terms = Terms(options.concurrency, options.ttl, options.grace)
+        return Supervisor(command, options.processes, terms, until_idle=options.until_idle is not None).run()
+    _export_credentials(options)
+    logs.name_jobs()
+    logs.show_prints_at_once()
+    app = load()
+    set_up_logs()
     if options.tls_ca is not None:
         app._credentials, app._client = dataclasses.replace(app._credentials, tls_ca=None), None
     if options.token_file is not None:
         app._credentials, app._client = dataclasses.replace(app._credentials, token=None, token_file=None), None
+    if role is not None and role.name == isolation.ROLE:
+        isolation.serve(app, role)
+        return 0
     worker = Worker(
         app,
-        dict(options.board) if options.board else None,
+        _weights(options.board) if options.board else None,
         concurrency=options.concurrency,
         prefetch=options.prefetch,
         who=options.who,
@@ -78,11 +120,6 @@ def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
         grace=options.grace,
         until_idle=options.until_idle,
     )
-    parent = os.environ.pop(PARENT_VARIABLE, None)
-    if options.processes > 1 and parent is None:
-        return supervise(command, options.processes, until_idle=options.until_idle is not None)
-    if parent is not None:
-        threading.Thread(target=_stop_with_parent, args=(worker, int(parent)), daemon=True).start()
     interrupts = 0
 
     def stop(number: int, _: object) -> None:
@@ -91,12 +128,34 @@ def work(app: App, options: argparse.Namespace, command: Sequence[str]) -> int:
         interrupts += number == signal.SIGINT
         worker.stop(now=interrupts > 1)
 
+    lifetime = isolation.Lifetime(options.max_jobs_per_process or math.inf, options.max_memory or math.inf)
     with handling_stops(stop):
+        if role is not None:
+            worker._supervision = Supervision(role, command, app._connection(), options.concurrency, lifetime)
+        elif lifetime != isolation.Lifetime():
+            raise InvalidArgument("--max-jobs-per-process and --max-memory need a supervisor, which this worker can't have")
         worker.run()
     return 0
 
 
-def _stop_with_parent(worker: Worker, parent: int) -> None:
-    while os.getppid() == parent:
-        time.sleep(0.5)
-    worker.stop()
+def _weights(boards: list[tuple[str, int]]) -> dict[str, int]:
+    weights = dict(boards)
+    for board, weight in boards:
+        if weight != weights[board]:
+            logs.log.warning("--board names %s twice; its weight is %d", board, weights[board])
+    return weights
+
+
+def _restart_plainly(command: Sequence[str], count: int) -> int:
+    """Windows lacks what supervision needs."""
+
+    def keep(_: int) -> int:
+        while (status := subprocess.call(command)) not in (0, INVALID, UNAVAILABLE, NO_ACCESS):
+            logs.log.error("a worker process ended with exit code %d; starting another", status)
+            time.sleep(1)
+        return status
+
+    # The console sends Ctrl-C to the children too.
+    signal.signal(signal.SIGINT, lambda *_: None)
+    with ThreadPoolExecutor(count) as threads:
+        return max(threads.map(keep, range(count)))

@@ -2,111 +2,230 @@
 
 from __future__ import annotations
 
+import contextvars
 import inspect
-import logging
 import math
 import time
 import traceback
-from collections.abc import Callable
-from contextlib import ExitStack
-from typing import Any
+from collections.abc import Awaitable, Callable
+from contextlib import AsyncExitStack, ExitStack, suppress
+from typing import TYPE_CHECKING, Any
 
+from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import Context, Failure, Reject, Retry, running
+from jobboard._context import Context, Failure, Reject, Retry
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
+from jobboard._core.running import running
+from jobboard._rules import DEFAULT, final
+from jobboard._worker import crashes, outcomes, stacks
+from jobboard._worker.logs import log
+from jobboard.errors import InvalidArgument, TooLarge
 
-log = logging.getLogger("jobboard.worker")
+if TYPE_CHECKING:
+    import asyncio
+
+    from jobboard._worker.loop import Loop
 
 #: Seconds until a job with an unknown name is offered again, perhaps to a newer worker.
 UNKNOWN_DELAY = 10
 
 
 class Run:
+    #: By the monotonic clock: when the handler was called, and when it was told to end.
+    began = told_to_end = math.inf
+    #: What to report, whatever the handler does from now on.
+    verdict: Ending | None = None
+    #: The handler raised KeyboardInterrupt.
+    interrupt: BaseException | None = None
+    #: Set while a coroutine runs.
+    task: asyncio.Task[Any] | None = None
+    _is_cancelled = False
+    _thread: object = None
+    _error: Exception | None = None
+    _handler: Callable[[], Any] | None = None
+    rules = DEFAULT
+
     def __init__(self, app: App, context: Context) -> None:
-        self.context, self.job = context, context.job
-        self._middleware, self._advice = app._middleware, app._unknown_advice
-        #: By the monotonic clock.
-        self.began = math.inf
-        #: Set while a coroutine runs.
-        self.cancel: Callable[[], object] | None = None
-        #: The handler raised KeyboardInterrupt.
-        self.interrupt: BaseException | None = None
-        self._error: Exception | None = None
-        self._handler: Callable[[], Any] | None = None
+        self.context, self.job, self._app = context, context.job, app
+        self.claimed = time.monotonic()
+        is_suspect = crashes.unmark(self.job)
+        self._kept = None if self.job.checkpoint is None else outcomes.kept(context)
         try:
-            self._handler = app.handler(self.job)
+            if self._kept is None:
+                self._handler = app.handler(self.job)
+                self.rules = context._rules = app._rules_for(self.job)
         except Exception as error:
             self._error = error
         self.is_async = inspect.iscoroutinefunction(self._handler)
+        #: It should have a process to itself.
+        self.is_alone = (is_suspect or self.rules.isolated) and self._handler is not None
 
-    def call(self) -> Ending:
+    def call(self, loop: Callable[[], Loop]) -> Ending:
+        """Runs the handler from a thread."""
         if self._handler is None or self.context.lost:
             return self._skipped()
-        token, self.began = running.set(self.context), time.monotonic()
+        if self.is_async:
+            return contextvars.Context().run(loop().wait, self.acall(loop()))
+        return contextvars.Context().run(self._observed_call if _integrations.is_active() else self._call, self._handler, loop)
+
+    def _observed_call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
+        with _integrations.observing(self.job):
+            return self._call(handler, loop)
+
+    def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
+        running.set(self.context)
+        self._thread, self.began = stacks.this_thread(), time.monotonic()
         try:
             ending = None
             with ExitStack() as stack:
-                self._enter_middleware(stack)
-                result = self._handler()
+                for middleware in self._app._middleware:
+                    manager: Any = middleware(self.context)
+                    stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
+                result = handler()
                 if inspect.iscoroutine(result):
                     # A plain decorator hides that a function is a coroutine.
-                    import asyncio
-
-                    result = asyncio.run(result)
-                ending = Consume(self.job, result, post=self.context.follow_ups)
+                    result = loop().wait(self._cancellably(result, loop()))
+                ending = self._consumed(result)
             return self._succeeded(ending)
         except BaseException as error:
             return self._raised(error)
-        finally:
-            running.reset(token)
 
-    async def acall(self) -> Ending:
+    async def acall(self, loop: Loop) -> Ending:
+        """Runs a coroutine function. The caller provides a fresh context."""
         if self._handler is None or self.context.lost:
             return self._skipped()
         running.set(self.context)
         self.began = time.monotonic()
-        try:
-            ending = None
-            with ExitStack() as stack:
-                self._enter_middleware(stack)
-                ending = Consume(self.job, await self._handler(), post=self.context.follow_ups)
-            return self._succeeded(ending)
-        except BaseException as error:
-            return self._raised(error)
+        with ExitStack() as stack:
+            if _integrations.is_active():
+                stack.enter_context(_integrations.observing(self.job))
+            try:
+                return self._succeeded(await self._cancellably(self._acall(self._handler), loop))
+            except BaseException as error:
+                return self._raised(error)
 
-    def _enter_middleware(self, stack: ExitStack) -> None:
-        for middleware in self._middleware:
-            stack.enter_context(middleware(self.context))
+    async def _acall(self, handler: Callable[[], Any]) -> Ending | None:
+        import asyncio
+
+        ending = None
+        async with AsyncExitStack() as stack:
+            for middleware in self._app._middleware:
+                manager: Any = middleware(self.context)
+                if hasattr(manager, "__enter__"):
+                    stack.enter_context(manager)
+                else:
+                    await stack.enter_async_context(manager)
+            result = await handler()
+            if self._has_time_limits():
+                await asyncio.to_thread(self.context._has_format_3)
+            ending = self._consumed(result)
+        return ending
+
+    async def _cancellably(self, awaitable: Awaitable[Any], loop: Loop) -> Any:
+        import asyncio
+
+        self.task = asyncio.current_task()
+        try:
+            if self.context.lost:
+                self.cancel()
+            return await awaitable
+        finally:
+            self.task = None
+            if self.context.lost:
+                await loop.threads_of(self.context)
+
+    def cancel(self) -> None:
+        """Cancels a coroutine, from any thread, and only once so that it can clean up."""
+
+        def in_loop() -> None:
+            if self.task is not None and not self._is_cancelled:
+                self._is_cancelled = self.task.cancel()
+
+        if (task := self.task) is not None:
+            # The event loop may have ended.
+            with suppress(RuntimeError):
+                task.get_loop().call_soon_threadsafe(in_loop)
+
+    def end(self, verdict: Ending | None) -> None:
+        """Tells the handler to end."""
+        self.verdict, self.told_to_end, self.context._is_over = verdict, time.monotonic(), True
+        self.cancel()
+
+    def stack(self, loop: Loop | None) -> str:
+        if (task := self.task) is None or loop is None:
+            return stacks.of_thread(self._thread)
+        return stacks.of_thread(loop.thread.ident) if loop.is_running(task) else stacks.of_coroutine(task.get_coro())
+
+    def timed_out(self, stack: str) -> Ending:
+        cause = f"{stack}{outcomes.timeout_text(self.rules.timeout)}"
+        self.log_failure(cause)
+        return Abandon(self.job, failure=cause, delay=self.rules.delay(self.job.failures))
+
+    def log_failure(self, cause: str) -> None:
+        """For a failure that the handler has not raised."""
+
+        def write() -> None:
+            running.set(self.context)
+            with _integrations.reporting(self.job, cause):
+                log.error("%s %s failed and %s:\n%s", self.job.name, self.job.uuid, self._fate(), cause)
+
+        contextvars.Context().run(write)
+
+    def _has_time_limits(self) -> bool:
+        return any(job._time_limit_ms is not None for job in self.context.follow_ups)
+
+    def _consumed(self, result: Any) -> Ending:
+        follow_ups = self.context.follow_ups
+        if follow_ups and self._has_time_limits():
+            has_them = self.context._has_format_3()
+            follow_ups = [job._limited(has_them) for job in follow_ups]
+        try:
+            return Consume(self.job, self._app._plain_result(self.job, result) if self.rules.convert else result, post=follow_ups)
+        except (InvalidArgument, TooLarge) as error:
+            cause = _convert.advised(error) if isinstance(error, InvalidArgument) and not self.rules.convert else error
+            raise final(type(error)(f"{outcomes.UNSTORED}: {cause}")) from None
+        except Exception as error:
+            # From the user's serializer.
+            final(error)
+            raise
 
     def _skipped(self) -> Ending:
+        if self._kept is not None:
+            return self._kept
         if self._error is not None:
             return self._raised(self._error)
         if self._handler is not None:
             return Abandon(self.job)
-        log.warning("no task is named %r%s; job %s is delayed by %d s", self.job.name, self._advice, self.job.uuid, UNKNOWN_DELAY)
+        name, advice = self.job.name, self._app._unknown_advice
+        log.warning("no task is named %r%s; job %s is delayed by %d s", name, advice, self.job.uuid, UNKNOWN_DELAY)
         return Abandon(self.job, delay=UNKNOWN_DELAY)
 
     def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
-        log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
+        if self.verdict is None:
+            log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         return ending or Consume(self.job)
 
     def _raised(self, error: BaseException) -> Ending:
         try:
-            return self._ending_for(error)
+            return self.verdict or self._ending_for(error)
         except Exception as another:
             # The exception is the user's, and may be broken in any way.
             return Abandon(self.job, failure=f"{type(error).__name__} could not be handled: {another}")
+
+    def _fate(self) -> str:
+        job = self.job
+        count = f"failure {job.failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
+        is_last = job.max_failures and job.failures + 1 >= job.max_failures
+        return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
 
     def _ending_for(self, error: BaseException) -> Ending:
         job = self.job
         if isinstance(error, KeyboardInterrupt):
             self.interrupt = error
             return Abandon(job)
-        if isinstance(error, Retry):
+        if isinstance(error, Retry) and not error.failure:
             return Abandon(job, delay=error.delay)
-        if isinstance(error, Failure):
-            return Abandon(job, failure=str(error))
         if not isinstance(error, Exception) and self.context.lost:
             log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
             return Abandon(job)
@@ -114,9 +233,21 @@ class Run:
             reason = "".join(traceback.format_exception_only(error)).partition(": ")[2].strip()
             log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
             return Trash(job, reason or None)
-        # The first frame is the worker's own.
-        frames = error.__traceback__ and error.__traceback__.tb_next
-        count = f"failure {job.failures + 1}" + (f" of {job.max_failures}" if job.max_failures else "")
-        fate = "goes to the trash" if job.max_failures and job.failures + 1 >= job.max_failures else "will run again"
-        log.error("%s %s failed and %s (%s)", job.name, job.uuid, fate, count, exc_info=(type(error), error, frames))
-        return Abandon(job, failure="".join(traceback.format_exception(type(error), error, frames)))
+        raised = (error.__cause__ or error) if isinstance(error, Failure) else error
+        retry = raised if isinstance(raised, Retry) else None
+        cause = raised if retry is None else retry.__cause__ or retry.__context__ or retry
+        is_rejected = retry is None and (isinstance(raised, Reject) or self.rules.rejects(raised))
+        _integrations.record_failure(job, cause)
+        if isinstance(error, Failure):
+            text = str(error)
+        else:
+            frames = cause.__traceback__
+            while frames is not None and stacks.is_ours(frames.tb_frame):
+                frames = frames.tb_next
+            text = "".join(traceback.format_exception(type(cause), cause, frames))
+            fate = "goes to the trash without a retry" if is_rejected else self._fate()
+            log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))
+        if is_rejected:
+            return Trash(job, text)
+        delay = None if retry is None else retry.delay
+        return Abandon(job, failure=text, delay=self.rules.delay(job.failures) if delay is None else delay)

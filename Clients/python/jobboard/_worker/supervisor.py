@@ -1,19 +1,21 @@
-"""Keeps several worker processes running. They start as new programs, since forking is unsafe after importing an app."""
+"""Keeps worker processes running. It runs no task and doesn't import the app, so nothing that tasks do can harm it."""
 
 from __future__ import annotations
 
+import math
 import os
 import signal
-import subprocess
 import time
-from collections.abc import Sequence
+from contextlib import suppress
 
 from jobboard._core.calls import DENIED, TRANSIENT, backoff
-from jobboard._worker.run import log
+from jobboard._worker.child import FIRST, REPLACEMENT
+from jobboard._worker.logs import log
+from jobboard._worker.page import Exit, State
+from jobboard._worker.processes import Command
+from jobboard._worker.ward import Terms, Ward
 from jobboard.errors import JobboardError
 
-#: Tells a child that it is one, and of which process.
-PARENT_VARIABLE = "JOBBOARD_WORKER_PARENT"
 #: The exit codes of a worker that has stopped deliberately, as `jobboard` has them.
 INVALID, UNAVAILABLE, NO_ACCESS = 2, 5, 6
 
@@ -22,40 +24,104 @@ def exit_code(error: JobboardError) -> int:
     return NO_ACCESS if isinstance(error, DENIED) else UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID
 
 
-def supervise(command: Sequence[str], count: int, *, until_idle: bool) -> int:
-    is_stopping, status, crashes, last_crash = False, 0, 0, 0.0
-    children: list[subprocess.Popen[bytes]] = []
+class Supervisor:
+    def __init__(self, command: Command, count: int, terms: Terms, *, until_idle: bool) -> None:
+        self._command, self._count, self._terms, self._until_idle = command, count, terms, until_idle
+        self._wards: list[Ward] = []
+        #: Processes beyond `count` that may be finishing their last jobs.
+        self._most_draining = max(count, 4)
+        #: Fewer than `count` once some have found the boards idle.
+        self._wanted = count
+        #: By the monotonic clock: when jobs last came back from a process, and the earliest time for the next start.
+        self._last_return = self._next_start = 0.0
+        self._crashes = self._interrupts = self._status = 0
+        self._has_loaded = self._has_served = False
+        self._deadline = math.inf
+        self._forwarded: set[int] = set()
 
-    def start() -> subprocess.Popen[bytes]:
-        # In its own session, so that Ctrl-C reaches it only once, through this process.
-        environment = {**os.environ, PARENT_VARIABLE: str(os.getpid())}
-        return subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, start_new_session=True)
+    def run(self) -> int:
+        for number in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(number, self._stop)
+        # The app may handle these. Under nohup, one stays ignored.
+        for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
+            if signal.getsignal(number) != signal.SIG_IGN:
+                signal.signal(number, self._forward)
+        while self._wards or (self._wanted and self._deadline == math.inf):
+            for ward in list(self._wards):
+                has_ended = not ward.thread.is_alive()
+                self._has_loaded |= ward.page.state != State.STARTING
+                self._has_served = self._has_served or ward.page.expires > 0
+                if has_ended:
+                    self._wards.remove(ward)
+                    self._ended(ward)
+            if self._deadline == math.inf and time.monotonic() >= self._next_start:
+                self._replenish()
+            if os.getpid() == 1:
+                self._reap_orphans()
+            time.sleep(0.05)
+        return self._status
 
-    def stop(number: int, _: object = None) -> None:
-        nonlocal is_stopping
-        is_stopping = True
-        for child in list(children):
-            child.send_signal(number)
+    def _stop(self, number: int, _: object = None) -> None:
+        # SIGTERM can arrive twice, from a service manager and from a wrapper.
+        self._interrupts += number == signal.SIGINT
+        self._deadline = min(self._deadline, time.monotonic() + (0 if self._interrupts > 1 else self._terms.grace))
+        for ward in list(self._wards):
+            ward.deadline = self._deadline
+            ward.process.send(number)
 
-    starts = [0.0] * count
-    for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, stop)
-    while children or (starts and not is_stopping):
+    def _forward(self, number: int, _: object) -> None:
+        self._forwarded.add(number)
+        for ward in list(self._wards):
+            if ward.page.state != State.STARTING:
+                ward.process.send(number)
+
+    def _replenish(self) -> None:
+        draining = [ward for ward in self._wards if ward.page.state >= State.RETIRED]
+        # One goes first, so that a mistake in the app or the options is reported once.
+        if len(self._wards) - len(draining) >= (self._wanted if self._has_loaded else 1):
+            return
+        if len(draining) > self._most_draining:
+            stuck = [ward for ward in draining if ward.page.state == State.STUCK]
+            if stuck and not any(ward.eviction or ward.page.exit for ward in draining):
+                stuck[0].eviction = "it had a stuck task, and too many processes were waiting for their last jobs"
+            return
+        try:
+            self._wards.append(Ward(self._command, REPLACEMENT if self._has_served else FIRST, self._terms))
+        except OSError as error:
+            log.error("can't start a worker process: %s", error)
+            self._pause()
+        if self._deadline != math.inf:
+            self._stop(signal.SIGTERM)
+
+    def _ended(self, ward: Ward) -> None:
+        status, page = ward.process.status or 0, ward.page
+        if self._deadline != math.inf:
+            return
+        if not self._has_loaded or -status in self._forwarded or (page.exit and status in (INVALID, UNAVAILABLE, NO_ACCESS)):
+            if status < 0 and not self._has_loaded:
+                log.error("the app could not be loaded: %s", ward.cause)
+            self._status = status if status >= 0 else 128 - status
+            self._stop(signal.SIGTERM)
+        elif page.state == State.STARTING:
+            log.error("a new worker process could not start: %s", ward.cause or "it exited")
+            self._pause()
+        elif page.exit != Exit.CLEAN or page.state != State.SERVING or status:
+            self._wanted, self._last_return = self._count, time.monotonic()
+            # A crash among runs is theirs, and they run alone from now on.
+            if (ward.cause is not None and not ward.had_runs) or (page.exit == Exit.CLEAN and status > 0):
+                self._pause()
+        elif self._until_idle and ward.started > self._last_return:
+            self._wanted -= 1
+
+    def _pause(self) -> None:
         now = time.monotonic()
-        while starts and starts[0] <= now and not is_stopping:
-            starts.pop(0)
-            children.append(start())
-            if is_stopping:
-                stop(signal.SIGTERM)
-        for child in [child for child in children if child.poll() is not None]:
-            children.remove(child)
-            if child.returncode in (INVALID, UNAVAILABLE, NO_ACCESS):
-                status = child.returncode
-                stop(signal.SIGTERM)
-            elif (child.returncode or not until_idle) and not is_stopping:
-                crashes, last_crash = crashes + 1 if now - last_crash < 60 else 1, now
-                how = f"signal {-child.returncode}" if child.returncode < 0 else f"exit code {child.returncode}"
-                log.error("worker process %d ended with %s; starting another", child.pid, how)
-                starts.append(now + backoff(crashes + 2, longest=10))
-        time.sleep(0.05)
-    return status
+        self._crashes = self._crashes + 1 if now - self._next_start < 60 else 1
+        self._next_start = now + backoff(self._crashes + 2, longest=10)
+
+    def _reap_orphans(self) -> None:
+        """The first process of a container inherits the programs that tasks leave behind."""
+        with suppress(ChildProcessError):
+            while (found := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)) is not None:
+                if any(ward.process.pid == found.si_pid for ward in self._wards):
+                    return
+                os.waitpid(found.si_pid, 0)

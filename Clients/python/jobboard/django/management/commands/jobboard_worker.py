@@ -9,7 +9,8 @@ from django.conf import settings
 from django.core.management.base import BaseCommand, CommandError, CommandParser
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
-from jobboard._worker import command
+from jobboard._app import App
+from jobboard._worker import command, logs
 from jobboard._worker.supervisor import INVALID, exit_code
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
@@ -26,18 +27,24 @@ class Command(BaseCommand):
         alias = options["backend"]
         if alias not in task_backends or not isinstance(backend := task_backends[alias], JobboardBackend):
             raise CommandError(f"TASKS[{alias!r}] must have the BACKEND jobboard.django.JobboardBackend", returncode=INVALID)
-        command.export_credentials(argparse.Namespace(**options))
-        autodiscover_modules("tasks")
-        if not (log := logging.getLogger("jobboard")).hasHandlers():
-            handler = logging.StreamHandler()
-            handler.setFormatter(logging.Formatter(command.LOG_FORMAT))
-            log.addHandler(handler)
-            # Django's own handler prints the lines about tasks only if DEBUG is on.
-            if not settings.DEBUG and not settings.LOGGING:
-                logging.getLogger("django.tasks").addHandler(handler)
-            log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
+
+        def load() -> App:
+            autodiscover_modules("tasks")
+            return backend.app
+
+        def set_up_logs() -> None:
+            if not (log := logging.getLogger("jobboard")).hasHandlers():
+                log.addHandler(handler := logs.handler())
+                # Django's own handler prints the lines about tasks only if DEBUG is on.
+                if not settings.DEBUG and not settings.LOGGING:
+                    logging.getLogger("django.tasks").addHandler(handler)
+                log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
+
+        # A program that uses call_command keeps its tasks in its own process.
+        is_supervised = self._called_from_command_line or options["processes"] > 1
         try:
-            status = command.work(backend.app, argparse.Namespace(**options), [sys.executable, *sys.orig_argv[1:]])
+            again = [sys.executable, *sys.orig_argv[1:]] if is_supervised else None
+            status = command.work(load, set_up_logs, argparse.Namespace(**options), again)
         except JobboardError as error:
             raise CommandError(error, returncode=exit_code(error)) from None
         if status:

@@ -1,0 +1,162 @@
+"""Converts values to plain JSON and back by their annotations, with pydantic."""
+
+from __future__ import annotations
+
+import functools
+import importlib.util
+import inspect
+import sys
+import types
+import typing
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
+
+from jobboard._core import values
+from jobboard._core.calls import log
+from jobboard.errors import InvalidArgument
+
+if TYPE_CHECKING:
+    from pydantic import TypeAdapter
+
+#: What pydantic writes in place of a SecretStr.
+_MASK = "**********"
+
+
+def require_pydantic() -> None:
+    if "pydantic" not in sys.modules and importlib.util.find_spec("pydantic") is None:
+        raise ImportError("converting values needs pydantic; install jobboard with the extra 'pydantic'")
+
+
+@functools.lru_cache(maxsize=256)
+def _cached_adapter(kind: Any, _spelling: str) -> TypeAdapter[Any]:
+    """Unions are equal in any order, but the order decides what a value becomes."""
+    from pydantic import TypeAdapter
+
+    return TypeAdapter(kind)
+
+
+class Type:
+    """An annotation. `what` names the value in errors."""
+
+    def __init__(self, kind: Any, what: str) -> None:
+        require_pydantic()
+        self._what = what
+        try:
+            make = _cached_adapter if _is_hashable(kind) else _cached_adapter.__wrapped__
+            self._adapter = make(kind, repr(kind))
+        except (TypeError, NameError, RuntimeError) as error:
+            raise InvalidArgument(f"{what} can't be converted: {str(error).partition('. ')[0]}") from None
+
+    def dump(self, value: Any) -> Any:
+        try:
+            value = self._adapter.validate_python(value, by_name=True)
+            plain = self._adapter.dump_python(value, mode="json", round_trip=True, by_alias=False, warnings=False)
+        except ValueError as error:
+            raise self._misfit(error) from None
+        if _MASK in repr(plain) and self.load(plain) != value:
+            raise InvalidArgument(f"{self._what} has a secret, which would arrive as asterisks; pass its value or a reference")
+        return plain
+
+    def dump_loosely(self, value: Any) -> Any:
+        """For the results of work that is done: a wrong annotation must not lose them."""
+        try:
+            return self.dump(value)
+        except InvalidArgument as error:
+            plain = Type(Any, self._what).dump(value)
+            log.warning("%s; it is stored as it is", error)
+            return plain
+
+    def load(self, plain: Any) -> Any:
+        try:
+            # From JSON, since strict models take dates and the like only there.
+            return self._adapter.validate_json(values.encode(plain, self._what), by_name=True)
+        except ValueError as error:
+            raise self._misfit(error) from None
+
+    def _misfit(self, error: ValueError) -> InvalidArgument:
+        from pydantic import ValidationError
+
+        if not isinstance(error, ValidationError):
+            return InvalidArgument(f"{self._what} can't be converted: {error}")
+        # Without the values, which may be secret.
+        problems = [f"{'.'.join(map(str, [self._what, *each['loc']]))}: {each['msg']}" for each in error.errors()]
+        return InvalidArgument("; ".join(problems[:5]) + (f"; and {len(problems) - 5} more" if len(problems) > 5 else ""))
+
+
+def _is_hashable(kind: Any) -> bool:
+    try:
+        hash(kind)
+    except TypeError:
+        return False
+    return True
+
+
+def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
+    """Resolves one of a function's annotations."""
+    if annotation is inspect.Parameter.empty:
+        return Type(Any, what)
+    while isinstance(function := inspect.unwrap(function), functools.partial):
+        function = function.func
+    names = getattr(function, "__globals__", None) or vars(sys.modules[function.__module__])
+    try:
+        hints = typing.get_type_hints(types.SimpleNamespace(__annotations__={"it": annotation}), names, include_extras=True)
+    except NameError as error:
+        raise InvalidArgument(f"{what} can't be converted: {error} at the top level of its module") from None
+    return Type(hints["it"], what)
+
+
+def result_of(function: Callable[..., Any], what: str) -> Type:
+    """The type that a function says it returns."""
+    try:
+        annotation = function if isinstance(function, type) else inspect.signature(function).return_annotation
+    except ValueError:
+        annotation = inspect.Parameter.empty
+    return annotated(function, annotation, what)
+
+
+class Converter:
+    """For one task. Annotations are resolved at their first use, when the names in them are defined."""
+
+    def __init__(self, function: Callable[..., Any]) -> None:
+        require_pydantic()
+        self._function = function
+        self._parameters = inspect.signature(function).parameters
+
+    @functools.cached_property
+    def result(self) -> Type:
+        return result_of(self._function, "the result")
+
+    @functools.cached_property
+    def _types(self) -> dict[str | None, Type]:
+        """None stands for the parameter that takes all other keywords."""
+        return {
+            None if each.kind == each.VAR_KEYWORD else name: annotated(self._function, each.annotation, name)
+            for name, each in self._parameters.items()
+        }
+
+    def _type(self, name: str) -> Type:
+        if (found := self._types.get(name) or self._types.get(None)) is None:
+            raise InvalidArgument(f"{name}: there is no such parameter")
+        return found
+
+    def check(self) -> None:
+        """Raises an error for an annotation that can't be used."""
+        _ = self._types, self.result
+
+    def dump(self, arguments: Mapping[str, Any]) -> dict[str, Any]:
+        self.check()
+        return {name: self._type(name).dump(value) for name, value in arguments.items()}
+
+    def load(self, details: Mapping[str, Any]) -> dict[str, Any]:
+        arguments = {name: self._type(name).load(value) for name, value in details.items()}
+        for name, each in self._parameters.items():
+            if each.default is each.empty and each.kind != each.VAR_KEYWORD and name not in details:
+                raise InvalidArgument(f"{name}: Field required")
+        return arguments
+
+
+def advised(error: InvalidArgument) -> InvalidArgument:
+    """For a value of a task without `convert`."""
+    if isinstance(error.__context__, TypeError):
+        return InvalidArgument(f"{error}; for dates, Decimals, dataclasses and models, set convert=True on the task or the app")
+    return error

@@ -1,0 +1,88 @@
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, Generic
+
+from jobboard._core.jobs import Handle
+from jobboard._core.values import Duration
+from jobboard.errors import Forgotten, JobCancelled, JobFailed, NotFound
+from jobboard.models import Job
+
+if TYPE_CHECKING:
+    from jobboard._app import App
+    from typing_extensions import TypeVar
+
+    # With a default, a bare JobHandle remains a valid annotation.
+    _R = TypeVar("_R", default=Any, covariant=True)
+else:
+    from typing import TypeVar
+
+    _R = TypeVar("_R", covariant=True)
+
+
+class JobHandle(Handle, Generic[_R]):
+    """A posted job. `job` is its state when it was last read."""
+
+    def __init__(self, app: App, job: Job) -> None:
+        self.job = job
+        self.uuid = job.uuid
+        self._app = app
+        # Without the role read, the answer to a repeated post hides the result.
+        self._has_result = job.result is not None and not job.duplicate
+
+    def result(self, timeout: Duration | None = None) -> _R:
+        """Waits for the task's return value.
+
+        Raises `JobFailed` if the job is trashed (`JobCancelled` if by a cancel), `Forgotten` or `TimeoutError`.
+        """
+        if not self._has_result:
+            with self._known_to_exist():
+                self.job = self._app._connection().wait(self.job, timeout)
+        return self._result()
+
+    async def aresult(self, timeout: Duration | None = None) -> _R:
+        """`result` for coroutines."""
+        if not self._has_result:
+            with self._known_to_exist():
+                self.job = await self._app._async_connection().wait(self.job, timeout)
+        return self._result()
+
+    def cancel(self) -> None:
+        """Moves the job to the trash, whether it is waiting or running. Raises `Unclaimable` if it is complete."""
+        self.job = self._app._connection().cancel(self.job)
+
+    async def acancel(self) -> None:
+        """`cancel` for coroutines."""
+        self.job = await self._app._async_connection().cancel(self.job)
+
+    @contextmanager
+    def _known_to_exist(self) -> Iterator[None]:
+        """The cluster can't always tell a forgotten job from one that never existed."""
+        try:
+            yield
+        except Forgotten:
+            raise
+        except NotFound as error:
+            text = f"{self.job.name} {self.uuid} is forgotten: it was purged, or is no longer kept ({error})"
+            raise Forgotten(text, details=error.details | {"reason": "forgotten"}) from None
+
+    def _result(self) -> _R:
+        job = self.job
+        if job.state == "COMPLETE":
+            self._has_result = True
+            task = self._app.tasks.get(job.name)
+            result: _R = job.result if task is None or task._converter is None else task._converter.result.load(job.result)
+            return result
+        if job.state == "TRASHED" and job.last_failure == "cancelled":
+            raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})
+        failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])
+        if job.state == "TRASHED":
+            raise JobFailed(f"{job.name} {job.uuid} is in the trash{failure}", details={"failure": job.last_failure})
+        if job.failures:
+            raise TimeoutError(f"{job.name} {job.uuid} is not finished (failures: {job.failures}){failure}")
+        advice = f"; is a worker running on the board {job.board}?" if job.state == "UNCLAIMED" else ""
+        raise TimeoutError(f"{job.name} {job.uuid} is still {job.state}{advice}")
+
+    def __repr__(self) -> str:
+        return f"<JobHandle {self.job.name} {self.uuid}>"

@@ -1,0 +1,110 @@
+"""The options of a task that the worker applies, as opposed to those that are posted with each job."""
+
+from __future__ import annotations
+
+import math
+import random
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from typing import Any, TypedDict
+
+from jobboard._core import values
+from jobboard._core.posts import JobOptions
+from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument
+
+Exceptions = type[BaseException] | Iterable[type[BaseException]]
+
+
+@dataclass(frozen=True)
+class Backoff:
+    """The delay after a failure. It starts at `first`, doubles up to `longest`, and is shortened by up to 25 %."""
+
+    first: Duration = 1
+    longest: Duration = 300
+
+    def __post_init__(self) -> None:
+        if (values.milliseconds(self.first, "first") or 0) > (values.milliseconds(self.longest, "longest") or 0):
+            raise InvalidArgument(f"a backoff's first delay must not exceed its longest; got {self!r}")
+
+    def delay(self, failures: int) -> float:
+        """Seconds to wait after a failure that had this many before it."""
+        doubled = values.seconds(self.first, "first") * (1 << min(failures, 64))
+        return min(doubled, values.seconds(self.longest, "longest")) * random.uniform(0.75, 1)
+
+
+class RunOptions(TypedDict, total=False):
+    """None is the same as omitting an option."""
+
+    timeout: Duration | None
+    isolated: bool | None
+    backoff: Backoff | Duration | None
+    retry_on: Exceptions | None
+    reject_on: Exceptions | None
+    convert: bool | None
+
+
+class TaskOptions(JobOptions, RunOptions, total=False):
+    pass
+
+
+@dataclass(frozen=True)
+class Rules:
+    timeout: float | None = None
+    isolated: bool = False
+    backoff: Backoff | float | None = None
+    retry_on: tuple[type[BaseException], ...] | None = None
+    reject_on: tuple[type[BaseException], ...] = ()
+    convert: bool = False
+
+    @staticmethod
+    def take(options: dict[str, Any], convert: bool = False) -> Rules:
+        """Checks the `RunOptions` among the options, and removes them."""
+        timeout, isolated, backoff, retry_on, reject_on, converts = (options.pop(key, None) for key in RunOptions.__annotations__)
+        if timeout is not None and not 0 < (timeout := values.seconds(timeout, "timeout")) < math.inf:
+            raise InvalidArgument("timeout must be above 0 and finite; omit it for no limit")
+        if backoff is not None and not isinstance(backoff, Backoff):
+            backoff = (values.milliseconds(backoff, "backoff") or 0) / 1000
+        retried = None if retry_on is None else _classes(retry_on, "retry_on")
+        rejected = () if reject_on is None else _classes(reject_on, "reject_on")
+        return Rules(timeout, bool(isolated), backoff, retried, rejected, convert if converts is None else bool(converts))
+
+    @property
+    def max_run(self) -> float | None:
+        """The cluster's limit. The worker's comes first, since it knows the stack; the margin is for starting a process."""
+        return None if self.timeout is None else 1.05 * self.timeout + 15
+
+    def delay(self, failures: int) -> float | None:
+        """None leaves it to the board."""
+        return self.backoff.delay(failures) if isinstance(self.backoff, Backoff) else self.backoff
+
+    def rejects(self, error: BaseException) -> bool:
+        errors = list(_with_members(error))
+        if any(isinstance(each, self.reject_on) or hasattr(each, _FINAL) for each in errors):
+            return True
+        return self.retry_on is not None and not any(isinstance(each, self.retry_on) for each in errors)
+
+
+DEFAULT = Rules()
+_FINAL = "_jobboard_is_final"
+
+
+def final(error: Exception) -> Exception:
+    """Marks an error that another run would only repeat. If the task lets it pass, its job is trashed."""
+    setattr(error, _FINAL, True)
+    return error
+
+
+def _classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
+    classes = tuple(values.one_or_many(given))
+    if not all(isinstance(each, type) and issubclass(each, BaseException) for each in classes):
+        raise InvalidArgument(f"{what} must be an exception class or a list of them; got {given!r}")
+    return classes
+
+
+def _with_members(error: BaseException) -> Iterator[BaseException]:
+    yield error
+    # Python 3.10 has groups only as a package.
+    if any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__):
+        for member in getattr(error, "exceptions", ()):
+            yield from _with_members(member)

@@ -1,0 +1,57 @@
+"""A worker process's side of its supervision."""
+
+from __future__ import annotations
+
+import math
+import os
+import time
+
+from jobboard import _integrations
+from jobboard._client import Client, Session
+from jobboard._worker import processes
+from jobboard._worker.isolation import Isolation, Lifetime
+from jobboard._worker.logs import log
+from jobboard._worker.page import Exit, Page, State
+from jobboard._worker.processes import Command, Role
+
+#: The roles of a supervisor's children. A replacement has had a predecessor that served.
+FIRST, REPLACEMENT = "first", "replacement"
+
+
+class Supervision:
+    """The caller holds the worker's lock, except for `leave`."""
+
+    def __init__(self, role: Role, command: Command, client: Client, concurrency: int, lifetime: Lifetime) -> None:
+        self.page, self._client = Page(role.channel, concurrency), client
+        os.close(role.channel)
+        self.lifetime, self.isolation = lifetime, Isolation(command, lifetime)
+        self.is_replacement = role.name == REPLACEMENT
+        self._measured = 0.0
+        self.page.advance(State.SERVING)
+
+    def publish(self, session: Session) -> None:
+        state = session._keeper.get().state
+        self.page.publish(self._client, state.who, state.ledger)
+
+    def tend(self, session: Session) -> None:
+        self.publish(session)
+        self.page.pulse()
+        self.isolation.trim()
+
+    def is_too_large(self) -> bool:
+        """Asked when jobs have ended."""
+        if self.lifetime.memory == math.inf or time.monotonic() - self._measured < 0.01:
+            return False
+        self._measured = time.monotonic()
+        if (used := processes.memory()) > self.lifetime.memory:
+            log.info("this process uses %d MiB, more than --max-memory; replacing it", used >> 20)
+        return used > self.lifetime.memory
+
+    def retire(self, is_stuck: bool) -> None:
+        self.page.advance(State.STUCK if is_stuck else State.RETIRED)
+
+    def leave(self, is_working: bool) -> None:
+        if is_working:
+            _integrations.flush()
+        self.page.leave(Exit.FORCED if is_working else Exit.CLEAN)
+        self.isolation.close()

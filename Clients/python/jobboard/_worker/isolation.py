@@ -1,0 +1,265 @@
+"""Runs that have a process to themselves. The worker keeps their claims, and reuses the processes."""
+
+from __future__ import annotations
+
+import faulthandler
+import functools
+import math
+import os
+import pickle
+import signal
+import socket
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, cast
+
+from jobboard._app import App
+from jobboard._client import Client, Session
+from jobboard._context import Context
+from jobboard._core.endings import Abandon, Ending
+from jobboard._worker import processes
+from jobboard._worker.crashes import Crashed
+from jobboard._worker.logs import log
+from jobboard._worker.processes import Command, Process, Role
+from jobboard._worker.run import Run
+from jobboard._worker.signals import handling_stops
+from jobboard.models import Job
+
+if TYPE_CHECKING:
+    from jobboard._worker.loop import Loop
+
+ROLE = "alone"
+#: Processes for suspects. A crash among hundreds of coroutines must not start as many.
+_MOST_FOR_SUSPECTS = 8
+#: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
+_LONGEST_WAIT, _LONGEST_IDLE = 5, 60
+
+
+@dataclass(frozen=True)
+class Lifetime:
+    """When a process is replaced."""
+
+    jobs: float = math.inf
+    memory: float = math.inf
+
+
+class _Channel:
+    """Messages between two processes of one program, so pickle is safe here."""
+
+    def __init__(self, connection: socket.socket) -> None:
+        self.socket, self._received, self._sending = connection, bytearray(), threading.Lock()
+        connection.settimeout(0.1)
+
+    def send(self, message: object) -> None:
+        data = pickle.dumps(message)
+        left = memoryview(len(data).to_bytes(8, "big") + data)
+        with self._sending:
+            while left:
+                try:
+                    left = left[self.socket.send(left) :]
+                except TimeoutError:
+                    continue
+
+    def receive(self) -> Any:
+        """Returns None if nothing has come after a moment. Raises OSError once the other side is gone."""
+        data = self._received
+        while len(data) < (end := 8 + int.from_bytes(data[:8], "big")):
+            try:
+                more = self.socket.recv(1 << 16)
+            except TimeoutError:
+                return None
+            if not more:
+                raise ConnectionResetError
+            data += more
+        message = pickle.loads(data[8:end])
+        del data[:end]
+        return message
+
+
+class _Cell:
+    """A process for one run at a time."""
+
+    def __init__(self, command: Command) -> None:
+        ours, theirs = socket.socketpair()
+        with theirs:
+            self.process = Process(command, ROLE, theirs.fileno())
+        self.channel, self.jobs, self.idle_since = _Channel(ours), 0, 0.0
+
+    def receive(self) -> Any:
+        # A program that the task has forked may keep the socket open.
+        was_alive = self.process.status is None
+        if (message := self.channel.receive()) is None and not was_alive:
+            raise ConnectionResetError
+        return message
+
+    def cause(self) -> str:
+        self.process.wait(5)
+        return self.process.cause()
+
+    def close(self, patience: float = 0) -> None:
+        self.channel.socket.close()
+        self.process.wait(patience)
+        self.process.kill(spare_detached=patience > 0)
+
+
+class Isolation:
+    def __init__(self, command: Command, lifetime: Lifetime) -> None:
+        self._command, self._lifetime = command, lifetime
+        self._changed = threading.Condition()
+        self._idle: list[_Cell] = []
+        self._busy = self._starting = 0
+
+    def call(self, run: Run) -> Ending | None:
+        """Returns None for a suspect if no process starts, since an app may allow only one instance."""
+        try:
+            cell = self._acquire(run)
+        except OSError as error:
+            cause = f"no process could be started for the task: {error}"
+            if not run.rules.isolated:
+                log.warning("%s %s was in a crash, but runs beside others: %s", run.job.name, run.job.uuid, cause)
+                return None
+            run.log_failure(cause)
+            return Abandon(run.job, failure=cause, delay=run.rules.delay(run.job.failures))
+        if cell is None:
+            return Abandon(run.job, delay=1)
+        memory = None
+        try:
+            ending, memory = self._converse(cell, run)
+            return ending
+        finally:
+            cell.jobs, cell.idle_since = cell.jobs + 1, time.monotonic()
+            is_reusable = memory is not None and memory <= self._lifetime.memory and cell.jobs < self._lifetime.jobs
+            if memory is None:
+                # The work ends before its claim does.
+                cell.close()
+            elif not is_reusable:
+                threading.Thread(target=cell.close, args=(5,), name="jobboard-isolation", daemon=True).start()
+            with self._changed:
+                self._busy -= 1
+                self._idle += [cell] if is_reusable else []
+                self._changed.notify()
+
+    def _acquire(self, run: Run) -> _Cell | None:
+        """Returns None if the job should go back to the board."""
+        with self._changed:
+            while True:
+                if run.context.lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
+                    return None
+                while self._idle:
+                    if (cell := self._idle.pop()).process.status is None:
+                        self._busy += 1
+                        return cell
+                    cell.close()
+                # Starts take the processor, and a short job may free a process meanwhile.
+                if self._starting < (os.cpu_count() or 1) and (run.rules.isolated or self._busy < _MOST_FOR_SUSPECTS):
+                    break
+                self._changed.wait(0.1)
+            self._starting += 1
+        started = None
+        try:
+            started = self._start(run)
+            return started
+        finally:
+            with self._changed:
+                self._starting -= 1
+                self._busy += started is not None
+                self._changed.notify()
+
+    def _start(self, run: Run) -> _Cell | None:
+        cell = _Cell(self._command)
+        try:
+            while not run.context.lost:
+                if cell.receive() is not None:
+                    return cell
+        except OSError:
+            cause = cell.cause()
+            # A service manager sends it to all processes, and a starting one has no handler yet.
+            if cell.process.status != -signal.SIGTERM:
+                cell.close()
+                raise OSError(cause) from None
+        cell.close()
+        return None
+
+    def _converse(self, cell: _Cell, run: Run) -> tuple[Ending, int | None]:
+        """Returns the ending, and the process's memory unless it must be killed."""
+        job, deadline = run.job, time.monotonic() + (run.rules.timeout or math.inf)
+        run.began = time.monotonic()
+        try:
+            cell.channel.send(job)
+            while True:
+                message = cell.receive()
+                if isinstance(message, tuple):
+                    ending, memory = message
+                    ending.claim = job
+                    return ending, memory
+                if message is not None:
+                    run.context._count_waits(message)
+                elif run.context.lost:
+                    return Abandon(job), None
+                if time.monotonic() > deadline:
+                    return run.timed_out(cell.process.stacks()), None
+        except OSError:
+            run.log_failure(cause := cell.cause())
+            return Crashed(job, cause, is_guilty=True, delay=run.rules.delay(job.failures)), None
+
+    def trim(self) -> None:
+        """Ends a process that has been idle for long."""
+        with self._changed:
+            if self._idle and time.monotonic() - self._idle[0].idle_since > _LONGEST_IDLE:
+                threading.Thread(target=self._idle.pop(0).close, args=(5,), name="jobboard-isolation", daemon=True).start()
+
+    def close(self) -> None:
+        with self._changed:
+            idle, self._idle = self._idle, []
+        for cell in idle:
+            cell.channel.socket.close()
+        for cell in idle:
+            cell.close(5)
+
+
+class _IsolatedContext(Context):
+    def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
+        super().__init__(job, client, cast(Session, None))
+        self._channel = channel
+
+    @property
+    def lost(self) -> bool:
+        """The worker kills this process instead."""
+        return False
+
+    def _count_waits(self, change: int) -> None:
+        self._channel.send(change)
+
+
+def serve(app: App, role: Role) -> None:
+    """The other side: runs jobs in the main thread until the worker hangs up."""
+    channel = _Channel(socket.socket(fileno=role.channel))
+    channel.socket.settimeout(None)
+    run: Run | None = None
+
+    @functools.cache
+    def loop() -> Loop:
+        from jobboard._worker.loop import Loop
+
+        return Loop()
+
+    def dump_coroutine(*_: object) -> None:
+        if run is not None and run.task is not None:
+            os.write(role.dump, f"\n\n{run.stack(loop())}".encode(errors="replace"))
+
+    faulthandler.unregister(signal.SIGURG)
+    signal.signal(signal.SIGURG, dump_coroutine)
+    faulthandler.register(signal.SIGURG, role.dump, chain=True)
+    answer: object = "ready"
+    # The worker decides when to stop.
+    with handling_stops(lambda *_: None):
+        while True:
+            try:
+                channel.send(answer)
+                job = channel.receive()
+            except OSError:
+                return
+            run = Run(app, _IsolatedContext(job, app._connection(), channel))
+            answer = run.call(loop), processes.memory()

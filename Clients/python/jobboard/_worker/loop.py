@@ -1,0 +1,133 @@
+"""The one event loop of a process. Its thread is a daemon, so that a stuck handler can't block the exit."""
+
+from __future__ import annotations
+
+import asyncio
+import concurrent.futures
+import contextvars
+import threading
+import time
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
+from contextlib import AbstractAsyncContextManager, contextmanager, suppress
+from typing import Any, TypeVar
+
+from jobboard._context import Context
+from jobboard._core.running import running
+
+_T = TypeVar("_T")
+
+
+class _Executor(concurrent.futures.ThreadPoolExecutor):
+    """Knows each run's calls, since cancelling a coroutine doesn't end the thread that it waits for."""
+
+    def __init__(self) -> None:
+        super().__init__(thread_name_prefix="asyncio")
+        self.pending: dict[concurrent.futures.Future[Any], Context | None] = {}
+
+    def submit(self, function: Callable[..., _T], /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[_T]:
+        future = super().submit(function, *args, **kwargs)
+        self.pending[future] = running.get()
+        future.add_done_callback(self.pending.pop)
+        return future
+
+
+async def _captured(awaitable: Awaitable[Any]) -> tuple[Any, BaseException | None]:
+    """A future would change some exceptions, and others would stop the loop."""
+    try:
+        return await awaitable, None
+    except BaseException as error:
+        return None, error
+
+
+class Loop:
+    def __init__(self) -> None:
+        self._loop, self._executor = asyncio.new_event_loop(), _Executor()
+        self._loop.set_default_executor(self._executor)
+        self._tasks: set[asyncio.Task[None]] = set()
+        self._is_closed = False
+        #: When the probe was sent that the loop has not reached yet.
+        self._probed: float | None = None
+        self.thread = threading.Thread(target=self._run, name="jobboard-loop", daemon=True)
+        self.thread.start()
+
+    def _run(self) -> None:
+        loop = self._loop
+        while not self._is_closed:
+            try:
+                loop.run_forever()
+            except (SystemExit, KeyboardInterrupt):
+                # From a task that a handler has started. The other handlers must continue.
+                continue
+        for task in (tasks := asyncio.all_tasks(loop)):
+            task.cancel()
+        if tasks:
+            loop.run_until_complete(asyncio.wait(tasks))
+        loop.run_until_complete(loop.shutdown_asyncgens())
+        loop.close()
+
+    def start(self, make: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Runs a coroutine in a fresh context."""
+
+        def create() -> None:
+            task = self._loop.create_task(make())
+            self._tasks.add(task)
+            task.add_done_callback(self._tasks.discard)
+
+        self._loop.call_soon_threadsafe(create, context=contextvars.Context())
+
+    def wait(self, awaitable: Awaitable[_T]) -> _T:
+        """Awaits something on behalf of another thread, in a copy of its context."""
+        result: _T
+        result, error = asyncio.run_coroutine_threadsafe(_captured(awaitable), self._loop).result()
+        if error is not None:
+            raise error
+        return result
+
+    @contextmanager
+    def entering(self, manager: AbstractAsyncContextManager[Any]) -> Iterator[None]:
+        """`async with` on behalf of another thread, which also gets the context variables that the manager sets."""
+        entered: concurrent.futures.Future[Any] = concurrent.futures.Future()
+        left: concurrent.futures.Future[BaseException | None] = concurrent.futures.Future()
+
+        async def hold() -> None:
+            async with manager:
+                entered.set_result(contextvars.copy_context())
+                if (error := await asyncio.wrap_future(left)) is not None:
+                    raise error
+
+        held = asyncio.run_coroutine_threadsafe(_captured(hold()), self._loop)
+        concurrent.futures.wait([entered, held], return_when=concurrent.futures.FIRST_COMPLETED)
+        if entered.done():
+            for variable, value in entered.result().items():
+                variable.set(value)
+            try:
+                yield
+            except BaseException as raised:
+                left.set_result(raised)
+            else:
+                left.set_result(None)
+        if (error := held.result()[1]) is not None:
+            raise error
+
+    async def threads_of(self, context: Context) -> None:
+        """Waits for the calls that a run has handed to threads."""
+        while context in list(self._executor.pending.values()):
+            await asyncio.sleep(0.02)
+
+    def blocked_for(self) -> float:
+        """Seconds in which the loop has not got round to anything new. Call it regularly."""
+        if (probed := self._probed) is not None:
+            return time.monotonic() - probed
+        self._probed = time.monotonic()
+        self._loop.call_soon_threadsafe(setattr, self, "_probed", None)
+        return 0
+
+    def is_running(self, task: object) -> bool:
+        return task is not None and asyncio.current_task(self._loop) is task
+
+    def close(self) -> None:
+        """Cancels coroutines and gives them a moment to clean up."""
+        self._is_closed = True
+        with suppress(RuntimeError):
+            self._loop.call_soon_threadsafe(self._loop.stop)
+        self.thread.join(2)

@@ -1,0 +1,198 @@
+"""Processes that run tasks. They start as new programs, since forking is unsafe after importing an app.
+
+Each leads a session of its own: Ctrl-C then reaches it only through its parent, and its programs can be killed with it.
+"""
+
+from __future__ import annotations
+
+import faulthandler
+import functools
+import os
+import secrets
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+
+from jobboard._worker import stacks
+
+#: Tells a process what it is: see `Role`.
+_ROLE_VARIABLE = "JOBBOARD_WORKER_ROLE"
+#: Inherited by all descendants, so that they are found even after leaving the session.
+_FAMILY_VARIABLE = "JOBBOARD_WORKER_FAMILY"
+
+
+def anonymous_file() -> int:
+    if hasattr(os, "memfd_create"):
+        # It needs no writable folder.
+        with suppress(OSError):
+            return os.memfd_create("jobboard")
+    with tempfile.TemporaryFile() as file:
+        return os.dup(file.fileno())
+
+
+@dataclass(frozen=True)
+class Command:
+    """How the worker was started, before the app could change its folder or environment."""
+
+    arguments: Sequence[str]
+    folder: str
+    environment: dict[str, str]
+
+    @staticmethod
+    def of(arguments: Sequence[str]) -> Command:
+        return Command(arguments, os.getcwd(), dict(os.environ))
+
+
+@dataclass(frozen=True)
+class Role:
+    """What a process is told by the one that starts it."""
+
+    name: str
+    parent: int
+    #: Descriptors.
+    channel: int
+    dump: int
+    lifeline: int
+
+
+@functools.cache
+def role() -> Role | None:
+    """None in a process that a user has started. Call it before importing the app."""
+    if (text := os.environ.pop(_ROLE_VARIABLE, None)) is None:
+        return None
+    name, *numbers = text.split()
+    found = Role(name, *map(int, numbers))
+    for descriptor in (found.channel, found.dump, found.lifeline):
+        os.set_inheritable(descriptor, False)
+    faulthandler.enable(found.dump)
+    faulthandler.register(signal.SIGURG, found.dump)
+    threading.Thread(target=_end_with_parent, args=(found.parent,), name="jobboard-lifeline", daemon=True).start()
+    return found
+
+
+def _end_with_parent(parent: int) -> None:
+    """For systems whose kernel doesn't do it."""
+    while os.getppid() == parent:
+        time.sleep(0.5)
+    os.killpg(0, signal.SIGKILL)
+
+
+class Process:
+    def __init__(self, command: Command, name: str, channel: int) -> None:
+        self._family, self._kills_for_memory = secrets.token_hex(8), _kills_for_memory()
+        self._dump = anonymous_file()
+        lifeline, self._lifeline = os.pipe()
+        environment = command.environment | {
+            _ROLE_VARIABLE: f"{name} {os.getpid()} {channel} {self._dump} {lifeline}",
+            _FAMILY_VARIABLE: f"{command.environment.get(_FAMILY_VARIABLE, '')}{self._family}.",
+        }
+        try:
+            kept = (channel, self._dump, lifeline)
+            self._popen = subprocess.Popen(
+                command.arguments, cwd=command.folder, env=environment, pass_fds=kept, start_new_session=True
+            )
+            self.pid = self._popen.pid
+            _kill_group_when_closed(lifeline, self.pid)
+        except BaseException:
+            os.close(self._dump)
+            os.close(self._lifeline)
+            raise
+        finally:
+            os.close(lifeline)
+
+    @property
+    def status(self) -> int | None:
+        """None while it runs; negative for a signal."""
+        return self._popen.poll()
+
+    def send(self, number: int) -> None:
+        self._popen.send_signal(number)
+
+    def wait(self, seconds: float) -> None:
+        with suppress(subprocess.TimeoutExpired):
+            self._popen.wait(seconds)
+
+    def stacks(self) -> str:
+        """Where its tasks stand, also if one of them holds the GIL."""
+        self.send(signal.SIGURG)
+        size, end = 0, time.monotonic() + 1
+        while time.monotonic() < end:
+            time.sleep(0.05)
+            if size == (size := os.fstat(self._dump).st_size) > 0:
+                break
+        return self._dumped()
+
+    def _dumped(self) -> str:
+        return stacks.of_dump(os.pread(self._dump, 1 << 20, 0).decode(errors="replace"))
+
+    def cause(self) -> str:
+        """Why it has ended, with the stack if it has left one. Call it before `kill`."""
+        status = self.status or 0
+        if status >= 0:
+            return f"the process exited with code {status}"
+        name = next((each.name for each in signal.Signals if each == -status), f"signal {-status}")
+        if status == -signal.SIGKILL:
+            is_certain = _kills_for_memory() > self._kills_for_memory
+            return f"the process was killed by SIGKILL, {'for' if is_certain else 'perhaps for'} lack of memory"
+        return f"{self._dumped()}the process was killed by {name} ({signal.strsignal(-status)})"
+
+    def kill(self, *, spare_detached: bool = False) -> None:
+        """Ends the process and the programs that it has started, waits for that, and frees its resources."""
+        with suppress(OSError):
+            os.killpg(self.pid, signal.SIGKILL)
+        end = time.monotonic() + 5
+        while (left := list(self._relatives(spare_detached))) and time.monotonic() < end:
+            for pid in left:
+                with suppress(OSError):
+                    os.kill(pid, signal.SIGKILL)
+            time.sleep(0.01)
+        self.wait(5)
+        os.close(self._dump)
+        os.close(self._lifeline)
+
+    def _relatives(self, spare_detached: bool) -> Iterator[int]:
+        if sys.platform != "linux":
+            return
+        family = self._family.encode()
+        for folder in Path("/proc").glob("[0-9]*"):
+            with suppress(OSError, ValueError):
+                state, _, _, session = (folder / "stat").read_bytes().rpartition(b")")[2].split()[:4]
+                if state == b"Z":
+                    continue
+                if int(session) == self.pid or (not spare_detached and family in (folder / "environ").read_bytes()):
+                    yield int(folder.name)
+
+
+def _kill_group_when_closed(pipe: int, group: int) -> None:
+    """The kernel does it, so it works when this process is killed and the other is stuck."""
+    import fcntl
+
+    with suppress(OSError, AttributeError):
+        fcntl.fcntl(pipe, fcntl.F_SETSIG, signal.SIGKILL)
+        fcntl.fcntl(pipe, fcntl.F_SETOWN, -group)
+        fcntl.fcntl(pipe, fcntl.F_SETFL, os.O_ASYNC)
+
+
+def _kills_for_memory() -> int:
+    """How many processes the kernel has killed for lack of memory, on the whole machine."""
+    try:
+        return int(Path("/proc/vmstat").read_text().partition("oom_kill ")[2].split()[0])
+    except (OSError, IndexError):
+        return 0
+
+
+def memory() -> int:
+    """The bytes that this process has in memory; where the system doesn't say, the most that it has had."""
+    try:
+        return int(Path("/proc/self/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE")
+    except OSError:
+        import resource
+
+        return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * (1 if sys.platform == "darwin" else 1024)

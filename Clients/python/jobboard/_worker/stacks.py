@@ -1,0 +1,60 @@
+"""Where a task stands."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import threading
+import traceback
+from collections.abc import Iterable, Iterator
+from types import FrameType
+from typing import Any
+
+_OURS = os.path.dirname(__file__)
+_RUN = os.path.join(_OURS, "run.py")
+
+
+def is_ours(frame: FrameType) -> bool:
+    return frame.f_code.co_filename.startswith(_OURS)
+
+
+def this_thread() -> Any:
+    """For `of_thread`. Python doesn't list the threads of gevent and eventlet."""
+    if (greenlet := sys.modules.get("greenlet")) is not None and (current := greenlet.getcurrent()).parent is not None:
+        return current
+    return threading.get_ident()
+
+
+def of_thread(thread: Any) -> str:
+    frame = sys._current_frames().get(thread) if isinstance(thread, int) else getattr(thread, "gr_frame", None)
+    return "" if frame is None else _text(reversed(list(traceback.walk_stack(frame))))
+
+
+def of_coroutine(coroutine: Any) -> str:
+    def frames(awaited: Any) -> Iterator[tuple[FrameType, int]]:
+        while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
+            yield frame, frame.f_lineno
+            awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+
+    return _text(frames(coroutine))
+
+
+def _text(frames: Iterable[tuple[FrameType, int]]) -> str:
+    """Without the worker's frames, which come first."""
+    summary = traceback.StackSummary.extract(iter(list(frames)))
+    first = max((index + 1 for index, frame in enumerate(summary) if frame.filename == _RUN), default=0)
+    lines = traceback.format_list(summary[first:])
+    return "".join(["Traceback (most recent call last):\n", *lines]) if lines else ""
+
+
+def of_dump(dump: str) -> str:
+    """The part of faulthandler's output that is about tasks."""
+    is_fatal, kept = "Fatal Python error" in dump, []
+    for block in dump.split("\n\n"):
+        if block.startswith("Traceback"):
+            # From `of_coroutine`.
+            return block.rstrip() + "\n"
+        if _RUN in block or (is_fatal and block.startswith(("Current thread", "Stack"))):
+            kept.append(re.split(f'  File "{re.escape(_RUN)}"', block)[0].rstrip() + "\n")
+    return "".join(kept)

@@ -1,0 +1,88 @@
+"""Looks at the runs ten times a second, which spares each job a timer."""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable
+
+from jobboard._core.endings import Abandon
+from jobboard._worker.crashes import Crashed
+from jobboard._worker.logs import log
+from jobboard._worker.run import Run
+from jobboard._worker.runners import Runners
+
+#: Seconds from which a run counts as long, and its claim is checked at an interval to notice a cancel.
+_LONG_RUN = 0.25
+#: Seconds that a thread and a coroutine get to return once they are told to.
+THREAD_PATIENCE, COROUTINE_PATIENCE = 1.0, 5.0
+#: Seconds from which the event loop counts as blocked, and slots that all wait for jobs as a deadlock.
+_BLOCKED, _DEADLOCK = 1.0, 2.0
+
+
+class Watch:
+    """`replace` has the process replaced. It is None in a program's own process, where no thread can be ended."""
+
+    def __init__(self, runners: Runners, replace: Callable[[], None] | None) -> None:
+        self._runners, self._replace = runners, replace
+        self._all_waiting_since = math.inf
+        self._warned = -math.inf
+
+    def look(self) -> bool:
+        """The caller holds the lock. Returns whether there is a long run that still has its claim."""
+        runners, now, has_long_run = self._runners, time.monotonic(), False
+        runs = list(runners.running.values())
+        is_blocked = runners.loop is not None and runners.loop.blocked_for() > _BLOCKED
+        is_jammed = is_blocked and any(run.task is not None for run in runners.stuck)
+        for run in runs:
+            if run.is_alone:
+                has_long_run |= now - run.claimed > _LONG_RUN and not run.context.lost
+            elif run.context._is_over:
+                is_waking = run.task is not None and not is_blocked
+                if now - run.told_to_end > (COROUTINE_PATIENCE if is_waking else THREAD_PATIENCE):
+                    self._give_up(run)
+            elif run.began <= now and run.context.lost:
+                run.end(None)
+            elif now - run.began > (run.rules.timeout or math.inf):
+                self._time_out(run, runs)
+            elif is_jammed and self._replace is not None and (run.is_async or run.task is not None):
+                run.end(Abandon(run.job))
+            else:
+                has_long_run |= now - run.began > _LONG_RUN
+        self._look_for_deadlock(runs, now)
+        return has_long_run
+
+    def _time_out(self, run: Run, runs: list[Run]) -> None:
+        loop = self._runners.loop
+        shares_loop = run.task is not None and any(other.task for other in [*runs, *self._runners.stuck] if other is not run)
+        if loop and shares_loop and self._replace and not loop.is_running(run.task) and (blocked := loop.blocked_for()) > 0.25:
+            # Another coroutine may be to blame.
+            if blocked > _BLOCKED:
+                cause = "the task exceeded its timeout while the event loop was blocked"
+                log.warning("%s %s will run alone: %s", run.job.name, run.job.uuid, cause)
+                run.end(Crashed(run.job, cause, is_guilty=False))
+        else:
+            run.end(run.timed_out(run.stack(loop)))
+
+    def _give_up(self, run: Run) -> None:
+        job, runners = run.job, self._runners
+        if self._replace is not None:
+            log.warning("%s %s does not return; replacing its process", job.name, job.uuid)
+            self._replace()
+            runners.give_up(run, run.verdict or Abandon(job))
+        elif run.verdict is not None and len(runners.stuck) < runners.concurrency:
+            log.warning("%s %s keeps running in its thread; only the worker's command can end it", job.name, job.uuid)
+            runners.give_up(run, run.verdict)
+        else:
+            log.warning("%s %s keeps its slot until it returns; only the worker's command can end it", job.name, job.uuid)
+            run.told_to_end = math.inf
+
+    def _look_for_deadlock(self, runs: list[Run], now: float) -> None:
+        if len(runs) < self._runners.concurrency or not all(run.context._waits for run in runs):
+            self._all_waiting_since = math.inf
+            return
+        self._all_waiting_since = min(self._all_waiting_since, now)
+        if now - self._all_waiting_since > _DEADLOCK and now - self._warned > 60:
+            self._warned, names = now, ", ".join(sorted({run.job.name for run in runs}))
+            advice = "unless another worker runs those, this is a deadlock; post a job with after= instead of waiting"
+            log.warning("all %d slots wait for other jobs (in %s); %s", len(runs), names, advice)
