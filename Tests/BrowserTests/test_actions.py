@@ -1,5 +1,8 @@
 """Every action of the console on one job, on several and on all that match, the commands offered for them, and the forms."""
 
+import json
+from pathlib import Path
+
 from cluster import eventually
 from console_case import ConsoleCase
 
@@ -122,12 +125,7 @@ class ActionTests(ConsoleCase):
     def test_durations_numbers_and_uuids_are_read_as_the_command_reads_them(self):
         uuid = "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
         forms = {
-            "milliseconds": {
-                "90": 90_000, "1.5": 1500, "1h30m": 5_400_000, "1H 30M": 5_400_000, " 5 min ": 300_000, "1.5h": 5_400_000,
-                "2D": 172_800_000, "1w": 604_800_000, "250ms": 250, "5MS": 5, "1m5ms": 60_005, "PT5M": 300_000,
-                "P1DT2H": 93_600_000, "1:30:00": 5_400_000, "0": 0,
-                **dict.fromkeys(["", "5M", "P1M", "P", "P1DT", "30m1h", "1h1h", "1h30", "-5s", "1:30", "5300w", "1y"]),
-            },
+            "milliseconds": json.loads((Path(__file__).parents[1] / "durations.json").read_text()),
             "wholeNumber": {
                 "1500": 1500, "1500.0": 1500, "1 500": 1500, "1,500,000": 1_500_000,
                 **dict.fromkeys(["1,500", "1.500", "1.000", "1.5", "15 00", "-1", ""]),

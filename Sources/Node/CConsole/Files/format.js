@@ -60,21 +60,21 @@ const units = [
   ['w|wk|weeks?', 604800000], ['d|days?', 86400000], ['h|hrs?|hours?', 3600000], ['m|mins?|minutes?', 60000], ['s|secs?|seconds?', 1000],
   ['ms|msec|milliseconds?', 1],
 ];
-const amount = '(\\d+(?:\\.\\d+)?)';
+const amount = '(\\d+(?:\\.\\d+)?|\\.\\d+)';
 /** Each form has a group for each unit. */
 const durations = [
-  units.map(([names]) => `(?:${amount}\\s*(?:${names})\\s*)?`).join(''), `()()()()${amount}`, '()()(\\d+):([0-5]\\d):([0-5]\\d(?:\\.\\d+)?)',
+  units.map(([names]) => `(?:${amount}\\s*(?:${names})\\s*)?`).join(''), `()()()()${amount}`, '()()(\\d+):([0-5]?\\d):([0-5]?\\d(?:\\.\\d+)?)',
   'P(?:#W)?(?:#D)?(?:T(?=.)(?:#H)?(?:#M)?(?:#S)?)?'.replaceAll('#', amount),
 ].map((form) => new RegExp(`^${form}$`, 'i'));
 const hundredYears = 3155760000000;
 
-/** A duration in ms. A leading `5M` may mean months. */
+/** A duration in ms. A leading `5M` may mean months. Refuses what would be rounded to zero. */
 export function milliseconds(typed) {
   const text = typed.trim();
   const amounts = durations.map((form) => form.exec(text)).find(Boolean)?.slice(1);
   if (!amounts?.some(Boolean) || /^[\d.]+\s*M(?![a-zA-Z])/.test(text)) return null;
-  const length = Math.round(amounts.reduce((sum, one, index) => sum + (one ?? 0) * units[index][1], 0));
-  return length <= hundredYears ? length : null;
+  const length = amounts.reduce((sum, one, index) => sum + Math.round((one ?? 0) * units[index][1]), 0);
+  return length <= hundredYears && (length > 0 || !amounts.some(Number)) ? length : null;
 }
 
 /** `1,500` and `1.500` are left out: each is one and a half in some countries. */
