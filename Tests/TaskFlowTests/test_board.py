@@ -25,7 +25,7 @@ def test_configuration(cluster):
     host = cluster.urls[1].removeprefix("http://")
     for conf in (
         f"jobboard://{host}?path=/a/b/&ttl=12",
-        {"board": "jobboard", "hosts": [host], "path": "a/b", "ttl": 12, "zookeeper_option": True},
+        {"board": "jobboard", "hosts": [host], "path": "a/b", "ttl": "0.2 min", "zookeeper_option": True},
     ):
         board = backends.fetch("name", conf)
         assert (board._client.urls, board._client.board, board._ttl) == ((cluster.urls[1],), "a.b", 12)
@@ -123,7 +123,8 @@ def test_a_claim_with_expiry_can_be_extended_through_another_board(board, open_b
     assert not job.extend_expiry(5)
     with pytest.raises(ValueError):
         board.claim(job, "w", expiry=0)
-    board.claim(job, "w", expiry=500)
+    assert not job.wait("1ms")
+    board.claim(job, "w", expiry="8m20s")
     other = next(open_board().iterjobs())
     assert 200 < other.expires_in() <= 500 and other.extend_expiry(5000) and job.expires_in() > 4000
     job.extend_expiry(0.1)

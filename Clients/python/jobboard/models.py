@@ -270,7 +270,7 @@ class Rate(Model):
     """`count` claims in each period `per`, evenly spaced. After a quiet time, `burst` may come at once."""
 
     count: int
-    per: float | timedelta = field(metadata=_seconds("per_ms"))
+    per: float | timedelta | str = field(metadata=_seconds("per_ms"))
     burst: int | None = None
 
 

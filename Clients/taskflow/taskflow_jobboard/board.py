@@ -11,6 +11,7 @@ from typing import Any
 
 import jobboard
 from jobboard._core.sessions import checked_ttl
+from jobboard._core.values import Duration, seconds
 from oslo_serialization import jsonutils
 from taskflow import exceptions
 from taskflow.jobs import base
@@ -26,10 +27,17 @@ _SLICE = 5.0
 
 
 def _seconds(conf: Mapping[str, Any], key: str, default: float) -> float:
-    try:
-        return default if conf.get(key) is None else float(conf[key])
-    except (TypeError, ValueError):
-        raise ValueError(f"'{key}' must be a number of seconds, not {conf[key]!r}") from None
+    if (value := conf.get(key)) is None:
+        return default
+    # A URI gives numbers as text, and 0.2.0 took all that float() does.
+    with suppress(TypeError, ValueError):
+        return float(value)
+    return seconds(value, key)
+
+
+def _signed_seconds(duration: Duration, what: str) -> float:
+    """TaskFlow's methods give negative numbers a meaning of their own."""
+    return duration if isinstance(duration, int | float) else seconds(duration, what)
 
 
 def _check_who(who: object) -> None:
@@ -43,7 +51,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
     """A job board on a jobboard cluster, for any number of threads.
 
     `conf`: `hosts` (a list, or "host:port,host:port"; default JOBBOARD_URL), `path` (the board; default /taskflow/jobs),
-    `ttl` (seconds that a dead process keeps its claims; 30) and `timeout` (seconds that a call keeps trying; 10).
+    `ttl` (how long a dead process keeps its claims; 30 s) and `timeout` (how long a call keeps trying; 10 s).
     `tls_ca`, and `token` or `token_file`, are as for `jobboard.Client`.
     `client`: a `jobboard.Client` to use instead of `hosts` and the credentials. The board doesn't close it.
     """
@@ -125,9 +133,9 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         self._open_session()
         return self._client
 
-    def _slices(self, timeout: float | None) -> Iterator[tuple[jobboard.Client, float]]:
+    def _slices(self, timeout: Duration | None) -> Iterator[tuple[jobboard.Client, float]]:
         """Splits a wait into at least one part. Its client gives up on a silent cluster about when the wait ends."""
-        end = math.inf if timeout is None else time.monotonic() + timeout
+        end = math.inf if timeout is None else time.monotonic() + _signed_seconds(timeout, "timeout")
         while True:
             rest = max(end - time.monotonic(), 0)
             wait = min(rest, _SLICE)
@@ -160,7 +168,8 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         iterator = base.JobBoardIterator(self, LOG, fetch, only_unclaimed=only_unclaimed, ensure_fresh=ensure_fresh)
         return iterator
 
-    def wait(self, timeout: float | None = None) -> base.JobBoardIterator:
+    def wait(self, timeout: Duration | None = None) -> base.JobBoardIterator:
+        timeout = None if timeout is None else _signed_seconds(timeout, "timeout")
         for client, wait in self._slices(timeout):
             with translated("wait for jobs"):
                 jobs, position = _notifications.list_jobs(client)
@@ -198,23 +207,23 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         job._details = details or {}
         return job
 
-    def claim(self, job: base.Job, who: str, expiry: float | None = None) -> None:
-        """With `expiry`, the claim ends after that many seconds unless `job.extend_expiry` renews it."""
+    def claim(self, job: base.Job, who: str, expiry: Duration | None = None) -> None:
+        """With `expiry`, the claim ends after that long unless `job.extend_expiry` renews it."""
         _check_who(who)
-        if expiry is not None and expiry <= 0:
+        if expiry is not None and _signed_seconds(expiry, "expiry") <= 0:
             raise ValueError(f"Provided expiry (when converted to milliseconds) must be greater than zero instead of {expiry}")
         if outlasting(lambda: self._claim(job, who, expiry)) is None:
             raise exceptions.UnclaimableJob(f"Can't claim job {job.uuid}: the conductor was stopped during an outage")
 
-    def _claim(self, job: base.Job, who: str, expiry: float | None) -> jobboard.Job:
+    def _claim(self, job: base.Job, who: str, expiry: Duration | None) -> jobboard.Job:
         session = self._open_session()
         with translated(f"claim job {job.uuid}"):
             claimed = session.claim(job.uuid, who=who) if expiry is None else self._client.claim(job.uuid, who=who, lease=expiry)
         self._remember(job, claimed, session if expiry is None else None)
         return claimed
 
-    def claim_next(self, who: str, wait: float | None = 0) -> JobboardJob | None:
-        """Claims the first claimable job. Waits for one at the server for up to `wait` seconds; None waits forever."""
+    def claim_next(self, who: str, wait: Duration | None = 0) -> JobboardJob | None:
+        """Claims the first claimable job. Waits for one at the server for up to `wait`; None waits forever."""
         _check_who(who)
         session = self._open_session()
         with translated("claim a job"):

@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Any
 
 import jobboard
+from jobboard._core.values import Duration
 from taskflow import exceptions, states
 from taskflow.jobs import base
 from taskflow_jobboard._claims import Record
@@ -84,7 +85,7 @@ class JobboardJob(base.Job):
 
     def wait(
         self,
-        timeout: float | None = None,
+        timeout: Duration | None = None,
         delay: float = 0.01,
         delay_multiplier: float = 2.0,
         max_delay: float = 60.0,
@@ -119,7 +120,7 @@ class JobboardJob(base.Job):
                 return self._board._ttl
             raise
 
-    def extend_expiry(self, expiry: float) -> bool:
+    def extend_expiry(self, expiry: Duration) -> bool:
         """Restarts the lease of this process's claim. False if it has none. A claim without `expiry` never gets a lease."""
         client, record = self._board._connection(), self._board._record_of(self)
         if record is None:

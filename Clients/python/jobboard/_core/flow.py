@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from datetime import tzinfo
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
 from jobboard._core import calls, values
@@ -68,10 +69,10 @@ def delete_group(cluster: Cluster, pattern: str) -> Call[list[GroupPolicy]]:
 
 
 class Timing(TypedDict, total=False):
-    """Either `cron` or `every` is required. `tz` is the time zone of `cron`; by default, UTC."""
+    """Either `cron` or `every` is required. `tz` is the time zone of `cron`, as a name or a ZoneInfo; by default, UTC."""
 
     cron: str
-    tz: str
+    tz: str | tzinfo
     every: Duration
 
 
@@ -83,6 +84,9 @@ class ScheduleOptions(Timing, total=False):
 
 def _fields(options: Timing) -> dict[str, Any]:
     fields: dict[str, Any] = {**options}
+    if fields.get("tz") is not None:
+        fields["tz"] = values.zone_name(fields["tz"], "tz")
+    fields |= {name: values.word(fields[name]).lower() for name in ("overlap", "catch_up") if fields.get(name) is not None}
     return {f"{name}_ms": values.milliseconds(fields.pop(name, None), name) for name in ("every", "jitter")} | fields
 
 

@@ -6,15 +6,21 @@ import json
 import math
 import re
 from collections.abc import Iterable, Mapping
-from datetime import datetime, timedelta, timezone
+from datetime import datetime, timedelta, timezone, tzinfo
 from decimal import Decimal
+from enum import Enum
+from numbers import Real
 from typing import Any
 from urllib.parse import quote
 from uuid import UUID
 
+from jobboard._core import durations
 from jobboard.errors import InvalidArgument, TooLarge
 
-Duration = float | timedelta
+#: Seconds, a timedelta, or text like "1h30m".
+Duration = float | timedelta | str
+#: An aware datetime, or text like "2027-01-05T09:00:00Z".
+Time = datetime | str
 
 JSON_BYTES = 256 << 10
 CHECKPOINT_BYTES = 64 << 10
@@ -55,38 +61,68 @@ def decode(text: bytes) -> Any:
 
 
 def seconds(duration: Duration, what: str) -> float:
-    value = duration.total_seconds() if isinstance(duration, timedelta) else duration
-    if isinstance(value, bool) or not isinstance(value, int | float) or not value >= 0:
-        raise InvalidArgument(f"{what} must be a number of seconds or a timedelta, and not negative; got {duration!r}")
+    value = duration if type(duration) is int or type(duration) is float else _as_seconds(duration, what)
+    if value is None or not value >= 0:
+        forms = "a number of seconds, a timedelta or text like '5m'"
+        raise InvalidArgument(f"{what} must be {forms}, and not negative; got {duration!r}")
     return value
+
+
+def _as_seconds(duration: object, what: str) -> float | None:
+    if isinstance(duration, timedelta):
+        return duration.total_seconds()
+    if isinstance(duration, str):
+        try:
+            return durations.parse(duration)
+        except InvalidArgument as error:
+            raise InvalidArgument(f"{what}: {error}") from None
+    return float(duration) if isinstance(duration, Real | Decimal) and not isinstance(duration, bool) else None
 
 
 def milliseconds(duration: Duration | None, what: str) -> int | None:
     if duration is None:
         return None
-    if math.isinf(value := seconds(duration, what)):
+    if (value := seconds(duration, what) * 1000) == math.inf:
         raise InvalidArgument(f"{what} must be finite")
-    return round(value * 1000)
+    return round(value)
 
 
-def timestamp(time: datetime | None, what: str) -> str | None:
-    if time is None:
-        return None
+def timestamp(time: Time | None, what: str) -> str | None:
+    """Text is left for the cluster to read."""
+    if time is None or isinstance(time, str):
+        return time
     if not isinstance(time, datetime) or time.utcoffset() is None:
-        raise InvalidArgument(f"{what} must be a datetime with a time zone; got {time!r}")
+        raise InvalidArgument(f"{what} must be a datetime with a time zone, or text like '2027-01-05T09:00:00Z'; got {time!r}")
     return time.astimezone(timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def zone_name(zone: str | tzinfo, what: str) -> str:
+    """The cluster looks up a zone's rules by name. A ZoneInfo has that in `key`, and a zone of pytz in `zone`."""
+    if isinstance(zone, timezone) and zone == timezone.utc and str(zone) == "UTC":
+        return "UTC"
+    name = _plain(zone) if isinstance(zone, str | Enum) else getattr(zone, "key", None) or getattr(zone, "zone", None)
+    if not isinstance(name, str):
+        raise InvalidArgument(f"{what} must be a time zone with a name, like 'Asia/Tokyo' or ZoneInfo('UTC'); got {zone!r}")
+    return name
 
 
 def uuid_text(value: str | UUID) -> str:
     try:
-        return str(value if isinstance(value, UUID) else UUID(value))
+        return str(value if isinstance(value, UUID) else UUID(value.strip().lower()))
     except (ValueError, AttributeError, TypeError):
         raise InvalidArgument(f"{value!r} is not a UUID") from None
 
 
-def word(value: str) -> str:
-    """Accepts "very-high" for VERY_HIGH, like the command line."""
-    return str(value).upper().replace("-", "_")
+def _plain(value: Any) -> Any:
+    """The string that an enum's member stands for, if any: str() would give "Priority.HIGH"."""
+    return value.value if isinstance(value, Enum) and isinstance(value.value, str) else value
+
+
+def word(value: str | Enum) -> str:
+    """Accepts "very-high" for VERY_HIGH, like the command line. An enum counts by its value, or by name if that isn't text."""
+    if isinstance(value, Enum):
+        value = value.value if isinstance(value.value, str) else value.name
+    return str(value).strip().upper().replace("-", "_").replace(" ", "_")
 
 
 def one_or_many(value: Any) -> list[Any]:
@@ -95,14 +131,14 @@ def one_or_many(value: Any) -> list[Any]:
 
 
 def strings(value: str | Iterable[str]) -> list[str]:
-    items = one_or_many(value)
+    items = [_plain(item) for item in one_or_many(value)]
     if not all(isinstance(item, str) for item in items):
         raise InvalidArgument(f"expected a string or a list of strings; got {value!r}")
     return items
 
 
-def words(value: str | Iterable[str] | None) -> list[str] | None:
-    return None if value is None else [word(each) for each in strings(value)] or None
+def words(value: str | Enum | Iterable[str | Enum] | None) -> list[str] | None:
+    return None if value is None else [word(each) for each in one_or_many(value)] or None
 
 
 def board_name(text: str) -> str:
