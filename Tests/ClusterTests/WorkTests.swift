@@ -64,6 +64,21 @@ import Testing
         #expect(job.state == .complete && job.result == Array("7".utf8))
     }
 
+    @Test func `a command gets its own job's variables, and a cancel is logged as one`() async throws {
+        var new = NewJob(name: "n")
+        new.group = "g"
+        _ = try await client.post(new, timeout: .seconds(30))
+        let result = try await run(
+            """
+            export PROGRAM="$0" JOBBOARD_SCHEDULED_FOR=inherited TRACEPARENT=inherited
+            timeout 60 "$0" work --nodes $1 --who w --until-idle 1s -- sh -c '
+                echo "$JOBBOARD_GROUP,$JOBBOARD_CLAIMS,$JOBBOARD_FAILURES,$JOBBOARD_SCHEDULED_FOR,$TRACEPARENT"
+                "$PROGRAM" cancel "$JOBBOARD_JOB" >&2 && exec sleep 50'
+            """)
+        #expect(result.status == 0 && result.output == "g,1,0,,\n", "\(result.output) \(result.errors)")
+        #expect(result.errors.contains("job cancelled"), "\(result.errors)")
+    }
+
     @Test func `what destroys a job needs a yes where there is no terminal`() async throws {
         let id = try await post()
         let asked = try await run("setsid -w \"$0\" purge --nodes $1 $2", "\(id)")

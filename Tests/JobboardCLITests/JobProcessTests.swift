@@ -136,6 +136,16 @@ import Testing
         #expect(await Self.untilGone(left))
     }
 
+    @Test func `a failure is reported only when the rest of the group has ended`() async throws {
+        // The command fails once the other process has its trap. That one has a last word after the command's end.
+        let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+        defer { unlink(file) }
+        let other = "trap 'sleep 0.2; echo ended >$F; exit' TERM; : >$F; while :; do sleep 0.02; done"
+        let result = try await Self.run("(\(other)) & until [ -e $F ]; do sleep 0.01; done; exit 3", ["F": file])
+        let text = try String(contentsOfFile: file, encoding: .utf8)
+        #expect(result.end == .exited(3) && text == "ended\n")
+    }
+
     @Test func `a cancelled task ends its command`() async throws {
         let task = Task { try await Self.run("exec sleep 60") }
         task.cancel()

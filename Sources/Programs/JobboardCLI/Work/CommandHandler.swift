@@ -3,6 +3,7 @@ import CommandSupport
 import Jobboard
 import Logging
 import ServiceLifecycle
+import WireFormat
 
 /// Runs the user's command for each job that a worker has claimed.
 struct CommandHandler: Sendable {
@@ -30,6 +31,8 @@ struct CommandHandler: Sendable {
         if await wasInterrupted(result) {
             // Until it is shutting down, the worker would claim the job again.
             try? await gracefulShutdown()
+            // A success does not wait for the command's group. All commands are being stopped, so this wait is short.
+            if result.isSuccess { await thread.untilNoneIsLeft() }
             return .abandon()
         }
         let verdict = verdict(result)
@@ -60,13 +63,16 @@ struct CommandHandler: Sendable {
     /// The variables for this job.
     private static func environment(_ claim: JobboardWorker.Context) -> [[UInt8]] {
         let job = claim.job
-        return [
+        let scheduledFor: String = job.scheduledFor.map { RFC3339.text($0) } ?? ""
+        let variables: [String] = [
             "JOBBOARD_JOB=\(job.id)", "JOBBOARD_NAME=\(job.name)", "JOBBOARD_FENCE=\(claim.fence)",
             "JOBBOARD_BOARD=\(job.board)", "JOBBOARD_WHO=\(claim.worker)",
             "JOBBOARD_LAST_PROGRESS=\(String(decoding: job.lastProgress ?? [], as: UTF8.self))",
             "JOBBOARD_CHECKPOINT=\(String(decoding: job.checkpoint ?? [], as: UTF8.self))",
-            "TRACEPARENT=\(job.traceparent ?? "")",
-        ].map { Array($0.utf8) }
+            "JOBBOARD_GROUP=\(job.group ?? "")", "JOBBOARD_CLAIMS=\(job.claims)", "JOBBOARD_FAILURES=\(job.failures)",
+            "JOBBOARD_SCHEDULED_FOR=\(scheduledFor)", "TRACEPARENT=\(job.traceparent ?? "")",
+        ]
+        return variables.map { Array($0.utf8) }
     }
 
     /// The environment of this process, with what is needed to reach the cluster, and without the variables that are set for each
@@ -74,7 +80,8 @@ struct CommandHandler: Sendable {
     static func environment(nodes: String, credentials: [String: String] = [:]) -> [[UInt8]] {
         let names = [
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
-            "JOBBOARD_CHECKPOINT", "TRACEPARENT", ServiceManager.variable,
+            "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
+            "TRACEPARENT", ServiceManager.variable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
@@ -83,7 +90,7 @@ struct CommandHandler: Sendable {
     }
 
     func verdict(_ result: JobProcess.Result) -> JobboardWorker.Verdict {
-        if result.end == .exited(0), result.stopReason == nil { return .consume() }
+        if result.isSuccess { return .consume() }
         return .abandon(failure: failure(result))
     }
 

@@ -14,6 +14,8 @@ struct JobProcess: Sendable {
         var end: RunningProcess.End
         var lastErrorLines: String
         var stopReason: StopReason?
+
+        var isSuccess: Bool { end == .exited(0) && stopReason == nil }
     }
 
     let command: Spawn.Command
@@ -23,6 +25,7 @@ struct JobProcess: Sendable {
     let thread: CommandThread
 
     /// Runs the command to its end. When the task is cancelled, the process group gets SIGTERM, and SIGKILL five seconds later.
+    /// Unless the command succeeds, this also waits for the rest of the group.
     func run() async throws(StartFailure) -> Result {
         let stop = StopButton()
         let result: Swift.Result<Result, StartFailure> = await withTaskCancellationHandler {

@@ -3,9 +3,10 @@ import Glibc
 
 /// A command that was started for a job, until all processes of its group have ended. Used on the `CommandThread` only.
 ///
-/// The job is finished when the command's own process ends. Processes that it has left in the background then get SIGTERM, and
-/// SIGKILL after the grace period; until then their output is passed on. Processes that have left the group are not waited for,
-/// even if they hold the output open.
+/// When the command's own process ends, processes that it has left in the background get SIGTERM, and SIGKILL after the grace
+/// period; until then their output is passed on. A success is reported at once. Any other result waits for those processes, so
+/// that they don't run beside the job's next attempt. Processes that have left the group are not waited for, even if they hold
+/// the output open.
 struct RunningCommand {
     /// The time between SIGTERM and SIGKILL.
     static let grace = Duration.seconds(5)
@@ -30,8 +31,7 @@ struct RunningCommand {
     private var stopAt: ContinuousClock.Instant?
     private var killAt: ContinuousClock.Instant?
     private var stopReason: JobProcess.StopReason?
-    /// The command's process was reaped, and the order is answered.
-    private var hasEnded = false
+    private var phase = Phase.running
     private(set) var isOver = false
 
     /// The slots of the command's descriptors in the current round.
@@ -43,6 +43,15 @@ struct RunningCommand {
         var output: PollRound.Slot?
         var error: PollRound.Slot?
     }
+
+    private enum Phase: Equatable {
+        case running
+        /// The command's process was reaped, and its result waits for the rest of the group.
+        case ended(JobProcess.Result)
+        case answered
+    }
+
+    private var hasEnded: Bool { phase != .running }
 
     init(_ order: CommandThread.Order) throws(StartFailure) {
         let program = order.command.words[0]
@@ -106,6 +115,7 @@ struct RunningCommand {
             self.killAt = hasEnded ? nil : now + Self.grace
             if hasEnded { finish() }
         } else if hasEnded, kill(-pid, 0) != 0 {
+            answer()
             listenToTheRest()
             if unsaid.isEmpty { finish() }
         }
@@ -119,7 +129,7 @@ struct RunningCommand {
         killAt = now + Self.grace
     }
 
-    /// The command's own process has ended: answers the order.
+    /// The command's own process has ended.
     private mutating func end(_ now: ContinuousClock.Instant) {
         endInput()
         listenToTheRest()
@@ -131,11 +141,18 @@ struct RunningCommand {
         // Signal the group before reaping the process: until then their ids can't be reused.
         _ = kill(-pid, SIGTERM)
         let end = RunningProcess.End.reaping(pid)
-        hasEnded = true
         if let ending { close(ending) }
         ending = nil
         if killAt == nil { killAt = now + Self.grace }
-        order.answer(.success(.init(end: end, lastErrorLines: tail.lines.joined(separator: "\n"), stopReason: stopReason)))
+        let result = JobProcess.Result(end: end, lastErrorLines: tail.lines.joined(separator: "\n"), stopReason: stopReason)
+        phase = .ended(result)
+        if result.isSuccess { answer() }
+    }
+
+    private mutating func answer() {
+        guard case .ended(let result) = phase else { return }
+        phase = .answered
+        order.answer(.success(result))
     }
 
     /// Reads only what is in the pipe now: a process in the background may continue to write forever.
@@ -145,6 +162,7 @@ struct RunningCommand {
     }
 
     private mutating func finish() {
+        answer()
         if let output { close(output) }
         output = nil
         unsaid = []

@@ -13,16 +13,17 @@ struct WorkCommand: AsyncParsableCommand {
         abstract: "Claim jobs and run a command for each.",
         discussion: """
             The command gets the job's details on its standard input, and in its environment JOBBOARD_JOB, JOBBOARD_NAME, \
-            JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. JOBBOARD_LAST_PROGRESS and JOBBOARD_CHECKPOINT \
-            have what earlier owners stored with 'jobboard extend'. A session of this worker owns its claims, and one \
-            heartbeat keeps them all.
+            JOBBOARD_FENCE, JOBBOARD_BOARD, JOBBOARD_WHO and JOBBOARD_NODES. JOBBOARD_CLAIMS numbers the attempt, from 1, and \
+            JOBBOARD_FAILURES counts the earlier failures. JOBBOARD_GROUP, JOBBOARD_SCHEDULED_FOR and TRACEPARENT are empty if \
+            the job has none. JOBBOARD_LAST_PROGRESS and JOBBOARD_CHECKPOINT have what earlier owners stored with 'jobboard \
+            extend'. A session of this worker owns its claims, and one heartbeat keeps them all.
 
             Exit 0 consumes the job. Anything else is a failure: the job can be claimed again after a backoff that grows \
             with each failure, and is TRASHED at its --max-failures. When the claim is lost, for instance because this \
             machine was suspended for longer than the lease, the command gets SIGTERM, and SIGKILL five seconds later: another \
             worker may have the job then, with a higher fence. The same happens after --max-run, which counts as a failure, \
-            and to processes that a command leaves in the background when it ends. When the worker is killed, its commands are \
-            killed.
+            and to processes that a command leaves in the background when it ends. A job is abandoned only after those have \
+            ended. When the worker is killed, its commands are killed.
 
             If a command can't be started, the job is abandoned without a failure. If the cause may be temporary (a lack of \
             processes, descriptors or memory), the worker claims nothing for a while; otherwise it exits with 1.
