@@ -222,6 +222,17 @@ import WireFormat
         await running.client.shutdown()
     }
 
+    @Test(arguments: [JobboardError.Code.quotaExceeded, JobboardError.Code.paused])
+    func `an outcome waits for a quota or a pause, so that the work is not repeated`(code: JobboardError.Code) async throws {
+        var running = try await start { _ in .consume() }
+        try await running.next().answer(.outcome(.refused(JobboardError(code, "not now"))))
+        try await clock.endSleep(of: Self.retries)
+        let again = try await running.next()
+        #expect(again.command?.command == .consume(credential, result: nil, followUps: []))
+        again.answer(.outcome(.changed(claimedJob())))
+        try await running.end()
+    }
+
     @Test func `a verdict that can't be taken at present is sent again, while the claim is kept`() async throws {
         var running = try await start { _ in .consume() }
         var verdict = try await running.next()

@@ -8,6 +8,8 @@ final class HeldSession: Sendable {
         /// The cluster said that the session has ended. Otherwise the claim may have ended by the worker's own verdict, or only
         /// by our clock.
         var isCertain: Bool
+        /// A heartbeat no longer named the claim, so `reason` only lists the possible causes.
+        var isUnexplained = false
     }
 
     let session: JobSession
@@ -62,7 +64,8 @@ final class HeldSession: Sendable {
 
     /// Ends the claims that were waited for before a heartbeat, and that its answer does not name.
     func end(_ known: Set<UInt64>, except named: [UInt64]) {
-        let lost = End(reason: "the job was cancelled, or the claim was released or has expired", isCertain: false)
+        let lost = End(
+            reason: "the job was cancelled, or the claim was released or has expired", isCertain: false, isUnexplained: true)
         for fence in known.subtracting(named) { end(lost, of: fence) }
     }
 

@@ -1,5 +1,6 @@
 import BoardRules
 import Logging
+import NIOConcurrencyHelpers
 import ServiceLifecycle
 
 /// Claims jobs and runs a handler for each: the jobs of some names, or all.
@@ -13,7 +14,10 @@ struct JobLoop: Sendable {
     let sessions: SessionKeeper
     let clock: WorkerClock
     let logger: Logger
+    let options: JobboardWorker.HandlerOptions
     let handler: JobboardWorker.Handler
+    /// Whether the board is known to store checkpoints, which steps need.
+    let hasCheckpoints = NIOLockedValueBox<Bool>(false)
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Step.self) { group in

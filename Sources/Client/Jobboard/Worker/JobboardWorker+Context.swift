@@ -4,7 +4,7 @@ public import Logging
 extension JobboardWorker {
     /// What a handler gets besides its input.
     public struct Context: Sendable {
-        /// The job, as it was claimed.
+        /// The job, as it was claimed. Its checkpoint is the one that a handler saved, without the results of steps.
         public let job: Job
         /// The name under which the job was claimed.
         public let worker: String
@@ -14,13 +14,16 @@ extension JobboardWorker {
         /// A logger that adds the job's id to every line, as `jobboard.job`.
         public var logger: Logger
         private let board: any JobBoard
+        let checkpoints: CheckpointStore
 
-        init(_ job: Job, worker: String, board: any JobBoard, logger: Logger) {
-            self.board = board
-            self.job = job
-            self.worker = worker
+        init(_ job: Job, loop: JobLoop) {
+            let checkpoints = CheckpointStore(job, loop: loop)
+            self.checkpoints = checkpoints
+            self.job = checkpoints.jobWithoutSteps
+            board = loop.board
+            worker = loop.worker
             fence = job.fence ?? 0
-            self.logger = logger
+            self.logger = loop.logger
             self.logger[metadataKey: "jobboard.job"] = "\(job.id)"
         }
 
@@ -33,11 +36,9 @@ extension JobboardWorker {
             try await saveCheckpoint(json: try JSONCoding.encode(checkpoint, what: "the checkpoint of job \(job.id)"))
         }
 
-        /// Stores a checkpoint that is given as JSON text; empty removes the job's checkpoint.
+        /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
-            _ = try await board.extend(
-                job.id, worker: worker, fence: fence, lease: nil, progressJSON: nil, checkpoint: json, board: job.board,
-                timeout: nil)
+            try await checkpoints.save(json)
         }
     }
 
@@ -49,6 +50,20 @@ extension JobboardWorker {
         /// The job is not done and is given back. It can be claimed again after `delay`. If `failure` is given, this counts as a
         /// failure with that text.
         case abandon(delay: Duration? = nil, failure: String? = nil)
+    }
+
+    /// Thrown by a handler or a step if running the job again can't help. The job is trashed, with the reason as its failure.
+    public struct Reject: Error, Sendable, Equatable, CustomStringConvertible {
+        /// The reason, in one line.
+        public var reason: String
+
+        /// An error with its reason, in one line.
+        public init(_ reason: String) {
+            self.reason = reason
+        }
+
+        /// The reason.
+        public var description: String { reason }
     }
 
     /// Thrown by a handler that could not begin for a reason that has nothing to do with the job, such as a missing program or a

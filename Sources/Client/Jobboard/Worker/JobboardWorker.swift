@@ -22,12 +22,13 @@ public import ServiceLifecycle
 /// must be safe to repeat, or be protected by `context.fence`.
 public final class JobboardWorker: Service, Sendable {
     /// Does a job and returns what happens to it. If the handler throws, the job is given back as a failure with the error's
-    /// text, unless the error is `CannotRun`.
+    /// text, unless the error is `CannotRun` or `Reject`.
     public typealias Handler = @Sendable (_ context: Context) async throws -> Verdict
 
     private struct Registered {
         /// Empty for jobs of any name.
         var names: [String]
+        var options: HandlerOptions
         var handler: Handler
     }
 
@@ -65,20 +66,36 @@ public final class JobboardWorker: Service, Sendable {
     public func register<Input: Decodable & Sendable>(
         _ name: String, _ input: Input.Type, handler: @escaping @Sendable (Input, Context) async throws -> Void
     ) {
-        register(name) { context in
+        register(name, input, options: HandlerOptions(), handler: handler)
+    }
+
+    /// Registers a handler without a result, with a time limit or a backoff of its own.
+    public func register<Input: Decodable & Sendable>(
+        _ name: String, _ input: Input.Type, options: HandlerOptions,
+        handler: @escaping @Sendable (Input, Context) async throws -> Void
+    ) {
+        register(names: [name], options: options) { context in
             try await handler(try context.job.details(as: input), context)
             return .consume()
         }
     }
 
-    /// Registers a handler for the jobs of one name. What it returns is kept with the consumed job, as JSON.
+    /// Registers a handler for the jobs of one name. What it returns is kept with the consumed job, as JSON. If that can't be
+    /// encoded or stored, the job is trashed, so that the work is not repeated.
     public func register<Input: Decodable & Sendable, Output: Encodable & Sendable>(
         _ name: String, _ input: Input.Type, handler: @escaping @Sendable (Input, Context) async throws -> Output
     ) {
-        register(name) { context in
-            .consume(
-                resultJSON: try JSONCoding.encode(
-                    try await handler(try context.job.details(as: input), context), what: "the result"))
+        register(name, input, options: HandlerOptions(), handler: handler)
+    }
+
+    /// Registers a handler with a result, and with a time limit or a backoff of its own.
+    public func register<Input: Decodable & Sendable, Output: Encodable & Sendable>(
+        _ name: String, _ input: Input.Type, options: HandlerOptions,
+        handler: @escaping @Sendable (Input, Context) async throws -> Output
+    ) {
+        register(names: [name], options: options) { context in
+            let output = try await handler(try context.job.details(as: input), context)
+            return .consume(resultJSON: try JobboardWorker.encodeResult(output, what: "the result"))
         }
     }
 
@@ -88,14 +105,24 @@ public final class JobboardWorker: Service, Sendable {
         register(names: name.map { [$0] } ?? [], handler: handler)
     }
 
+    /// Registers a handler that decides what happens to each job, with a time limit or a backoff of its own.
+    public func register(_ name: String? = nil, options: HandlerOptions, handler: @escaping Handler) {
+        register(names: name.map { [$0] } ?? [], options: options, handler: handler)
+    }
+
     /// Registers one handler for the jobs of several names, which share `Configuration.concurrency`.
     /// - Parameter names: empty for all jobs.
     public func register(names: [String], handler: @escaping Handler) {
+        register(names: names, options: HandlerOptions(), handler: handler)
+    }
+
+    /// Registers one handler for the jobs of several names, with a time limit or a backoff of its own.
+    public func register(names: [String], options: HandlerOptions, handler: @escaping Handler) {
         registered.withLockedValue { registered in
             precondition(
                 !registered.contains { $0.names.isEmpty || names.isEmpty || $0.names.contains(where: names.contains) },
                 "two handlers for jobs named \(names.first ?? "anything")")
-            registered.append(Registered(names: names, handler: handler))
+            registered.append(Registered(names: names, options: options, handler: handler))
         }
     }
 
@@ -103,9 +130,10 @@ public final class JobboardWorker: Service, Sendable {
     /// more jobs, and running handlers end as `Configuration.shutdown` says; after a cancellation they are cancelled at once.
     /// When this method returns, no handler is running.
     /// - Throws: `JobboardError` if a claim fails with an error that a retry can't fix; `invalid_argument` if no handler is
-    ///   registered; `CannotRun` if a handler threw it with `isPassing` false.
+    ///   registered or a handler's options are out of range; `CannotRun` if a handler threw it with `isPassing` false.
     public func run() async throws {
         let registered = registered.withLockedValue { $0 }
+        for entry in registered { try entry.options.validate() }
         let sessions = SessionKeeper(
             board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
@@ -113,7 +141,7 @@ public final class JobboardWorker: Service, Sendable {
         let loops = registered.map { registered in
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
-                clock: clock, logger: logger,
+                clock: clock, logger: logger, options: registered.options,
                 handler: middleware.reversed().reduce(registered.handler) { next, middleware in
                     { context in try await middleware.handle(context, next: next) }
                 })

@@ -1,0 +1,45 @@
+import BoardRules
+
+extension JobboardWorker.Context {
+    /// Runs a part of the job and stores its result with the job. A later run gets that result without calling `body`.
+    ///
+    /// ```swift
+    /// let payment = try await context.step("charge") { try await charge(order) }
+    /// try await context.step("mail") { try await sendReceipt(for: payment) }
+    /// ```
+    ///
+    /// A step that is cut off before its result is stored runs again, and one that threw may be tried again under its name. While
+    /// the cluster is unavailable, storing is retried for as long as the claim lasts. All results share the 64 KiB of the job's
+    /// checkpoint.
+    /// - Returns: the stored result, decoded from JSON, also if `body` has just run.
+    /// - Throws: what `body` throws; `Reject` if the name is used twice in one run, if the result can't be stored or decoded, or
+    ///   if the cluster lacks format 3; `JobboardError` if the claim is lost; `CancellationError`.
+    @discardableResult
+    public func step<Value: Codable>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
+        let what = "the result of step '\(name)'"
+        let json = try await checkpoints.step(
+            name, body: body, encode: { (value: Value) throws -> [UInt8] in try JobboardWorker.encodeResult(value, what: what) })
+        do throws(JobboardError) {
+            return try JSONCoding.decode(Value.self, from: json, what: what)
+        } catch {
+            throw JobboardWorker.Reject(error.message)
+        }
+    }
+
+    /// Runs a step that has no result, unless an earlier run has finished it.
+    public func step(_ name: String, _ body: () async throws -> Void) async throws {
+        _ = try await checkpoints.step(name, body: body, encode: { (_: Void) -> [UInt8] in Array("null".utf8) })
+    }
+}
+
+extension JobboardWorker {
+    /// Encodes the result of work that is done, which must not be repeated if that fails.
+    /// - Throws: `Reject`.
+    static func encodeResult(_ result: some Encodable, what: String) throws -> [UInt8] {
+        do throws(JobboardError) {
+            return try JSONCoding.encode(result, what: what)
+        } catch {
+            throw Reject(error.message)
+        }
+    }
+}

@@ -1,0 +1,143 @@
+import BoardRules
+import Jobboard
+import JobboardTesting
+import Testing
+
+/// Time limits, backoff, steps and refused outcomes, on an in-memory board. The clock moves only when a test says so.
+@Suite(.timeLimit(.minutes(2))) struct HandlerOptionsTests {
+    private let board: InMemoryJobBoard
+    private let clock: SteppedClock
+    private let worker: JobboardWorker
+    private let notes = Notes()
+
+    init() {
+        let board = InMemoryJobBoard()
+        let clock = SteppedClock(board.clock)
+        var configuration = JobboardWorker.Configuration()
+        configuration.lease = .seconds(4 * 3600)
+        self.board = board
+        self.clock = clock
+        worker = JobboardWorker(board: board, name: "w", configuration: configuration, clock: clock)
+    }
+
+    private func post() async throws -> JobID {
+        try await board.post(NewJob("a", details: 1)).job.id
+    }
+
+    private func job(_ id: JobID, when isRight: (Job) -> Bool) async throws -> Job {
+        while true {
+            let found = try await board.job(id)
+            if isRight(found) { return found }
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+    }
+
+    private func start() -> Task<Void, any Error> {
+        let worker = self.worker
+        return Task { try await worker.run() }
+    }
+
+    /// Runs the worker until the job is complete or trashed.
+    private func finish(_ id: JobID) async throws -> Job {
+        let working = start()
+        let ended = try await job(id) { $0.state == .complete || $0.state == .trashed }
+        working.cancel()
+        try await working.value
+        return ended
+    }
+
+    @Test(arguments: [false, true])
+    func `a handler past its timeout fails, and the job waits for its backoff`(ignoresCancellation: Bool) async throws {
+        let id = try await post()
+        let (gate, open) = AsyncStream.makeStream(of: Void.self)
+        let backoff = JobboardWorker.Backoff(first: .seconds(1000))
+        let options = JobboardWorker.HandlerOptions(timeout: .seconds(60), backoff: backoff)
+        worker.register("a", options: options) { (_: JobboardWorker.Context) in
+            if ignoresCancellation {
+                let stuck = Task { for await _ in gate {} }
+                await stuck.value
+            } else {
+                for await _ in gate {}
+            }
+            return .consume()
+        }
+        let working = start()
+        try await clock.waitForSleep(of: Duration.seconds(64)...Duration.seconds(65))
+        try await clock.endSleep(of: Duration.seconds(59)...Duration.seconds(60))
+        if ignoresCancellation { clock.advance(by: .seconds(5)) }
+        let failed = try await job(id) { $0.failures == 1 }
+        open.finish()
+        working.cancel()
+        try await working.value
+        #expect(failed.lastFailure?.hasPrefix("ran longer than the handler's timeout of 60") == true)
+        let due = try #require(failed.notBefore)
+        let delay: Int64 = due.milliseconds - failed.lastModified.milliseconds
+        #expect(delay >= 750_000 && delay <= 1_000_000)
+    }
+
+    @Test func `a later run gets the results of steps, and its own checkpoint`() async throws {
+        let id = try await post()
+        let notes = self.notes
+        worker.register("a") { (context: JobboardWorker.Context) in
+            let saved = try context.job.checkpoint(as: Int.self)
+            let paid: Int = try await context.step("charge") { () -> Int in
+                notes.add("charge")
+                return 42
+            }
+            if saved == nil { try await context.saveCheckpoint(7) }
+            try await context.step("mail") { () -> Void in notes.add("mail") }
+            notes.add("\(paid) \(saved ?? 0)")
+            if context.job.claims == 1 { return .abandon() }
+            return .consume()
+        }
+        _ = try await finish(id)
+        #expect(notes.all == ["charge", "mail", "42 0", "42 7"])
+    }
+
+    @Test(arguments: [
+        (
+            #"{"$steps":{"old":12345678901234567890123},"$checkpoint":1.10,"$more":[1e400]}"#,
+            #"{"$steps":{"old":12345678901234567890123,"new":null},"$checkpoint":{"$steps":1},"$more":[1e400]}"#
+        ),
+        ("5", #"{"$steps":{"new":null},"$checkpoint":{"$steps":1}}"#),
+    ])
+    func `a rewrite keeps what other workers have stored`(before: String, after: String) async throws {
+        let id = try await post()
+        _ = try await board.claim(id, worker: "v")
+        try await board.extend(id, worker: "v", checkpoint: Array(before.utf8))
+        try await board.abandon(id, worker: "v")
+        worker.register("a") { (context: JobboardWorker.Context) in
+            try await context.saveCheckpoint(json: Array(#"{"$steps":1}"#.utf8))
+            try await context.step("new") { () -> Void in }
+            throw JobboardWorker.Reject("enough")
+        }
+        let trashed = try await finish(id)
+        let stored: [UInt8] = trashed.checkpoint ?? []
+        #expect(String(decoding: stored, as: UTF8.self) == after)
+    }
+
+    @Test(arguments: ["used twice", "can't store step", "can't encode the result", "were refused"])
+    func `work whose outcome can't be stored is trashed after one run`(cause: String) async throws {
+        let id = try await post()
+        worker.register("a", Int.self) { (_: Int, context: JobboardWorker.Context) async throws -> [Double] in
+            let large = [Double](repeating: 0.123456789, count: 30_000)
+            if cause == "used twice" {
+                for _ in 0..<2 { try await context.step("s") { () -> Void in } }
+            } else if cause == "can't store step" {
+                _ = try await context.step("s") { () -> [Double] in large }
+            }
+            return cause == "were refused" ? large : [Double.nan]
+        }
+        let trashed = try await finish(id)
+        #expect(trashed.state == .trashed && trashed.claims == 1)
+        #expect(trashed.lastFailure?.contains(cause) == true)
+    }
+
+    @Test func `a failure with a very long text is counted`() async throws {
+        let id = try await board.post(NewJob("a", details: 1, maxFailures: 1)).job.id
+        worker.register("a") { (_: JobboardWorker.Context) in .abandon(failure: String(repeating: "€", count: 10_000)) }
+        let trashed = try await finish(id)
+        #expect(trashed.lastFailure?.hasSuffix("…") == true)
+    }
+}
