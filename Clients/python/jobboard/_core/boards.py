@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable
-from datetime import datetime
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
 from uuid import UUID
 
@@ -57,7 +56,7 @@ def pause(
     claims: bool = True,
     name: str | None = None,
     reason: str | None = None,
-    until: datetime | None = None,
+    until: values.Time | None = None,
     duration: Duration | None = None,
 ) -> Call[Board]:
     """Pauses claims or posts, on the board or for jobs of one name."""
@@ -94,7 +93,7 @@ def configure(
         "first_backoff_ms": values.milliseconds(first_backoff, "first_backoff"),
         "longest_backoff_ms": values.milliseconds(longest_backoff, "longest_backoff"),
         "max_jobs": max_jobs,
-        "retry_order": retry_order,
+        "retry_order": values.choice(retry_order),
         "reset": reset,
     }
     return Board.from_json((yield from calls.post_once(cluster, f"{cluster.path}/set", fields)))
@@ -102,7 +101,7 @@ def configure(
 
 def _bulk_fields(action: BulkAction, filter: str, with_dependants: bool, changes: jobs.JobChanges) -> dict[str, Any]:
     # Earlier releases refuse with_dependants even if it is false.
-    fields = {"action": action, "filter": filter, "with_dependants": with_dependants or None}
+    fields = {"action": values.choice(action), "filter": filter, "with_dependants": with_dependants or None}
     return {**fields, "changes": jobs.change_fields(changes) if changes else None}
 
 

@@ -56,7 +56,7 @@ def set_group(
         "running": running,
         "rates": None if rates is None else [_rate(rate) for rate in values.one_or_many(rates)],
         "weight": weight,
-        "order": order,
+        "order": values.choice(order),
         "max_jobs": max_jobs,
         "reset": reset,
     }
@@ -86,7 +86,7 @@ def _fields(options: Timing) -> dict[str, Any]:
     fields: dict[str, Any] = {**options}
     if fields.get("tz") is not None:
         fields["tz"] = values.zone_name(fields["tz"], "tz")
-    fields |= {name: values.word(fields[name]).lower() for name in ("overlap", "catch_up") if fields.get(name) is not None}
+    fields |= {name: values.choice(fields[name]) for name in ("overlap", "catch_up") if fields.get(name) is not None}
     return {f"{name}_ms": values.milliseconds(fields.pop(name, None), name) for name in ("every", "jitter")} | fields
 
 

@@ -61,7 +61,7 @@ class JobQuery(TypedDict, total=False):
 
 class JobChanges(TypedDict, total=False):
     priority: str
-    not_before: datetime
+    not_before: values.Time
     tags: Iterable[str]
     max_failures: int
 
@@ -126,7 +126,7 @@ def page(
 def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery]) -> Stream[Job]:
     """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3"."""
     # An iterator would be used up by the first page.
-    query["state"], query["priority"] = values.strings(query.get("state") or ()), values.strings(query.get("priority") or ())
+    query["state"], query["priority"] = values.words(query.get("state")) or [], values.words(query.get("priority")) or []
     cursor = None
     while True:
         found: JobPage = yield from page(cluster, filter, cursor=cursor, **query)

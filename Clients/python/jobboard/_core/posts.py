@@ -3,7 +3,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 from collections.abc import Callable, Iterable, Mapping
-from datetime import datetime
+from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 
@@ -23,9 +23,9 @@ class JobOptions(TypedDict, total=False):
     """None is the same as omitting an option."""
 
     uuid: str | UUID | None
-    priority: str | None
+    priority: str | Enum | None
     delay: Duration | None
-    not_before: datetime | None
+    not_before: values.Time | None
     expires_after: Duration | None
     lease: Duration | None
     max_run: Duration | None
@@ -33,7 +33,7 @@ class JobOptions(TypedDict, total=False):
     max_lost_claims: int | None
     tags: Iterable[str] | None
     key: str | None
-    key_until: Literal["claimed", "ended"] | datetime | None
+    key_until: Literal["claimed", "ended"] | values.Time | None
     key_for: Duration | None
     on_conflict: Literal["same", "refuse", "replace", "extend_delay"] | None
     max_delay: Duration | None
@@ -56,7 +56,9 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
     "priority": values.word,
     "not_before": lambda time: values.timestamp(time, "not_before"),
-    "key_until": lambda end: end if isinstance(end, str) else values.timestamp(end, "key_until"),
+    "key_until": lambda end: values.choice(end) if isinstance(end, Enum) else values.timestamp(end, "key_until"),
+    "on_conflict": values.choice,
+    "after_failed": values.choice,
     "tags": values.strings,
     "book": _book,
     "after": lambda jobs: [uuid_of(job) for job in values.one_or_many(jobs)],

@@ -125,6 +125,11 @@ def word(value: str | Enum) -> str:
     return str(value).strip().upper().replace("-", "_").replace(" ", "_")
 
 
+def choice(value: str | Enum | None) -> str | None:
+    """A word that the cluster writes in lower case, such as "extend_delay"."""
+    return None if value is None else word(value).lower()
+
+
 def one_or_many(value: Any) -> list[Any]:
     """A single string is one item, not its characters."""
     return list(value) if isinstance(value, Iterable) and not isinstance(value, str) else [value]

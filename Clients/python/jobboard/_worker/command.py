@@ -14,7 +14,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from jobboard._app import App
-from jobboard._core import values
+from jobboard._core import durations
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._worker import isolation, logs, processes
 from jobboard._worker.child import Supervision
@@ -28,9 +28,9 @@ from jobboard.errors import InvalidArgument
 
 def duration(text: str) -> float:
     try:
-        return values.seconds(text, "it")
-    except InvalidArgument:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a duration; write it like 500ms, 30s or 1m30s") from None
+        return durations.parse_flag(text)
+    except InvalidArgument as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
 
 
 def _size(text: str) -> float:

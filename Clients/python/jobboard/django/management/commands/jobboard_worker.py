@@ -41,7 +41,7 @@ class Command(BaseCommand):
                 log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
 
         # A program that uses call_command keeps its tasks in its own process.
-        is_supervised = self._called_from_command_line or options["processes"] > 1
+        is_supervised = getattr(self, "_called_from_command_line", False) or options["processes"] > 1
         try:
             again = [sys.executable, *sys.orig_argv[1:]] if is_supervised else None
             status = command.work(load, set_up_logs, argparse.Namespace(**options), again)
