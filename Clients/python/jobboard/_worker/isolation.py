@@ -11,15 +11,15 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Callable
 from dataclasses import dataclass
+from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
 
 from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._context import Context
 from jobboard._core.endings import Abandon, Ending
-from jobboard._worker import processes
+from jobboard._worker import processes, stacks
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 from jobboard._worker.processes import Command, Process, Role
@@ -245,13 +245,16 @@ def serve(app: App, role: Role) -> None:
 
         return Loop()
 
-    def dump_coroutine(*_: object) -> None:
-        if run is not None and run.task is not None:
-            os.write(role.dump, f"\n\n{run.stack(loop())}".encode(errors="replace"))
+    def dump(_: int, frame: FrameType | None) -> None:
+        """faulthandler knows neither coroutines nor greenlets, but also works while a task holds the GIL."""
+        stack = run.stack(loop()) if run is not None and run.task is not None else stacks.of_interrupted(frame)
+        os.write(role.dump, f"\n\n{stack}".encode(errors="replace"))
 
     faulthandler.unregister(signal.SIGURG)
-    signal.signal(signal.SIGURG, dump_coroutine)
+    signal.signal(signal.SIGURG, dump)
     faulthandler.register(signal.SIGURG, role.dump, chain=True)
+    # Python runs a handler only once the system call has returned.
+    signal.siginterrupt(signal.SIGURG, True)
     answer: object = "ready"
     # The worker decides when to stop.
     with handling_stops(lambda *_: None):

@@ -26,6 +26,8 @@ from jobboard._worker import stacks
 _ROLE_VARIABLE = "JOBBOARD_WORKER_ROLE"
 #: Inherited by all descendants, so that they are found even after leaving the session.
 _FAMILY_VARIABLE = "JOBBOARD_WORKER_FAMILY"
+#: Seconds from the kernel's decision to kill a large process until it has ended.
+_LONGEST_DEATH = 10
 
 
 def anonymous_file() -> int:
@@ -86,7 +88,9 @@ def _end_with_parent(parent: int) -> None:
 
 class Process:
     def __init__(self, command: Command, name: str, channel: int) -> None:
-        self._family, self._kills_for_memory = secrets.token_hex(8), _kills_for_memory()
+        self._family = secrets.token_hex(8)
+        #: The machine's last two counts while this process lived. An earlier kill says nothing about its end.
+        self._kills_for_memory, self._counted = (_kills_for_memory(),) * 2, time.monotonic()
         self._dump = anonymous_file()
         lifeline, self._lifeline = os.pipe()
         environment = command.environment | {
@@ -110,7 +114,9 @@ class Process:
     @property
     def status(self) -> int | None:
         """None while it runs; negative for a signal."""
-        return self._popen.poll()
+        if (status := self._popen.poll()) is None and time.monotonic() - self._counted > _LONGEST_DEATH:
+            self._kills_for_memory, self._counted = (self._kills_for_memory[1], _kills_for_memory()), time.monotonic()
+        return status
 
     def send(self, number: int) -> None:
         self._popen.send_signal(number)
@@ -122,12 +128,13 @@ class Process:
     def stacks(self) -> str:
         """Where its tasks stand, also if one of them holds the GIL."""
         self.send(signal.SIGURG)
-        size, end = 0, time.monotonic() + 1
-        while time.monotonic() < end:
-            time.sleep(0.05)
-            if size == (size := os.fstat(self._dump).st_size) > 0:
-                break
-        return self._dumped()
+        text, end = "", time.monotonic() + 3
+        # Python's own traceback is the better one, and comes last if at all.
+        while not text.startswith("Traceback") and time.monotonic() < end:
+            time.sleep(0.02)
+            if text != (text := self._dumped()):
+                end = time.monotonic() + 0.5
+        return text
 
     def _dumped(self) -> str:
         return stacks.of_dump(os.pread(self._dump, 1 << 20, 0).decode(errors="replace"))
@@ -139,7 +146,7 @@ class Process:
             return f"the process exited with code {status}"
         name = next((each.name for each in signal.Signals if each == -status), f"signal {-status}")
         if status == -signal.SIGKILL:
-            is_certain = _kills_for_memory() > self._kills_for_memory
+            is_certain = _kills_for_memory() > self._kills_for_memory[0]
             return f"the process was killed by SIGKILL, {'for' if is_certain else 'perhaps for'} lack of memory"
         return f"{self._dumped()}the process was killed by {name} ({signal.strsignal(-status)})"
 

@@ -10,7 +10,7 @@ from collections import deque
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from jobboard._core.endings import Ending
+from jobboard._core.endings import Abandon, Ending
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 
@@ -39,7 +39,7 @@ class Runners:
         #: Threads that run no handler.
         self._spare = 0
         self.loop: Loop | None = None
-        self._loop_lock = threading.Lock()
+        self._loop_lock, self._suspect_lock = threading.Lock(), threading.Lock()
         self._is_closed = False
 
     def start_waiting(self, awake: int = 0) -> None:
@@ -83,10 +83,17 @@ class Runners:
         assert self._supervision is not None
         if (ending := self._supervision.isolation.call(run)) is not None:
             return ending
-        with self._lock:
-            run.is_alone = False
-            self._supervision.page.move_here(id(run), time.monotonic() + (run.rules.timeout or math.inf))
-        return run.call(self._event_loop)
+        # One suspect at a time, or the same jobs would crash together until all are trashed.
+        while not self._suspect_lock.acquire(timeout=0.1):
+            if run.context.lost or self.stuck or run.job.max_run:
+                return Abandon(run.job, delay=1)
+        try:
+            with self._lock:
+                run.is_alone = False
+                self._supervision.page.move_here(id(run), time.monotonic() + (run.rules.timeout or math.inf))
+            return run.call(self._event_loop)
+        finally:
+            self._suspect_lock.release()
 
     async def _handle(self, run: Run) -> None:
         ending = await run.acall(self._event_loop())

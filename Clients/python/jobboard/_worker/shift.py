@@ -87,9 +87,10 @@ class Shift:
                 self._is_over = True
                 self._has_free.notify()
                 self._has_endings.notify()
+                # A handler that returns from now on may leave threads and programs behind.
+                is_working = bool(self._runners.running or self._runners.stuck)
             self._has_long_run.set()
             self._runners.close()
-            is_working = bool(self._runners.running or self._runners.stuck)
             if not is_working or self._supervision is None:
                 self._session.close()
             if self._supervision is not None:

@@ -28,6 +28,20 @@ def this_thread() -> Any:
 
 def of_thread(thread: Any) -> str:
     frame = sys._current_frames().get(thread) if isinstance(thread, int) else getattr(thread, "gr_frame", None)
+    return _of_frame(frame)
+
+
+def of_interrupted(frame: FrameType | None) -> str:
+    """For a signal handler. Under gevent and eventlet, the signal may interrupt another greenlet than the main one."""
+    if (greenlet := sys.modules.get("greenlet")) is not None:
+        main = greenlet.getcurrent()
+        while main.parent is not None:
+            main = main.parent
+        frame = main.gr_frame or frame
+    return _of_frame(frame)
+
+
+def _of_frame(frame: FrameType | None) -> str:
     return "" if frame is None else _text(reversed(list(traceback.walk_stack(frame))))
 
 
@@ -51,9 +65,9 @@ def _text(frames: Iterable[tuple[FrameType, int]]) -> str:
 def of_dump(dump: str) -> str:
     """The part of faulthandler's output that is about tasks."""
     is_fatal, kept = "Fatal Python error" in dump, []
-    for block in dump.split("\n\n"):
+    for block in re.split("\n\n+", dump):
         if block.startswith("Traceback"):
-            # From `of_coroutine`.
+            # The process has written it itself.
             return block.rstrip() + "\n"
         if _RUN in block or (is_fatal and block.startswith(("Current thread", "Stack"))):
             kept.append(re.split(f'  File "{re.escape(_RUN)}"', block)[0].rstrip() + "\n")

@@ -74,7 +74,7 @@ class Ward:
         process.kill(spare_detached=page.exit == Exit.CLEAN)
         self.had_runs = bool(page.runs())
         if self.cause is not None and page.state != State.STARTING:
-            log.error("worker process %d has ended: %s", process.pid, self.cause)
+            log.error("worker process %d has ended:%s%s", process.pid, "\n" if "\n" in self.cause else " ", self.cause)
         if page.exit != Exit.CLEAN and (access := page.access()) is not None:
             self._give_back(access, culprit)
         if self._client is not None:
