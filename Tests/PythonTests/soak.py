@@ -88,8 +88,7 @@ def plan(chance, jobs):
         actions.append(("culprit", (name + ".isolated" * is_isolated, details, causes)))
     actions += [(action, None) for action, count in counts.items() for _ in range(count)]
     chance.shuffle(actions)
-    # No deploy ends the process of this one.
-    return [*actions, ("leak", None)]
+    return actions
 
 
 class Soak:
@@ -136,6 +135,9 @@ class Soak:
         # The record says more than a timeout would.
         with contextlib.suppress(Failure):
             wait_for(lambda: not client.count())
+        # Neither a deploy nor a culprit ends the process of this one.
+        self.leaks.append(self.post("leak", {}))
+        client.wait(self.leaks[-1], PATIENCE)
         record.notes = unruly.notes(self.folder)
         leaked = {note.pid for note in record.notes if note.uuid in self.leaks}
         with contextlib.suppress(Failure):

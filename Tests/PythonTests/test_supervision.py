@@ -1,8 +1,6 @@
 """What jobboard-worker does about tasks that hang, crash, leak or outlast it, in real processes."""
 
 import fcntl
-import os
-import signal
 from pathlib import Path
 from uuid import uuid4
 
@@ -155,15 +153,11 @@ def test_a_task_that_holds_the_gil_keeps_its_claim_until_its_timeout(site):
 
 
 @long
-def test_a_timeout_is_no_failure_if_the_process_stood_still(site):
+def test_a_timeout_in_a_process_that_stood_still_counts_only_when_it_recurs_alone(site):
     site.start()
-    pid = site.pid(job := site.running("work.timed", gate="gate"))
-    os.kill(pid, signal.SIGSTOP)
-    site.let_pass(1.3)
-    os.kill(pid, signal.SIGCONT)
-    site.wait_for_log("will run alone")
-    site.open("gate")
-    site.result(job)
+    site.running("work", gate="gate")
+    site.assert_trashed(job := site.post("stall.timed"), "exceeded its timeout", "in stall")
+    assert any(job.uuid in line and "will run alone" in line for line in site.project.output.splitlines())
 
 
 def test_only_the_job_that_segfaults_is_trashed(site):

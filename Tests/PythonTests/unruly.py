@@ -135,6 +135,13 @@ def hold_gil(lock=None):
 
 
 @task
+def stall():
+    """Holds the GIL too briefly for the supervisor to step in, and then hangs."""
+    ctypes.PyDLL(None).usleep(1_300_000)
+    hang()
+
+
+@task
 def segfault(gate=None):
     begin(gate)
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
