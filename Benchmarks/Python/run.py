@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import platform
+import re
 import statistics
 import sys
 import tempfile
@@ -42,23 +43,23 @@ def print_table(headings: list[str], runs: dict[str, list[tuple[float, ...]]]) -
 def main() -> None:
     parser = argparse.ArgumentParser(prog="Benchmarks/compare-python", description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="about 3 minutes each (default: 3)")
-    parser.add_argument("--only", default="", metavar="TEXT", help="only candidates whose title contains this")
+    parser.add_argument("--only", default="", metavar="REGEX", help="only candidates whose title matches this")
     options = parser.parse_args()
     servers.install()
     host = machine.look(tempfile.gettempdir())
     worker_runs: dict[str, list[tuple[float, ...]]] = defaultdict(list)
     board_runs: dict[str, list[tuple[float, ...]]] = defaultdict(list)
     for _ in range(options.rounds):
-        for worker in (each for each in workers.ALL if options.only in each.title):
+        for worker in (each for each in workers.ALL if re.search(options.only, each.title)):
             with running(worker.server) as stage:
                 worker_runs[worker.title].append(astuple(worker.run(stage)))
             print(f"{worker.title}: {worker_runs[worker.title][-1][0]:,.0f} jobs/s", file=sys.stderr)
-        for board in (each for each in boards.ALL if options.only in each.title):
+        for board in (each for each in boards.ALL if re.search(options.only, each.title)):
             with running(board.server) as stage:
                 alone, together = board.rate(stage, 1), board.rate(stage, 8)
                 board_runs[board.title].append((*astuple(together), alone.jobs_per_second, board.recovery()))
             print(f"TaskFlow on {board.title}: {together.jobs_per_second:,.0f} jobs/s", file=sys.stderr)
-    versions = [f"{name} {version(name)}" for name in ("rq", "dramatiq", "taskflow")]
+    versions = [f"{name} {version(name)}" for name in ("rq", "dramatiq", "celery", "taskflow")]
     versions += [f"{name} {tools.version(name)}" for name in ("redis-server", "zookeeper")]
     print(f"{host['cores']} cores of {host['processor']}; a sync takes {host['sync_p50_us']} µs on {host['file_system']}.")
     print(f"Python {platform.python_version()}, {', '.join(versions)}. Medians of {options.rounds} rounds.")

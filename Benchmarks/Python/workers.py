@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -13,15 +14,16 @@ import servers
 from Comparison import processes
 from nodes import wait_for
 
+RELEASE = "b73c27d2"
 _redis = redis.Redis(port=servers.REDIS_PORT)
 
 
-def _fill_jobboard(count: int) -> Callable[[], int]:
-    from tasks_jobboard import nothing
+def _fill_jobboard(count: int, name: str = "nothing") -> Callable[[], int]:
+    from tasks_jobboard import app
 
     client = jobboard.Client(board="default")
     for _ in range(count // 1000):
-        client.post_many(nothing.job(number=number) for number in range(1000))
+        client.post_many(app.tasks[name].job(number=number) for number in range(1000))
     return client.count
 
 
@@ -39,6 +41,22 @@ def _fill_dramatiq(count: int) -> Callable[[], int]:
     for number in range(count):
         nothing.send(number=number)
     return lambda: int(_redis.hlen("dramatiq:default.msgs"))
+
+
+def _fill_celery(count: int) -> Callable[[], int]:
+    os.environ["BENCHMARK_BROKER"] = f"redis://127.0.0.1:{servers.REDIS_PORT}"
+    from tasks_celery import nothing
+
+    for number in range(count):
+        nothing.delay(number=number)
+    return lambda: int(_redis.llen("celery"))
+
+
+def _released_package(folder: str) -> str:
+    """Unpacks the Python package of 0.2.0, and returns the folder to import it from."""
+    archive = subprocess.run(["git", "archive", RELEASE, "Clients/python"], check=True, capture_output=True).stdout
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    return f"{folder}/Clients/python"
 
 
 def _fill_list(count: int) -> Callable[[], int]:
@@ -64,11 +82,14 @@ class Worker:
     jobs: int
     command: list[str]
     prefetch: int = 0
+    is_released: bool = False
 
     def run(self, stage: processes.Stage) -> servers.Figures:
         server_pids = stage.all_pids()
         left = self.fill(self.jobs)
         variables = {"dramatiq_queue_prefetch": str(self.prefetch)}
+        if self.is_released:
+            variables["PYTHONPATH"] = os.pathsep.join([_released_package(stage.folder), os.environ["PYTHONPATH"]])
         worker = stage.spawn("worker", [sys.executable, *self.command], env=os.environ | variables)
 
         def until(share: float) -> None:
@@ -85,9 +106,13 @@ class Worker:
 
 _OURS = ["-m", "jobboard", "tasks_jobboard"]
 _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads", "8"]
+_CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
 ALL = [
     Worker("jobboard, 8 threads, 8 claimed (default)", "jobboard", _fill_jobboard, 8000, _OURS),
+    Worker("jobboard 0.2.0, 8 threads, 8 claimed (default)", "jobboard", _fill_jobboard, 8000, _OURS, is_released=True),
+    Worker("jobboard, 8 isolated processes", "jobboard", lambda count: _fill_jobboard(count, "alone"), 10_000, _OURS),
+    Worker("Celery, 8 prefork processes", "redis", _fill_celery, 3000, _CELERY),
     Worker("jobboard, 8 threads, 16 claimed", "jobboard", _fill_jobboard, 14_000, [*_OURS, "--prefetch", "8"]),
     Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
     Worker("dramatiq, 8 threads, 16 fetched (default)", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
