@@ -116,7 +116,7 @@ extension JobLoop {
             if now.state == .trashed, failure == "cancelled" {
                 message = "job cancelled"
                 reason = "a client cancelled the job while it ran"
-            } else if now.failures > job.failures, failure == "max_run exceeded" {
+            } else if job.maxRun != nil, now.failures > job.failures {
                 message = "job timed out"
                 reason = failure
             } else if now.state == .trashed {
