@@ -1,38 +1,173 @@
-"""OpenTelemetry and Sentry, for programs that have imported them."""
+"""OpenTelemetry and Sentry, for programs that have imported them. Their faults never change a job's outcome."""
 
 from __future__ import annotations
 
+import logging
+import sys
+import threading
+import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from typing import TYPE_CHECKING, Protocol
 
-from jobboard.models import Job
+if TYPE_CHECKING:
+    from jobboard.models import Job
+
+_TRACING, _SENTRY = "opentelemetry.trace", "sentry_sdk"
+#: Seconds for `flush`. After two without a pulse, the supervisor takes the process for unresponsive.
+_FLUSH = 1.5
+
+
+class _Observer(Protocol):
+    """What one library knows about one run."""
+
+    def __init__(self, job: Job, elapsed: float) -> None: ...
+
+    def current(self) -> AbstractContextManager[object]: ...
+
+    def raised(self, error: BaseException) -> None: ...
+
+    def aborted(self, kind: str, message: str, stack: str) -> None: ...
+
+    def end(self) -> None: ...
+
+    @staticmethod
+    def flush(seconds: float) -> None: ...
+
+
+#: The runs of this process, by the `id` of their job. A run's list is emptied when its failure is reported.
+_runs: dict[int, list[_Observer]] = {}
+
+
+@contextmanager
+def _guarded() -> Iterator[None]:
+    """The libraries call the program's code, such as samplers and transports."""
+    try:
+        yield
+    except Exception:
+        logging.getLogger("jobboard").warning("can't report to OpenTelemetry or Sentry", exc_info=True)
+
+
+def _has_sentry() -> bool:
+    # Version 1 has no such scopes.
+    return hasattr(sys.modules.get(_SENTRY), "isolation_scope")
+
+
+def _in_use() -> list[type[_Observer]]:
+    """Other libraries import these too, so an import alone is not enough."""
+    kinds: list[type[_Observer]] = []
+    if sys.modules.get(_TRACING):
+        with _guarded():
+            from jobboard import _opentelemetry
+
+            kinds += [_opentelemetry.RunSpan] if _opentelemetry.is_set_up() else []
+    if _has_sentry():
+        with _guarded():
+            from jobboard import _sentry
+
+            kinds += [_sentry.RunScope] if _sentry.is_set_up() else []
+    return kinds
 
 
 def traceparent() -> str | None:
     """The current span, for a job that is being posted."""
-    return None
+    if not sys.modules.get(_TRACING):
+        return None
+    from jobboard import _opentelemetry
+
+    return _opentelemetry.traceparent()
+
+
+def start() -> None:
+    """Call it before the first run, in the context in which the program has set itself up."""
+    if _has_sentry():
+        with _guarded():
+            from jobboard import _sentry
+
+            _sentry.RunScope.inherit()
 
 
 def is_active() -> bool:
     """Whether runs need `observing`. It is asked for each job."""
-    return False
+    return (_TRACING in sys.modules or _SENTRY in sys.modules) and bool(_in_use())
 
 
 @contextmanager
-def observing(job: Job) -> Iterator[None]:
+def observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
     """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
-    yield
+    observers = []
+    for kind in _in_use():
+        with _guarded():
+            observers.append(kind(job, elapsed))
+    waiting = _runs[id(job)] = observers.copy()
+    try:
+        with _current(observers):
+            yield waiting
+    finally:
+        _runs.pop(id(job), None)
+        _end(observers)
+
+
+@contextmanager
+def _current(observers: list[_Observer]) -> Iterator[None]:
+    with ExitStack() as stack:
+        for observer in observers:
+            with _guarded():
+                stack.enter_context(observer.current())
+        yield
+
+
+def _end(observers: list[_Observer]) -> None:
+    for observer in observers:
+        with _guarded():
+            observer.end()
+
+
+@contextmanager
+def _failing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
+    """Yields those that have yet to hear of the run's failure. A run that isn't in this process gets its observers now."""
+    with ExitStack() as stack:
+        if (waiting := _runs.get(id(job))) is None:
+            waiting = stack.enter_context(observing(job, elapsed))
+        observers, waiting[:] = waiting.copy(), []
+        yield observers
 
 
 def record_failure(job: Job, error: BaseException) -> None:
-    """Called inside `observing`."""
+    """Call it before logging the failure."""
+    with _failing(job) as observers:
+        for observer in observers:
+            with _guarded():
+                observer.raised(error)
 
 
 @contextmanager
-def reporting(job: Job, cause: str) -> Iterator[None]:
+def reporting(job: Job, cause: str, elapsed: float = 0) -> Iterator[None]:
     """Encloses the log record of a timeout or a crash, which another thread or process than the task's writes."""
-    yield
+    stack, _, last = cause.rstrip().rpartition("\n")
+    message = last.removeprefix("TimeoutError: ")
+    with _failing(job, elapsed) as observers, _current(observers):
+        for observer in observers:
+            with _guarded():
+                observer.aborted("Crash" if message == last else "TimeoutError", message, stack)
+        yield
+        # The handler may never return.
+        _end(observers)
 
 
 def flush() -> None:
     """The process is about to be killed."""
+    for observers in list(_runs.values()):
+        _end(observers.copy())
+
+    def send(kind: type[_Observer]) -> None:
+        with _guarded():
+            kind.flush(_FLUSH)
+
+    # In threads, since exporters may ignore the time limit.
+    threads = [threading.Thread(target=send, args=(kind,), name="jobboard-flush", daemon=True) for kind in _in_use()]
+    deadline = time.monotonic() + _FLUSH
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join(max(deadline - time.monotonic(), 0))

@@ -1,0 +1,80 @@
+"""Runs as spans. Only `_integrations` imports this, once the program has imported OpenTelemetry."""
+
+from __future__ import annotations
+
+import functools
+import time
+from contextlib import AbstractContextManager
+from typing import TYPE_CHECKING
+
+from opentelemetry import trace
+from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+
+if TYPE_CHECKING:
+    from jobboard.models import Job
+
+#: A job's field has this format, whichever propagators the program has chosen.
+_W3C = TraceContextTextMapPropagator()
+
+
+def is_set_up() -> bool:
+    return not isinstance(trace.get_tracer_provider(), trace.ProxyTracerProvider | trace.NoOpTracerProvider)
+
+
+def traceparent() -> str | None:
+    headers: dict[str, str] = {}
+    _W3C.inject(headers)
+    return headers.get("traceparent")
+
+
+@functools.lru_cache(maxsize=1)
+def _tracer(provider: trace.TracerProvider) -> trace.Tracer:
+    return provider.get_tracer("jobboard")
+
+
+class RunSpan:
+    def __init__(self, job: Job, elapsed: float) -> None:
+        self._span = _tracer(trace.get_tracer_provider()).start_span(
+            f"process {job.name}",
+            _W3C.extract({"traceparent": job.traceparent} if job.traceparent else {}),
+            trace.SpanKind.CONSUMER,
+            {
+                "messaging.system": "jobboard",
+                "messaging.operation.name": "process",
+                "messaging.operation.type": "process",
+                "messaging.destination.name": job.board,
+                "messaging.message.id": job.uuid,
+                "jobboard.name": job.name,
+                "jobboard.failures": job.failures,
+            },
+            start_time=time.time_ns() - int(elapsed * 1e9),
+        )
+
+    def current(self) -> AbstractContextManager[object]:
+        return trace.use_span(self._span, record_exception=False, set_status_on_exception=False)
+
+    def raised(self, error: BaseException) -> None:
+        if self._span.is_recording():
+            kind = type(error)
+            self._fail(f"{kind.__module__}.{kind.__qualname__}".removeprefix("builtins."))
+            self._span.record_exception(error)
+
+    def aborted(self, kind: str, message: str, stack: str) -> None:
+        if self._span.is_recording():
+            self._fail(kind)
+            details = {"exception.type": kind, "exception.message": message, "exception.stacktrace": stack}
+            self._span.add_event("exception", details)
+
+    def _fail(self, kind: str) -> None:
+        self._span.set_attribute("error.type", kind)
+        self._span.set_status(trace.Status(trace.StatusCode.ERROR, kind))
+
+    def end(self) -> None:
+        if self._span.is_recording():
+            self._span.end()
+
+    @staticmethod
+    def flush(seconds: float) -> None:
+        # Only the SDK's provider has it.
+        if (force_flush := getattr(trace.get_tracer_provider(), "force_flush", None)) is not None:
+            force_flush(int(seconds * 1000))

@@ -1,0 +1,82 @@
+"""A Sentry scope for each run. Only `_integrations` imports this, once the program has imported Sentry 2 or later."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, ClassVar
+
+import sentry_sdk
+from sentry_sdk.scope import Scope, ScopeType, use_isolation_scope, use_scope
+
+if TYPE_CHECKING:
+    from jobboard.models import Job
+    from sentry_sdk.types import Event, Hint
+
+
+def is_set_up() -> bool:
+    return sentry_sdk.get_client().is_active()
+
+
+def _may_send_details() -> bool:
+    options = sentry_sdk.get_client().options
+    return bool(options.get("send_default_pii") and (options.get("data_collection") or {}).get("queues", True))
+
+
+class RunScope:
+    #: `set_tag` and its like write to scopes in context variables, which a run's fresh context lacks.
+    _inherited: ClassVar[tuple[Scope, Scope]] = Scope(ty=ScopeType.ISOLATION), Scope(ty=ScopeType.CURRENT)
+
+    @classmethod
+    def inherit(cls) -> None:
+        cls._inherited = Scope.get_isolation_scope().fork(), Scope.get_current_scope().fork()
+
+    def __init__(self, job: Job, elapsed: float) -> None:
+        self._job, self._has_failed = job, False
+        self._isolation, self._current = (scope.fork() for scope in self._inherited)
+        scope = self._isolation
+        scope.clear_breadcrumbs()
+        scope.set_new_propagation_context()
+        self._current.set_transaction_name(job.name, "task")
+        for field in ("name", "board", "uuid"):
+            scope.set_tag(f"jobboard.{field}", getattr(job, field))
+        details = {"details": job.details} if _may_send_details() else {}
+        scope.set_context("job", {"failures": job.failures, "max_failures": job.max_failures, **details})
+        scope.add_event_processor(self._process)
+
+    @contextmanager
+    def current(self) -> Iterator[None]:
+        with use_isolation_scope(self._isolation), use_scope(self._current):
+            yield
+
+    def _process(self, event: Event, hint: Hint) -> Event | None:
+        if self._has_failed and getattr(hint.get("log_record"), "name", None) == "jobboard.worker":
+            # The logging integration would report the failure a second time.
+            return None
+        for exception in event.get("exception", {}).get("values", ()):
+            for frame in (exception.get("stacktrace") or {}).get("frames", ()):
+                if (frame.get("module") or "").startswith("jobboard."):
+                    # They hold the details, and tokens.
+                    frame.pop("vars", None)
+        return event
+
+    def raised(self, error: BaseException) -> None:
+        self._has_failed = True
+        sentry_sdk.capture_exception(error)
+
+    def aborted(self, kind: str, message: str, stack: str) -> None:
+        self._has_failed = True
+        sentry_sdk.capture_event({
+            "level": "error",
+            "exception": {"values": [{"type": kind, "value": message}]},
+            "extra": {"stack": stack},
+            # All timeouts would otherwise be one issue.
+            "fingerprint": ["jobboard", self._job.name, kind],
+        })
+
+    def end(self) -> None:
+        """A scope needs no ending."""
+
+    @staticmethod
+    def flush(seconds: float) -> None:
+        sentry_sdk.flush(seconds)
