@@ -11,10 +11,10 @@ import signal
 import socket
 import threading
 import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, cast
 
+from jobboard import _integrations
 from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._context import Context
@@ -252,6 +252,7 @@ def serve(app: App, role: Role) -> None:
     faulthandler.unregister(signal.SIGURG)
     signal.signal(signal.SIGURG, dump_coroutine)
     faulthandler.register(signal.SIGURG, role.dump, chain=True)
+    _integrations.start()
     answer: object = "ready"
     # The worker decides when to stop.
     with handling_stops(lambda *_: None):

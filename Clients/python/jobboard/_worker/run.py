@@ -166,7 +166,7 @@ class Run:
 
         def write() -> None:
             running.set(self.context)
-            with _integrations.reporting(self.job, cause):
+            with _integrations.reporting(self.job, cause, max(time.monotonic() - self.began, 0)):
                 log.error("%s %s failed and %s:\n%s", self.job.name, self.job.uuid, self._fate(), cause)
 
         contextvars.Context().run(write)

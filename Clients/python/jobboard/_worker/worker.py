@@ -5,6 +5,7 @@ import time
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from jobboard import _integrations
 from jobboard._app import App
 from jobboard._core import values
 from jobboard._core.claims import Boards
@@ -69,4 +70,5 @@ class Worker:
             raise RuntimeError("a Worker can only run once")
         self._has_run = True
         logs.name_jobs()
+        _integrations.start()
         Shift(self, self._supervision).run()
