@@ -7,6 +7,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 
+from jobboard import _integrations
 from jobboard._core import formats, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class JobOptions(TypedDict, total=False):
-    """None is the same as omitting an option."""
+    """None is the same as omitting an option, except that `traceparent=None` keeps the job out of the current trace."""
 
     uuid: str | UUID | None
     priority: str | Enum | None
@@ -86,10 +87,13 @@ class NewJob:
     _board: str | None = None
     #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
     _time_limit_ms: int | None = None
+    #: It gets the span that is current when it is posted.
+    _joins_trace = False
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
         self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
+        self._joins_trace = "traceparent" not in options
 
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
@@ -99,6 +103,13 @@ class NewJob:
             return self
         other = copy.copy(self)
         other.fields = {"max_run_ms": self._time_limit_ms, **self.fields}
+        return other
+
+    def _traced(self, traceparent: str | None) -> NewJob:
+        if self.fields.get("traceparent") == traceparent:
+            return self
+        other = copy.copy(self)
+        other.fields = self.fields | {"traceparent": traceparent}
         return other
 
     def __repr__(self) -> str:
@@ -129,10 +140,20 @@ def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[Job
 
 def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str | None = None) -> Call[list[Job]]:
     """Posts up to 4,096 jobs, or 4 MiB, atomically. A repeated call with the same `idempotency_key` has no effect."""
-    jobs = new_jobs(jobs, "post_many")
+    jobs = _with_traces(new_jobs(jobs, "post_many"))
     if not jobs:
         return []
     return (yield from deliver(cluster, jobs, lambda target, ready: _post(target, ready, idempotency_key)))
+
+
+def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
+    """The cluster ignores the trace of a repeated post, but not that of a uuid which is repeated within one post."""
+    current, traced = _integrations.traceparent(), []
+    by_uuid: dict[str, str | None] = {}
+    for job in jobs:
+        trace = job.fields.get("traceparent", current if job._joins_trace else None)
+        traced.append(job._traced(by_uuid.setdefault(job.fields["uuid"], trace) if "uuid" in job.fields else trace))
+    return traced
 
 
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
