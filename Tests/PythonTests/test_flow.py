@@ -159,20 +159,29 @@ def test_schedules_end_with_their_test(jobboard_node):
         assert list(client.schedules()) == []
 
 
-@pytest.mark.parametrize(("options", "message"), [({"group": "full"}, "max_jobs"), ({"after": uuid4()}, "there is no job")])
-def test_a_refused_follow_up_is_a_failure(app, job_board, direct, options, message):
-    @app.task
-    def child(): ...
+def test_follow_ups_over_a_quota_are_offered_again_without_repeating_the_work(app, job_board, direct):
+    runs = []
+
+    @app.task(timeout=100)
+    def child(number):
+        return [number, jobboard.current().job.max_run]
 
     @app.task
     def parent():
-        jobboard.current().post(child)
-        jobboard.current().post(child.using(**options))
+        runs.append(1)
+        jobboard.current().post(child, 1)
+        jobboard.current().post(child.using(group="full"), 2)
+        return "done"
 
     direct.configure(first_backoff=3600, longest_backoff=3600)
     direct.set_group("full", max_jobs=0)
-    parent.post()
+    handle = parent.post()
     job_board.run_until_idle(app)
     (job,) = direct.jobs()
     assert (job.name, job.state, job.failures, job.lost_claims) == ("parent", "UNCLAIMED", 1, 0)
-    assert message in job.last_failure
+    assert "max_jobs" in job.last_failure
+    direct.delete_group("full")
+    direct.change(job, not_before=job.created_on)
+    job_board.run_until_idle(app)
+    assert (handle.result(0), runs) == ("done", [1])
+    assert [direct.get(uuid).result for uuid in handle.job.follow_ups] == [[1, 120], [2, 120]]

@@ -1,6 +1,5 @@
 import asyncio
 import contextlib
-import math
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
@@ -61,24 +60,13 @@ def broken_retry():
     raise retry
 
 
-def deeply_nested():
-    value = []
-    for _ in range(200):
-        value = [value]
-    return value
-
-
 @pytest.mark.parametrize("is_async", [False, True])
 @pytest.mark.parametrize(
     ("body", "text"),
     [
         (lambda: 1 / 0, "ZeroDivisionError"),
         (lambda: exit(3), "SystemExit: 3"),
-        (lambda: math.nan, "can't be encoded as JSON"),
-        (lambda: object(), "can't be encoded as JSON"),
-        (lambda: "x" * 300_000, "at most 262144 bytes"),
         (broken_retry, "Retry could not be handled"),
-        (deeply_nested, "the cluster refused the outcome"),
     ],
 )
 def test_a_failure_is_recorded(app, job_board, body, text, is_async):

@@ -7,9 +7,10 @@ from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._context import Context, Reject, Retry, current
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
+from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
 from jobboard._handle import JobHandle
-from jobboard._rules import Backoff
+from jobboard._rules import Backoff, TaskOptions
 from jobboard._task import Post, Task
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
@@ -53,8 +54,10 @@ __all__ = [
     "Rate",
     "Reject",
     "Retry",
+    "ScheduleOptions",
     "Session",
     "Task",
+    "TaskOptions",
     "Trash",
     "Worker",
     "current",

@@ -38,9 +38,11 @@ _H = TypeVar("_H", bound=Callable[[Post], object])
 
 
 class App:
-    """A set of tasks. `convert` is their default; the other arguments are those of `Client`.
+    """A set of tasks. The environment and files are read when its client is first used.
 
-    The environment and files are read when the client is first used.
+    `convert`: the default for the tasks' option of that name.
+
+    The other arguments are those of `Client`.
     """
 
     #: Set by `jobboard.testing`: every app then uses this client, and the test's stand-in for each board.
@@ -124,7 +126,11 @@ class App:
     def task(
         self, function: Any = None, /, *, name: str | None = None, board: str | None = None, **options: Unpack[TaskOptions]
     ) -> Any:
-        """Registers a function under its name. Job options are defaults for its jobs; `max_failures` is 20 unless set."""
+        """Registers a function as a task. `help(jobboard.TaskOptions)` describes the options.
+
+        `name`: the name of its jobs. Default: the function's.
+        `board`: where its jobs are posted. Default: the app's.
+        """
         job_options = dict(options)
         if unknown := job_options.keys() - TaskOptions.__annotations__.keys():
             known = ", ".join([*RunOptions.__annotations__, *JobOptions.__annotations__])
@@ -197,15 +203,16 @@ class App:
         """Every job of a task is made here, however it is posted."""
         options = options.copy()
         if "traceparent" not in options:
-            context = running.get()
-            options["traceparent"] = _integrations.traceparent() or (None if context is None else context.job.traceparent)
+            options["traceparent"] = _current_trace()
         if self._post_hooks:
             if options.get("tags") is not None:
                 # A hook may append to it.
                 options["tags"] = values.strings(options["tags"] or ())
-            post = Post(name, self._client_for(board).board, details, options)
+            post = Post(name, target := self._client_for(board).board, details, options)
             for hook in self._post_hooks:
                 hook(post)
+            if (post.name, post.board) != (name, target):
+                raise InvalidArgument(f"a hook for posts can change the details and options of {name}, but not its name or board")
             details, options = post.details, post.options
         try:
             job = NewJob(name, details, **options)
@@ -216,13 +223,21 @@ class App:
         return job
 
     def _set_schedule(self, client: Client, name: str | None, job: NewJob, options: ScheduleOptions) -> Schedule:
-        # The runs are not part of the trace of the caller.
-        job.fields.pop("traceparent", None)
+        if job.fields.get("traceparent") == _current_trace():
+            # The runs are not part of the trace of the caller.
+            job.fields.pop("traceparent", None)
+        for option in sorted(job.fields.keys() & {"uuid", "traceparent"}):
+            log.warning("%s: %s has no effect on a schedule, since each run is a new job", job.fields["name"], option)
         if name is None:
             name, content = job.fields["name"], (job.encode(), options)
             if self._unnamed_schedules.setdefault((client.board, name), content) != content:
                 log.warning("the schedule %r replaces one that this process has set; to keep both, give each a name", name)
         return client.set_schedule(name, job, **options)
+
+
+def _current_trace() -> str | None:
+    context = running.get()
+    return _integrations.traceparent() or (None if context is None else context.job.traceparent)
 
 
 def _replace(earlier: Task[..., Any], later: Task[..., Any]) -> None:

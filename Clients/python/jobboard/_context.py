@@ -6,6 +6,7 @@ import inspect
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import contextmanager
+from contextvars import ContextVar
 from itertools import islice
 from typing import TYPE_CHECKING, Any, ParamSpec, TypeVar, overload
 
@@ -17,7 +18,7 @@ from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
 from jobboard._core.running import running
 from jobboard._rules import DEFAULT, final
-from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError, TooLarge, Unsupported
+from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError, ReadOnly, TooLarge, Unsupported
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -25,12 +26,14 @@ if TYPE_CHECKING:
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
+_running_step: ContextVar[_Step | None] = ContextVar("jobboard_step", default=None)
 
 
 class Retry(Exception):
-    """Raise it in a task to run the job again after `delay`.
+    """Raise it in a task to run the job again.
 
-    With `failure`, it counts towards `max_failures` and its cause is recorded; a `delay` of None then means the backoff.
+    `delay`: how long the job waits. None means the task's backoff with `failure`, and otherwise no delay.
+    `failure`: count it towards `max_failures`, and record the exception that caused it.
     """
 
     delay: values.Duration | None = 1
@@ -44,6 +47,9 @@ class Retry(Exception):
 
 class Reject(Exception):
     """Raise it in a task, with a reason, to move the job to the trash."""
+
+    #: Like an error from `_rules.final`, it also counts inside an exception group.
+    _jobboard_is_final = True
 
 
 class Failure(Exception):
@@ -74,8 +80,14 @@ class Parents:
 
 
 class Context:
-    """What `current()` returns in a task."""
+    """What `current()` returns in a task.
 
+    `job`: the job as it was claimed.
+    `follow_ups`: the jobs that `post` has collected.
+    """
+
+    job: Job
+    follow_ups: list[NewJob]
     _rules = DEFAULT
     #: The worker has given up on this run.
     _is_over = False
@@ -83,8 +95,7 @@ class Context:
     _waits = 0
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
-        self.job = job
-        self.follow_ups: list[NewJob] = []
+        self.job, self.follow_ups = job, []
         self._client, self._session = client, session
         self._checkpoint = Checkpoint(job, client)
         #: The steps that this run has begun.
@@ -170,6 +181,8 @@ class Context:
     def post(self, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, in the same step as its result."""
         try:
+            if (step := _running_step.get()) is not None:
+                raise InvalidArgument(f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after")
             job = task.job(*args, **kwargs)
             check_follow_up(self.job, job)
         except (InvalidArgument, TooLarge, TypeError) as error:
@@ -177,15 +190,12 @@ class Context:
             raise
         self.follow_ups.append(job)
 
-    def _has_format_3(self) -> bool:
-        return self._insist(lambda: self._client._transport.run(formats.has_format_3(self._client._cluster, self.job)))
-
     def _insist(self, call: Callable[[], _T]) -> _T:
         """Outlasts an outage for as long as the claim does."""
         while True:
             try:
                 return call()
-            except calls.TRANSIENT:
+            except (*calls.TRANSIENT, ReadOnly):
                 if self.lost:
                     raise
                 time.sleep(calls.backoff(5))
@@ -208,43 +218,59 @@ class _Step:
     def __init__(self, context: Context, name: str, function: Callable[[], Any], returns: Any) -> None:
         if not isinstance(name, str) or not name or not callable(function):
             raise final(InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))'))
-        self._context, self._name, self._what = context, name, f"the result of the step {name!r}"
+        self._context, self.name, self._what = context, name, f"the result of the step {name!r}"
         self._type: _convert.Type | None = None
-        if returns is not None:
-            self._type = _convert.Type(returns, self._what)
-        elif context._rules.convert:
-            self._type = _convert.result_of(function, self._what)
+        with _without_retry():
+            if returns is not None:
+                self._type = _convert.Type(returns, self._what)
+            elif context._rules.convert:
+                self._type = _convert.result_of(function, self._what)
 
     def __enter__(self) -> _Step:
-        if self._context._steps.setdefault(self._name, self) is not self:
-            raise final(InvalidArgument(f"the step {self._name!r} is used twice in one run; give each its own name"))
+        if self._context._steps.setdefault(self.name, self) is not self:
+            raise final(InvalidArgument(f"the step {self.name!r} is used twice in one run; give each its own name"))
+        self._outer = _running_step.set(self)
         return self
 
     def __exit__(self, *_: object) -> None:
+        _running_step.reset(self._outer)
         if not self.is_recorded:
-            del self._context._steps[self._name]
+            del self._context._steps[self.name]
 
     @property
     def is_recorded(self) -> bool:
-        return self._name in self._context._checkpoint.members[STEPS]
+        return self.name in self._context._checkpoint.members[STEPS]
 
     def prepare(self) -> None:
-        if not self._context._has_format_3():
+        context, client = self._context, self._context._client
+        if not context._insist(lambda: client._transport.run(formats.has_format_3(client._cluster, context.job, fresh=True))):
             raise final(Unsupported("steps need format 3: upgrade all nodes, then run 'jobboard upgrade finalize'"))
-        if self._context.lost:
-            raise ClaimLost(f"the step {self._name!r} was not started, since the job's claim has ended")
+        if context.lost:
+            raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim has ended")
 
     def record(self, result: Any) -> None:
         try:
-            plain = copied(result if self._type is None else self._type.dump_loosely(result), "it")
-            self._context._insist(lambda: self._context._checkpoint.save_step(self._name, plain))
+            with _without_retry():
+                plain = copied(result if self._type is None else self._type.dump_loosely(result), "it")
+            self._context._insist(lambda: self._context._checkpoint.save_step(self.name, plain))
         except (InvalidArgument, TooLarge) as error:
             cause: JobboardError = _convert.advised(error) if isinstance(error, InvalidArgument) else error
-            raise final(type(cause)(f"the step {self._name!r} has run, but its result can't be stored: {cause}")) from None
+            raise final(type(cause)(f"the step {self.name!r} has run, but its result can't be stored: {cause}")) from None
 
     def result(self) -> Any:
-        plain = copied(self._context._checkpoint.members[STEPS][self._name], self._what)
-        return plain if self._type is None else self._type.load(plain)
+        plain = copied(self._context._checkpoint.members[STEPS][self.name], self._what)
+        with _without_retry():
+            return plain if self._type is None else self._type.load(plain)
+
+
+@contextmanager
+def _without_retry() -> Iterator[None]:
+    """Around conversions, which include the user's validators and serializers. Another run would only fail again."""
+    try:
+        yield
+    except Exception as error:
+        final(error)
+        raise
 
 
 def current() -> Context:

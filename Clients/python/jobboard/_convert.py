@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 import importlib.util
 import inspect
+import math
 import sys
 import types
 import typing
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from typing import TYPE_CHECKING, Any
 
 from jobboard._core import values
@@ -17,9 +18,6 @@ from jobboard.errors import InvalidArgument
 
 if TYPE_CHECKING:
     from pydantic import TypeAdapter
-
-#: What pydantic writes in place of a SecretStr.
-_MASK = "**********"
 
 
 def require_pydantic() -> None:
@@ -40,7 +38,8 @@ class Type:
 
     def __init__(self, kind: Any, what: str) -> None:
         require_pydantic()
-        self._what = what
+        self._what, self._is_missing = what, kind is inspect.Parameter.empty
+        kind = Any if self._is_missing else kind
         try:
             make = _cached_adapter if _is_hashable(kind) else _cached_adapter.__wrapped__
             self._adapter = make(kind, repr(kind))
@@ -48,21 +47,33 @@ class Type:
             raise InvalidArgument(f"{what} can't be converted: {str(error).partition('. ')[0]}") from None
 
     def dump(self, value: Any) -> Any:
+        """For an argument, which must arrive as it was posted."""
+        if self._is_missing:
+            try:
+                values.encode(value, self._what)
+            except InvalidArgument as error:
+                raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
+            return value
+        # Making a dataclass checks nothing, and the poster can do more about a misfit than the worker.
+        self.load(plain := self._plain(value))
+        return plain
+
+    def _plain(self, value: Any) -> Any:
         try:
             value = self._adapter.validate_python(value, by_name=True)
-            plain = self._adapter.dump_python(value, mode="json", round_trip=True, by_alias=False, warnings=False)
+            dump = functools.partial(self._adapter.dump_python, value, round_trip=True, by_alias=False, warnings=False)
+            plain, exact = dump(mode="json"), dump()
         except ValueError as error:
             raise self._misfit(error) from None
-        if _MASK in repr(plain) and self.load(plain) != value:
-            raise InvalidArgument(f"{self._what} has a secret, which would arrive as asterisks; pass its value or a reference")
+        _refuse_losses(exact, plain, self._what)
         return plain
 
     def dump_loosely(self, value: Any) -> Any:
         """For the results of work that is done: a wrong annotation must not lose them."""
         try:
-            return self.dump(value)
+            return self._plain(value)
         except InvalidArgument as error:
-            plain = Type(Any, self._what).dump(value)
+            plain = Type(Any, self._what)._plain(value)
             log.warning("%s; it is stored as it is", error)
             return plain
 
@@ -83,6 +94,20 @@ class Type:
         return InvalidArgument("; ".join(problems[:5]) + (f"; and {len(problems) - 5} more" if len(problems) > 5 else ""))
 
 
+def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
+    """pydantic writes asterisks for a secret, and null for a NaN that has no annotation."""
+    if isinstance(plain, dict) and isinstance(exact, Mapping):
+        for (key, member), original in zip(plain.items(), exact.values(), strict=False):
+            _refuse_losses(original, member, f"{path}.{key}")
+    elif isinstance(plain, list) and isinstance(exact, Collection):
+        for index, (item, original) in enumerate(zip(plain, exact, strict=False)):
+            _refuse_losses(original, item, f"{path}.{index}")
+    elif plain is None and isinstance(exact, float) and not math.isfinite(exact):
+        raise InvalidArgument(f"{path} can't be encoded as JSON, which has no {exact}")
+    elif hasattr(exact, "get_secret_value") and exact.get_secret_value() and plain == str(exact).removeprefix("b").strip("'"):
+        raise InvalidArgument(f"{path} is a secret, which would arrive as asterisks; pass its value or a reference")
+
+
 def _is_hashable(kind: Any) -> bool:
     try:
         hash(kind)
@@ -94,7 +119,7 @@ def _is_hashable(kind: Any) -> bool:
 def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
     """Resolves one of a function's annotations."""
     if annotation is inspect.Parameter.empty:
-        return Type(Any, what)
+        return Type(annotation, what)
     while isinstance(function := inspect.unwrap(function), functools.partial):
         function = function.func
     names = getattr(function, "__globals__", None) or vars(sys.modules[function.__module__])

@@ -14,18 +14,24 @@ from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 
 Exceptions = type[BaseException] | Iterable[type[BaseException]]
+#: Seconds. The cluster refuses a `max_run` of over 100 years.
+_LONGEST_RUN = 3e9
 
 
 @dataclass(frozen=True)
 class Backoff:
-    """The delay after a failure. It starts at `first`, doubles up to `longest`, and is shortened by up to 25 %."""
+    """The delay after a failure. It doubles with each one, and is shortened by up to 25 % at random.
+
+    `first`: the delay after the first failure.
+    `longest`: where the doubling ends.
+    """
 
     first: Duration = 1
     longest: Duration = 300
 
     def __post_init__(self) -> None:
-        if (values.milliseconds(self.first, "first") or 0) > (values.milliseconds(self.longest, "longest") or 0):
-            raise InvalidArgument(f"a backoff's first delay must not exceed its longest; got {self!r}")
+        if not values.seconds(self.first, "first") <= values.seconds(self.longest, "longest") < math.inf:
+            raise InvalidArgument(f"a backoff's longest delay must be finite, and at least its first; got {self!r}")
 
     def delay(self, failures: int) -> float:
         """Seconds to wait after a failure that had this many before it."""
@@ -45,7 +51,15 @@ class RunOptions(TypedDict, total=False):
 
 
 class TaskOptions(JobOptions, RunOptions, total=False):
-    pass
+    """The options of `App.task`. It also takes all `JobOptions`, as defaults for the task's jobs.
+
+    `timeout`: how long a run may take before it is ended as a failure. It also sets a slightly longer `max_run`.
+    `isolated`: run each job alone in a process, which can be killed at once. Default: False.
+    `backoff`: the delay after a failure; a duration is used as it is. Default: the board's backoff.
+    `retry_on`: the only exceptions that are retried; others trash the job. Default: all.
+    `reject_on`: exceptions that trash the job, even if `retry_on` has them.
+    `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
+    """
 
 
 @dataclass(frozen=True)
@@ -72,14 +86,14 @@ class Rules:
     @property
     def max_run(self) -> float | None:
         """The cluster's limit. The worker's comes first, since it knows the stack; the margin is for starting a process."""
-        return None if self.timeout is None else 1.05 * self.timeout + 15
+        return None if self.timeout is None else min(1.05 * self.timeout + 15, _LONGEST_RUN)
 
     def delay(self, failures: int) -> float | None:
         """None leaves it to the board."""
         return self.backoff.delay(failures) if isinstance(self.backoff, Backoff) else self.backoff
 
     def rejects(self, error: BaseException) -> bool:
-        errors = list(_with_members(error))
+        errors = list(with_members(error))
         if any(isinstance(each, self.reject_on) or hasattr(each, _FINAL) for each in errors):
             return True
         return self.retry_on is not None and not any(isinstance(each, self.retry_on) for each in errors)
@@ -102,9 +116,13 @@ def _classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
     return classes
 
 
-def _with_members(error: BaseException) -> Iterator[BaseException]:
+def is_group(error: BaseException) -> bool:
+    """Python 3.10 has groups only as a package."""
+    return any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__)
+
+
+def with_members(error: BaseException) -> Iterator[BaseException]:
     yield error
-    # Python 3.10 has groups only as a package.
-    if any(kind.__name__ == "BaseExceptionGroup" for kind in type(error).__mro__):
+    if is_group(error):
         for member in getattr(error, "exceptions", ()):
-            yield from _with_members(member)
+            yield from with_members(member)

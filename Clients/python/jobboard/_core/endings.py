@@ -36,13 +36,23 @@ class Ending:
     """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
 
     _has_dependencies = False
+    #: Follow-ups of which some have a time limit, until the cluster's format is known.
+    _to_limit: list[NewJob] | None = None
 
     def __init__(self, claim: Claim | Job, action: str, fields: Mapping[str, Any], encoded: Mapping[str, bytes | None]) -> None:
         self.who: str = credential(claim)["who"]
         self.claim = claim
-        self._action, self._fields, self._encoded = action, fields, encoded
-        identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": action}
-        self._item = values.encode_object(identity | dict(fields), encoded)
+        self._action, self._fields = action, fields
+        self._encode(encoded)
+
+    def _encode(self, encoded: Mapping[str, bytes | None]) -> None:
+        identity = {"board": self.claim.board, "uuid": self.claim.uuid, "fence": self.claim.fence, "action": self._action}
+        self._encoded, self._item = encoded, values.encode_object(identity | dict(self._fields), encoded)
+
+    def _add_time_limits(self, cluster: Cluster) -> Call[None]:
+        if self._to_limit is not None and (yield from formats.has_format_3(cluster, self.claim)):
+            self._encode({**self._encoded, "post": values.encode_array(job._limited(True).encode() for job in self._to_limit)})
+        self._to_limit = None
 
     def _is_refused_by(self, error: JobboardError) -> bool:
         """The result or a follow-up job is not acceptable, and the claim still stands."""
@@ -67,6 +77,8 @@ class Consume(Ending):
         follow_ups = new_jobs(post, "post")
         for job in follow_ups:
             check_follow_up(claim, job)
+            if job._time_limit_ms is not None:
+                self._to_limit = follow_ups
         self._has_dependencies = any(job.fields.get("after") for job in follow_ups)
         encoded = {
             "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
@@ -101,11 +113,9 @@ def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
 
 def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> Call[Job]:
     """Completes a claimed job, and posts follow-up jobs to its board in the same step."""
-    post = new_jobs(post, "post")
-    if any(job._time_limit_ms is not None for job in post):
-        has_time_limits = yield from formats.has_format_3(cluster, claim)
-        post = [job._limited(has_time_limits) for job in post]
-    return Job.from_json((yield from _end(cluster, Consume(claim, result, post=post))))
+    ending = Consume(claim, result, post=post)
+    yield from ending._add_time_limits(cluster)
+    return Job.from_json((yield from _end(cluster, ending)))
 
 
 def abandon(cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> Call[None]:
@@ -140,10 +150,17 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
     endings = list(endings)
     if not all(isinstance(ending, Ending) for ending in endings):
         raise InvalidArgument("finish takes a list of Consume, Abandon and Trash")
+    result = Finished()
+    if limited := [ending for ending in endings if ending._to_limit is not None]:
+        try:
+            for ending in limited:
+                yield from ending._add_time_limits(cluster)
+        except JobboardError as error:
+            result.errors = {ending: error for ending in limited if ending._to_limit is not None}
+            endings = [ending for ending in endings if ending._to_limit is None]
     batches = _batches(endings)
     if claim is not None and (not batches or batches[-1][0] != who):
         batches.append((who, []))
-    result = Finished()
     end = time.monotonic() + cluster.timeout
     with cluster.ending([ending.claim for ending in endings]) as kept:
         for index, (owner, batch) in enumerate(batches):

@@ -36,10 +36,13 @@ def with_time_limits(cluster: Cluster, send: Callable[[bool], Call[T]]) -> Call[
     return answer
 
 
-def has_format_3(cluster: Cluster, job: Claim | Job) -> Call[bool]:
-    """For the owner of a job. It sends a checkpoint for a job that doesn't exist, and sees why that is refused."""
+def has_format_3(cluster: Cluster, job: Claim | Job, *, fresh: bool = False) -> Call[bool]:
+    """For the owner of a job. It sends a checkpoint for a job that doesn't exist, and sees why that is refused.
+
+    `fresh`: don't rely on an earlier refusal, since the cluster may just have been finalized.
+    """
     nodes = cluster.nodes
-    if nodes.lack_format_3_until != -math.inf and time.monotonic() >= nodes.lack_format_3_until:
+    if nodes.lack_format_3_until != -math.inf and (fresh or time.monotonic() >= nodes.lack_format_3_until):
         fields = {"who": job.owner, "fence": job.fence, "checkpoint": 0}
         try:
             yield from calls.send(cluster, Request("POST", f"/v1/boards/{job.board}/jobs/{_NO_JOB}/extend", fields))

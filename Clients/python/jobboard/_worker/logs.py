@@ -51,7 +51,8 @@ def configure(level: str, is_asked_for: bool) -> None:
             library.setLevel(logging.INFO)
     if not root.handlers:
         root.addHandler(handler())
-    logging.getLogger("jobboard").setLevel(number)
+    if is_asked_for or not logging.getLogger("jobboard").level:
+        logging.getLogger("jobboard").setLevel(number)
 
 
 def show_prints_at_once() -> None:

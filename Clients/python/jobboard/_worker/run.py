@@ -14,12 +14,13 @@ from typing import TYPE_CHECKING, Any
 from jobboard import _convert, _integrations
 from jobboard._app import App
 from jobboard._context import Context, Failure, Reject, Retry
+from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, final
+from jobboard._rules import DEFAULT, final, is_group, with_members
 from jobboard._worker import crashes, outcomes, stacks
 from jobboard._worker.logs import log
-from jobboard.errors import InvalidArgument, TooLarge
+from jobboard.errors import ClaimLost, InvalidArgument, TooLarge
 
 if TYPE_CHECKING:
     import asyncio
@@ -28,6 +29,12 @@ if TYPE_CHECKING:
 
 #: Seconds until a job with an unknown name is offered again, perhaps to a newer worker.
 UNKNOWN_DELAY = 10
+
+
+def _asynchronous(manager: Any) -> Any:
+    if not hasattr(manager, "__aenter__"):
+        raise TypeError(f"a middleware must return a context manager, not {type(manager).__name__}; use yield in it")
+    return manager
 
 
 class Run:
@@ -80,7 +87,7 @@ class Run:
             with ExitStack() as stack:
                 for middleware in self._app._middleware:
                     manager: Any = middleware(self.context)
-                    stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
+                    stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(_asynchronous(manager)))
                 result = handler()
                 if inspect.iscoroutine(result):
                     # A plain decorator hides that a function is a coroutine.
@@ -105,8 +112,6 @@ class Run:
                 return self._raised(error)
 
     async def _acall(self, handler: Callable[[], Any]) -> Ending | None:
-        import asyncio
-
         ending = None
         async with AsyncExitStack() as stack:
             for middleware in self._app._middleware:
@@ -114,11 +119,8 @@ class Run:
                 if hasattr(manager, "__enter__"):
                     stack.enter_context(manager)
                 else:
-                    await stack.enter_async_context(manager)
-            result = await handler()
-            if self._has_time_limits():
-                await asyncio.to_thread(self.context._has_format_3)
-            ending = self._consumed(result)
+                    await stack.enter_async_context(_asynchronous(manager))
+            ending = self._consumed(await handler())
         return ending
 
     async def _cancellably(self, awaitable: Awaitable[Any], loop: Loop) -> Any:
@@ -171,14 +173,8 @@ class Run:
 
         contextvars.Context().run(write)
 
-    def _has_time_limits(self) -> bool:
-        return any(job._time_limit_ms is not None for job in self.context.follow_ups)
-
     def _consumed(self, result: Any) -> Ending:
         follow_ups = self.context.follow_ups
-        if follow_ups and self._has_time_limits():
-            has_them = self.context._has_format_3()
-            follow_ups = [job._limited(has_them) for job in follow_ups]
         try:
             return Consume(self.job, self._app._plain_result(self.job, result) if self.rules.convert else result, post=follow_ups)
         except (InvalidArgument, TooLarge) as error:
@@ -224,6 +220,10 @@ class Run:
         if isinstance(error, KeyboardInterrupt):
             self.interrupt = error
             return Abandon(job)
+        # A TaskGroup wraps what its tasks raise.
+        errors = [each for each in with_members(error) if not is_group(each)]
+        if errors and all(isinstance(each, Retry) for each in errors):
+            error = errors[0]
         if isinstance(error, Retry) and not error.failure:
             return Abandon(job, delay=error.delay)
         if not isinstance(error, Exception) and self.context.lost:
@@ -236,7 +236,9 @@ class Run:
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error
         retry = raised if isinstance(raised, Retry) else None
         cause = raised if retry is None else retry.__cause__ or retry.__context__ or retry
-        is_rejected = retry is None and (isinstance(raised, Reject) or self.rules.rejects(raised))
+        # An outage is not the task's fault, and the claim may have survived it.
+        is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and self.context.lost
+        is_rejected = retry is None and not is_cut_off and self.rules.rejects(raised)
         _integrations.record_failure(job, cause)
         if isinstance(error, Failure):
             text = str(error)

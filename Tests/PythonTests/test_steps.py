@@ -1,0 +1,124 @@
+import asyncio
+import datetime
+import functools
+import threading
+
+import jobboard
+import pytest
+from jobboard import Retry, current
+from jobboard._nodes import PATIENCE, wait_for
+from support import working
+
+
+@pytest.fixture
+def app(direct):
+    direct.configure(first_backoff=0)
+    return jobboard.App()
+
+
+def test_a_later_run_gets_the_same_values_without_the_calls(app, job_board):
+    calls, seen = [], []
+
+    def call(name, value):
+        calls.append(name)
+        if calls == ["pair", "nothing", "flaky"]:
+            raise OSError
+        return value
+
+    @app.task
+    def ship():
+        run = current()
+        pair = run.step("pair", lambda: call("pair", {1: (2, 3)}))
+        seen.append((repr(pair), run.checkpoint, run.step("nothing", lambda: call("nothing", None))))
+        pair.clear()
+        run.save_checkpoint({"$steps": len(seen)})
+        return run.step("flaky", lambda: call("flaky", 7)), run.checkpoint
+
+    handle = ship.post()
+    job_board.run_until_idle(app)
+    assert (handle.result(0), handle.job.failures) == ([7, {"$steps": 2}], 1)
+    assert calls == ["pair", "nothing", "flaky", "flaky"]
+    assert seen == [("{'1': [2, 3]}", None, None), ("{'1': [2, 3]}", {"$steps": 1}, None)]
+
+
+def test_concurrent_steps_are_all_stored_and_one_that_raised_can_be_tried_again(app, job_board):
+    calls = []
+
+    async def square(number):
+        calls.append(number)
+        return number * number
+
+    @app.task(max_failures=1)
+    async def gather():
+        run = current()
+        results = await asyncio.gather(*(run.astep(f"s{n}", functools.partial(square, n)) for n in range(8)))
+        if run.job.claims > 1:
+            return results, run.job.checkpoint
+        with pytest.raises(ZeroDivisionError):
+            await run.astep("plain", lambda: 1 / 0)
+        await run.astep("plain", lambda: 1)
+        raise Retry(0)
+
+    handle = gather.post()
+    job_board.run_until_idle(app)
+    squares = {f"s{n}": n * n for n in range(8)}
+    assert handle.result(0) == [[*squares.values()], {"$steps": squares | {"plain": 1}}]
+    assert sorted(calls) == list(range(8))
+
+
+def test_a_mistake_with_a_step_trashes_the_job_at_once(app, job_board):
+    child = app.task(name="child")(lambda: None)
+    mistakes = {
+        "'a' is used twice": lambda step: [step("a", int), step("a", int)],
+        "takes a name and a function": lambda step: step("a", 5),
+        "use astep": lambda step: step("a", lambda: asyncio.sleep(0)),
+        "'a' has run, but .* convert=True": lambda step: step("a", datetime.date.today),
+        "'b' has run, but .* at most 65536 bytes": lambda step: [step(name, lambda: "x" * 40_000) for name in "ab"],
+        "follow-up in the step 'a' would be lost": lambda step: step("a", lambda: current().post(child)),
+        "the step 'a' can't be converted": lambda step: step("a", int, returns=threading.Thread),
+        "the step 'a': Input should be a valid integer": lambda step: step("a", lambda: "x", returns=int),
+    }
+    task = app.task(name="t")(lambda text: mistakes[text](current().step))
+    handles = {text: task.post(text) for text in mistakes}
+    job_board.run_until_idle(app)
+    for text, handle in handles.items():
+        with pytest.raises(jobboard.JobFailed, match=text):
+            handle.result(0)
+        assert handle.job.claims == 1, text
+
+
+def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app, proxy, direct, monkeypatch):
+    calls, attempts, extend = [], [], jobboard.Client.extend
+
+    def impatiently(client, *args, **kwargs):
+        attempts.append(1)
+        return extend(client.using(timeout=0.05 if len(attempts) == 1 else PATIENCE), *args, **kwargs)
+
+    def charge():
+        calls.append(1)
+        proxy.drops = lambda _, path, *__: path.endswith("/extend") and len(attempts) == 1
+        return "paid"
+
+    monkeypatch.setattr(jobboard.Client, "extend", impatiently)
+    handle = app.task(name="t")(lambda: current().step("charge", charge)).post()
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    with working(app):
+        assert handle.result(PATIENCE) == "paid"
+    assert (calls, len(attempts), handle.job.claims) == ([1], 2, 1)
+
+
+def test_no_step_starts_once_the_claim_has_ended(app, direct):
+    calls = []
+
+    @app.task
+    def cancelled():
+        direct.cancel(current().job)
+        wait_for(lambda: current().lost)
+        try:
+            current().step("a", lambda: calls.append("step"))
+        except jobboard.errors.ClaimLost:
+            calls.append("refused")
+
+    cancelled.post()
+    with working(app):
+        assert wait_for(lambda: calls) == ["refused"]
