@@ -33,7 +33,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument("--url", help="the nodes, separated by commas (default: the app's, JOBBOARD_URL or 127.0.0.1:7301)")
     command.add_arguments(parser)
     levels = ["debug", "info", "warning", "error"]
-    parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="also for the tasks' loggers")
+    parser.add_argument("--log-level", type=str.lower, choices=levels, default="info", help="what to log, also for tasks")
     parser.add_argument("--version", action="version", version=jobboard.__version__)
     return parser
 

@@ -45,10 +45,11 @@ class Client:
     """A client of one cluster, for any number of threads and for forked children.
 
     `urls`: the nodes' HTTP addresses, as a list or separated by commas. Default: JOBBOARD_URL, or 127.0.0.1:7301.
-    `board`: default JOBBOARD_BOARD, or "default".
+    `board`: the board that calls go to. Default: JOBBOARD_BOARD, or "default".
     `timeout`: how long a call keeps trying before it raises `Unavailable`.
     `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
-    `token` or `token_file`: default JOBBOARD_TOKEN_FILE. With a token or a CA file, all URLs are https.
+    `token`: the access token. With a token or a CA file, all URLs are https.
+    `token_file`: a file with the token; instead of `token`. Default: JOBBOARD_TOKEN_FILE.
     """
 
     def __init__(

@@ -95,7 +95,7 @@ class Task(Generic[_P, _R]):
         return self.app._client_for(self.board)
 
     def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
-        """The same task with other options for its jobs."""
+        """The same task with another board or other `JobOptions` for its jobs."""
         other = copy.copy(self)
         other.board = self.board if board is None else board_name(board)
         other._options = self._options | checked(self.name, options)
@@ -141,7 +141,7 @@ class Task(Generic[_P, _R]):
         return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
 
     def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
-        """As in `task.schedule(every=60).set(arguments)`. The schedule's name defaults to the task's."""
+        """As in `task.schedule(every=60).set(arguments)`. It takes `ScheduleOptions`; the name defaults to the task's."""
         return TaskSchedule(self, name, options)
 
     def _bound(self, details: Mapping[str, Any]) -> Callable[[], Any]:

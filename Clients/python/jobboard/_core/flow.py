@@ -77,6 +77,16 @@ class Timing(TypedDict, total=False):
 
 
 class ScheduleOptions(Timing, total=False):
+    """The options of a schedule. Either `cron` or `every` is required.
+
+    `cron`: a cron expression, such as "0 2 * * *".
+    `tz`: the time zone of `cron`, as a name or a ZoneInfo. Default: UTC.
+    `every`: an interval of 1 s to 366 days. Runs are at its multiples since 1970.
+    `overlap`: what happens to a run while an earlier job is unclaimed or claimed. Default: "allow".
+    `catch_up`: which of the runs that are over a minute late are posted. Default: "once", the latest.
+    `jitter`: each job is delayed by up to this long.
+    """
+
     overlap: Literal["allow", "skip", "queue_one"]
     catch_up: Literal["once", "none", "all"]
     jitter: Duration
@@ -108,7 +118,10 @@ def schedule(cluster: Cluster, name: str) -> Call[Schedule]:
 
 
 def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[ScheduleOptions]) -> Call[Schedule]:
-    """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing."""
+    """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing.
+
+    `help(jobboard.ScheduleOptions)` describes the options.
+    """
     if not isinstance(job, NewJob):
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
 

@@ -20,7 +20,30 @@ if TYPE_CHECKING:
 
 
 class JobOptions(TypedDict, total=False):
-    """None is the same as omitting an option."""
+    """The options of a job. None is the same as omitting one, except that `traceparent=None` keeps the job out of a trace.
+
+    `uuid`: the job's id. Posting the same job with it again has no effect. Default: a random one.
+    `priority`: "very_high", "high", "normal", "low" or "very_low". Default: "normal".
+    `delay`: how long after the post the job can first be claimed.
+    `not_before`: when the job can first be claimed; instead of `delay`.
+    `expires_after`: how long after the post an unfinished job goes to the trash.
+    `lease`: how long a claim lasts unless it is extended. It has no effect on a worker's session. Default: 30 s.
+    `max_run`: how long a claim may last before the cluster ends it as a failure.
+    `max_failures`: the job is trashed after this many failures; 0 for no limit. Default: 20 for a task, otherwise no limit.
+    `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
+    `tags`: up to 8 labels, for filters.
+    `key`: prevents duplicates, since only one job can hold a key at a time.
+    `key_until`: when the key becomes free. Default: "ended".
+    `key_for`: how long after the post the key becomes free; instead of `key_until`.
+    `on_conflict`: what the post does if another job holds the key. Default: "same", which returns that job.
+    `max_delay`: how long after the job's first post "extend_delay" can delay it at most.
+    `book`: a logbook that the job points to.
+    `traceparent`: a W3C trace context. Default: for a task, that of the current span or the running job.
+    `group`: the group whose limits apply to the job.
+    `after`: up to 64 jobs of the same board that must be complete first.
+    `after_group`: a group that must have no unclaimed or claimed jobs first.
+    `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
+    """
 
     uuid: str | UUID | None
     priority: str | Enum | None
@@ -80,7 +103,10 @@ def option_fields(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class NewJob:
-    """A job to post. `details` is any value that `json` can encode; later changes to it have no effect."""
+    """A job to post. `details` is any value that `json` can encode; later changes to it have no effect.
+
+    `help(jobboard.JobOptions)` describes the options.
+    """
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
@@ -123,7 +149,10 @@ def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[
 
 
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
-    """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set."""
+    """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set.
+
+    `help(jobboard.JobOptions)` describes the options.
+    """
     return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
 
 

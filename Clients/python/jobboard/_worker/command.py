@@ -62,7 +62,8 @@ def _processes(text: str) -> int:
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
-    add("--board", action="extend", type=_boards, metavar="BOARD[:WEIGHT]", help="a board to serve; can be repeated")
+    serves = "a board to serve; can be repeated (default: those of the app and its tasks)"
+    add("--board", action="extend", type=_boards, metavar="BOARD[:WEIGHT]", help=serves)
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
     add("--prefetch", type=int, default=0, metavar="N", help="jobs to claim beyond those, for short tasks (default: 0)")
     add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")

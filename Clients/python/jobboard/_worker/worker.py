@@ -23,9 +23,11 @@ _MOST_BOARDS = 16
 class Worker:
     """Runs an app's tasks under one session, in the caller's process. Unlike `jobboard-worker`, it can't end a thread.
 
-    `boards`: names, or names with weights; by default the boards of the app and its tasks.
+    `app`: the app whose tasks it runs.
+    `boards`: names, or names with weights. Default: the boards of the app and its tasks.
     `concurrency`: handlers at a time, threads and coroutines together.
-    `prefetch`: jobs that are claimed beyond those.
+    `prefetch`: jobs that are claimed beyond the free slots.
+    `who`: the owner of its claims. Default: the token's prefix, host name and process id.
     `ttl`: how long a dead worker keeps its jobs.
     `grace`: how long running handlers get after `stop`.
     `until_idle`: stop when there has been no job for this long.
