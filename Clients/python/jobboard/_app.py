@@ -188,6 +188,9 @@ class App:
     def _rules_for(self, job: Job) -> Rules:
         return DEFAULT if (task := self.tasks.get(job.name)) is None else task._rules
 
+    def _middleware_for(self, job: Job) -> list[Middleware]:
+        return self._middleware
+
     def _plain_result(self, job: Job, result: Any) -> Any:
         """What to store for a handler's return value, if its rules say `convert`."""
         converter = self.tasks[job.name]._converter

@@ -21,7 +21,7 @@ from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError
 from jobboard.models import Job
 
 if TYPE_CHECKING:
-    from jobboard._task import Task
+    from jobboard._task import Postable
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
@@ -167,7 +167,7 @@ class Context:
         """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
         return Parents(self._client, self.job)
 
-    def post(self, task: Task[_P, Any], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
+    def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, in the same step as its result."""
         try:
             job = task.job(*args, **kwargs)

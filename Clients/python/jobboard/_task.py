@@ -7,7 +7,7 @@ import functools
 import inspect
 from collections.abc import Callable, Coroutine, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, overload
 
 from jobboard import _convert
 from jobboard._client import Client
@@ -38,6 +38,18 @@ class Post:
     board: str
     details: dict[str, Any]
     options: JobOptions
+
+
+class Postable(Protocol[_P]):
+    """A `Task`, or a Django task."""
+
+    @property
+    def app(self) -> App: ...
+
+    @property
+    def client(self) -> Client: ...
+
+    def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob: ...
 
 
 def checked(name: str, options: JobOptions) -> JobOptions:
@@ -170,7 +182,7 @@ class Task(Generic[_P, _R]):
 class TaskSchedule(Generic[_P]):
     """A step of its own, so that the options of a schedule can't clash with the task's parameters."""
 
-    def __init__(self, task: Task[_P, Any], name: str | None, options: ScheduleOptions) -> None:
+    def __init__(self, task: Postable[_P], name: str | None, options: ScheduleOptions) -> None:
         self._task, self._name, self._options = task, name, options
 
     def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:

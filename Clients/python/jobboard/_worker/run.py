@@ -78,7 +78,7 @@ class Run:
         try:
             ending = None
             with ExitStack() as stack:
-                for middleware in self._app._middleware:
+                for middleware in self._app._middleware_for(self.job):
                     manager: Any = middleware(self.context)
                     stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
                 result = handler()
@@ -109,7 +109,7 @@ class Run:
 
         ending = None
         async with AsyncExitStack() as stack:
-            for middleware in self._app._middleware:
+            for middleware in self._app._middleware_for(self.job):
                 manager: Any = middleware(self.context)
                 if hasattr(manager, "__enter__"):
                     stack.enter_context(manager)
