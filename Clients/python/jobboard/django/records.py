@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
 from datetime import datetime
 from importlib import import_module
 from typing import Any
@@ -11,8 +12,13 @@ from typing import Any
 from django.apps import apps
 from django.conf import settings
 from django.tasks.base import Task, TaskError, TaskResult, TaskResultStatus
+from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
-from django.utils.json import normalize_json
+from jobboard._context import Reject
+from jobboard._core import values
+from jobboard._worker.outcomes import timeout_text
+from jobboard.django import _arguments
+from jobboard.errors import InvalidArgument
 from jobboard.models import Event, Job
 
 _STATUS = {
@@ -21,6 +27,7 @@ _STATUS = {
     "COMPLETE": TaskResultStatus.SUCCESSFUL,
     "TRASHED": TaskResultStatus.FAILED,
 }
+_KEYS = {"args", "kwargs", "queue_name", "priority", "run_after"}
 
 
 def priority(number: int) -> str:
@@ -31,13 +38,39 @@ def priority(number: int) -> str:
 
 
 def details(task: Task[..., Any], args: Sequence[Any], kwargs: dict[str, Any]) -> dict[str, Any]:
+    plain_args, plain_kwargs = _arguments.dump(task, args, kwargs)
     return {
-        "args": normalize_json(args),
-        "kwargs": normalize_json(kwargs),
+        "args": plain_args,
+        "kwargs": plain_kwargs,
         "queue_name": task.queue_name,
         "priority": task.priority,
         "run_after": task.run_after and task.run_after.isoformat(),
     }
+
+
+def _record(given: Any) -> dict[str, Any]:
+    """A job's details as `details` makes them. Those of a job from another program may be plain keyword arguments."""
+    if not isinstance(given, dict | None):
+        raise Reject(f"the details of a Django task must be a JSON object, not {type(given).__name__}")
+    if not given or not given.keys() & {"args", "kwargs"}:
+        return {"args": [], "kwargs": given or {}}
+    # In a whole record, the other keys are from a hook.
+    if not given.keys() >= _KEYS and (others := given.keys() - _KEYS):
+        raise Reject(f'details with "args" or "kwargs" must have all arguments there, but these also have {min(others)!r}')
+    record = {"args": [], "kwargs": {}, **given}
+    if not isinstance(record["args"], list) or not isinstance(record["kwargs"], dict):
+        raise Reject('in the details of a Django task, "args" must be a list and "kwargs" an object')
+    return record
+
+
+def _result_record(job: Job, value: Any) -> dict[str, Any]:
+    """A complete job in memory has no details, so its result repeats them."""
+    record = {key: each for key, each in _record(job.details).items() if key in _KEYS}
+    record["return_value"] = value
+    if len(values.encode(record, "the return value")) > values.JSON_BYTES:
+        record |= {"args": [], "kwargs": {}}
+        values.encode(record, "the return value", values.JSON_BYTES)
+    return record
 
 
 def find_task(name: str) -> Task[..., Any] | None:
@@ -65,30 +98,41 @@ def failure_text(error: TaskError) -> str:
     return f"{error.exception_class_path}\n{error.traceback}"
 
 
-def _error(job: Job) -> TaskError:
-    text = job.last_failure or "the job was moved to the trash"
+def _error(text: str | None) -> TaskError:
+    text = text or "the job was moved to the trash"
     first, _, rest = text.partition("\n")
     if rest and "." in first and " " not in first:
         return TaskError(exception_class_path=first, traceback=rest)
-    return TaskError(exception_class_path="jobboard.errors.JobFailed", traceback=text)
+    is_timeout = text.rpartition("\n")[2].startswith(timeout_text(None))
+    return TaskError(exception_class_path="builtins.TimeoutError" if is_timeout else "jobboard.errors.JobFailed", traceback=text)
 
 
-def _time(time: datetime) -> datetime:
-    return time if settings.USE_TZ else timezone.make_naive(time)
+def _errors(job: Job, events: Sequence[Event]) -> list[TaskError]:
+    texts = [event.failure for event in events if event.event in ("FAILED", "TRASHED")]
+    return [_error(text) for text in texts or ([job.last_failure] if job.failures or job.state == "TRASHED" else [])]
+
+
+def _time(time: datetime | None) -> datetime | None:
+    return time if settings.USE_TZ or time is None else timezone.make_naive(time)
 
 
 def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[Event | Job]) -> TaskResult[..., Any]:
-    """`claims`: the job's CLAIMED events, or the claimed job itself for the current one."""
-    # A complete job in memory has no details, so its result repeats them.
-    record = job.result if job.state == "COMPLETE" else job.details
-    record = record if isinstance(record, dict) else {}
-    run_after = record.get("run_after")
-    task = task.using(
-        priority=record.get("priority"),
-        queue_name=record.get("queue_name"),
-        run_after=datetime.fromisoformat(run_after) if run_after else None,
-        backend=backend,
-    )
+    """`claims`: the job's events, or the claimed job itself for the current claim."""
+    try:
+        record = _record(job.details) if job.state != "COMPLETE" or not isinstance(job.result, dict) else job.result
+    except Reject:
+        record = {}
+    # Another program may have written these, and the settings may have changed since.
+    with suppress(InvalidTask, TypeError, ValueError):
+        run_after = record.get("run_after")
+        task = task.using(
+            priority=record.get("priority"),
+            queue_name=record.get("queue_name"),
+            run_after=datetime.fromisoformat(run_after) if run_after else None,
+            backend=backend,
+        )
+    events = [each for each in claims if isinstance(each, Event)]
+    claims = [each for each in claims if not isinstance(each, Event) or each.event == "CLAIMED"]
     starts = [_time(claim.at if isinstance(claim, Event) else claim.last_modified) for claim in claims]
     result = TaskResult(
         task=task,
@@ -101,11 +145,20 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
         args=record.get("args", []),
         kwargs=record.get("kwargs", {}),
         backend=backend,
-        errors=[_error(job)] if job.state == "TRASHED" else [],
-        worker_ids=[claim.owner or "" for claim in claims],
+        errors=_errors(job, events),
+        # Django counts the attempts by this list, so it has an entry even for those whose events are unknown.
+        worker_ids=[""] * ((job.claims or 0) - len(claims)) + [claim.owner or "" for claim in claims],
     )
-    update(result, _return_value=record.get("return_value") if job.state == "COMPLETE" else None)
+    if job.state == "COMPLETE":
+        _set_return_value(result, record.get("return_value"))
     return result
+
+
+def _set_return_value(result: TaskResult[..., Any], plain: Any) -> None:
+    update(result, _return_value=plain)
+    # The worker has warned of a value that doesn't fit its annotation, and stored it as it is.
+    with suppress(InvalidArgument):
+        update(result, _return_value=_arguments.load_result(result.task, plain))
 
 
 def update(result: TaskResult[..., Any], **values: Any) -> None:

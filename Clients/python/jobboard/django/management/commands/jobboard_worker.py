@@ -1,16 +1,18 @@
 from __future__ import annotations
 
 import argparse
+import io
 import logging
 import sys
 from typing import Any
 
 from django.conf import settings
-from django.core.management.base import BaseCommand, CommandError, CommandParser
+from django.core.management.base import BaseCommand, CommandError, CommandParser, OutputWrapper
+from django.db import connections
 from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
-from jobboard._worker import command, logs
+from jobboard._worker import command, logs, processes
 from jobboard._worker.supervisor import INVALID, exit_code
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
@@ -23,6 +25,16 @@ class Command(BaseCommand):
         parser.add_argument("--backend", default="default", help="the backend's key in TASKS (default: default)")
         command.add_arguments(parser)
 
+    def check(self, *args: Any, **kwargs: Any) -> None:
+        """The supervisor has printed the warnings. Its children still run the checks, since those import the URLconf."""
+        stderr = self.stderr
+        if processes.role() is not None:
+            self.stderr = OutputWrapper(io.StringIO())
+        try:
+            super().check(*args, **kwargs)
+        finally:
+            self.stderr = stderr
+
     def handle(self, *args: Any, **options: Any) -> None:
         alias = options["backend"]
         if alias not in task_backends or not isinstance(backend := task_backends[alias], JobboardBackend):
@@ -33,19 +45,34 @@ class Command(BaseCommand):
             return backend.app
 
         def set_up_logs() -> None:
-            if not (log := logging.getLogger("jobboard")).hasHandlers():
-                log.addHandler(handler := logs.handler())
-                # Django's own handler prints the lines about tasks only if DEBUG is on.
-                if not settings.DEBUG and not settings.LOGGING:
-                    logging.getLogger("django.tasks").addHandler(handler)
-                log.setLevel(logging.INFO if options["verbosity"] else logging.WARNING)
+            if (log := logging.getLogger("jobboard")).hasHandlers():
+                return
+            level = "INFO" if options["verbosity"] else "WARNING"
+            if settings.LOGGING:
+                log.addHandler(logs.handler())
+                log.setLevel(level)
+                return
+            logs.configure(level, is_asked_for=False)
+            # With DEBUG, Django's own handler would print its records a second time.
+            for handler in [each for each in logging.getLogger("django").handlers if each.name == "console"]:
+                logging.getLogger("django").removeHandler(handler)
 
         # A program that uses call_command keeps its tasks in its own process.
         is_supervised = getattr(self, "_called_from_command_line", False) or options["processes"] > 1
+        if is_supervised:
+            # The startup may have opened them, and this thread has no more use for them.
+            connections.close_all()
         try:
-            again = [sys.executable, *sys.orig_argv[1:]] if is_supervised else None
-            status = command.work(load, set_up_logs, argparse.Namespace(**options), again)
+            status = command.work(load, set_up_logs, argparse.Namespace(**options), _command_line() if is_supervised else None)
         except JobboardError as error:
             raise CommandError(error, returncode=exit_code(error)) from None
         if status:
             sys.exit(status)
+
+
+def _command_line() -> list[str]:
+    """With the full path of manage.py, since the settings may have changed the working directory."""
+    line, main = [sys.executable, *sys.orig_argv[1:]], sys.modules["__main__"]
+    if main.__spec__ is None and (script := getattr(main, "__file__", None)) and sys.argv[0] in line[1:]:
+        line[line.index(sys.argv[0], 1)] = script
+    return line

@@ -1,0 +1,98 @@
+"""A backend's tasks, as the worker and `jobboard.testing` see them."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any
+
+from django.tasks.base import Task
+from django.tasks.exceptions import InvalidTask
+from django.utils import timezone
+from jobboard._app import App, Middleware
+from jobboard._client import Client
+from jobboard._context import Context
+from jobboard._core import values
+from jobboard._core.posts import NewJob
+from jobboard._core.security import Credentials
+from jobboard._definitions import is_same_task
+from jobboard._rules import DEFAULT, Rules
+from jobboard.django import _attempt, records
+from jobboard.django._task import job_options, options_of, rules_of
+from jobboard.models import Job
+
+if TYPE_CHECKING:
+    from jobboard.django.backend import JobboardBackend
+
+#: Django makes a backend for each thread, request and run. Those with one alias share what is registered with them.
+_registries: dict[str, App] = {}
+
+
+@functools.cache
+def _client(urls: tuple[str, ...] | None, timeout: float, credentials: Credentials) -> Client:
+    """The backends also share their connections."""
+    return Client(urls, timeout=timeout, **vars(credentials))
+
+
+class DjangoApp(App):
+    _unknown_advice = " in INSTALLED_APPS or the package of the settings"
+
+    def __init__(self, backend: JobboardBackend) -> None:
+        options = backend.options
+        super().__init__(tls_ca=options.get("TLS_CA"), token=options.get("TOKEN"), token_file=options.get("TOKEN_FILE"))
+        self._backend = backend
+        first = _registries.setdefault(backend.alias, self)
+        self._middleware, self._post_hooks = first._middleware, first._post_hooks
+        self._unnamed_schedules = first._unnamed_schedules
+
+    @property
+    def client(self) -> Client:
+        urls = self._backend.options.get("URL")
+        timeout = self._backend.options.get("TIMEOUT", 10)
+        return self._redirect or _client(None if urls is None else tuple(values.strings(urls)), timeout, self._credentials)
+
+    @property
+    def boards(self) -> list[str]:
+        return [self._client_for(queue).board for queue in sorted(self._backend.queues) or ["default"]]
+
+    def handler(self, job: Job) -> Callable[[], Any] | None:
+        if (task := records.find_task(job.name)) is None:
+            return None
+        return functools.partial(_attempt.acall if inspect.iscoroutinefunction(task.func) else _attempt.call, task)
+
+    def _rules_for(self, job: Job) -> Rules:
+        return DEFAULT if (task := records.find_task(job.name)) is None else rules_of(task, self._backend)
+
+    def _middleware_for(self, job: Job) -> list[Middleware]:
+        if (task := records.find_task(job.name)) is None:
+            return self._middleware
+
+        def outermost(context: Context) -> Any:
+            attempt = _attempt.Attempt(self._backend, task, context)
+            return attempt.aaround() if inspect.iscoroutinefunction(task.func) else attempt.around()
+
+        return [outermost, *self._middleware]
+
+    def _plain_result(self, job: Job, result: Any) -> Any:
+        """The handler has converted it."""
+        return result
+
+    def _job_of(self, task: Task[..., Any], args: Iterable[Any], kwargs: dict[str, Any]) -> NewJob:
+        backend = self._backend
+        backend.validate_task(task)
+        rules, options, run_after = rules_of(task, backend), job_options(options_of(task)), task.run_after
+        # Not in validate_task, which Django calls before the task has its name.
+        found = records.find_task(task.module_path)
+        if found is None or not is_same_task(found.func, task.func):
+            raise InvalidTask(f"a worker looks for this task as {task.module_path}, which is something else; use @task there")
+        if found.func is task.func and (rules_of(found, backend), found.takes_context) != (rules, task.takes_context):
+            raise InvalidTask(f"a worker would run {task.module_path} with the options that it has under that name")
+        options["priority"] = records.priority(task.priority)
+        if run_after is not None:
+            options["delay"] = None
+            options["not_before"] = timezone.make_aware(run_after) if timezone.is_naive(run_after) else run_after
+        if options.get("max_failures") is None:
+            # With one attempt, these two would have no effect.
+            options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else 20
+        return self._new_job(task.module_path, task.queue_name, records.details(task, list(args), kwargs), options, rules)

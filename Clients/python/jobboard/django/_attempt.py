@@ -1,0 +1,153 @@
+"""One run of a Django task, with the signals and the care for database connections that a request gets."""
+
+from __future__ import annotations
+
+import inspect
+import traceback
+from collections.abc import AsyncIterator, Awaitable, Iterator
+from contextlib import asynccontextmanager, contextmanager
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
+
+from asgiref.sync import ThreadSensitiveContext, sync_to_async
+from django.db import close_old_connections, connections, reset_queries
+from django.tasks.base import Task, TaskContext, TaskError, TaskResultStatus
+from django.tasks.signals import task_finished, task_started
+from django.utils import timezone
+from jobboard._context import Context, Failure, Reject, Retry
+from jobboard._rules import final
+from jobboard._worker import stacks
+from jobboard._worker.logs import log
+from jobboard.django import _arguments, records
+from jobboard.errors import JobboardError
+
+if TYPE_CHECKING:
+    from jobboard.django.backend import JobboardBackend
+
+_current: ContextVar[Attempt] = ContextVar("jobboard_django_attempt")
+
+
+class Attempt:
+    """`around` and `aaround` are the outermost middleware, so that the user's sees the task's own exceptions."""
+
+    def __init__(self, backend: JobboardBackend, task: Task[..., Any], context: Context) -> None:
+        self._backend, self._task, self._context, self._job = backend, task, context, context.job
+        self._plain_value: Any = None
+
+    @contextmanager
+    def around(self) -> Iterator[None]:
+        _current.set(self)
+        reset_queries()
+        close_old_connections()
+        try:
+            self._prepare()
+            try:
+                self._start()
+                yield
+            except BaseException as error:
+                self._fail(error)
+                raise
+            self._succeed()
+        finally:
+            close_old_connections()
+
+    @asynccontextmanager
+    async def aaround(self) -> AsyncIterator[None]:
+        _current.set(self)
+        async with _own_thread():
+            await sync_to_async(self._prepare)()
+            try:
+                await sync_to_async(self._start)()
+                yield
+            except BaseException as error:
+                # A cancelled coroutine has nothing to report, and a closed one can't await.
+                if not isinstance(error, GeneratorExit) and not self._context.lost:
+                    await sync_to_async(self._fail)(error)
+                raise
+            await sync_to_async(self._succeed)()
+
+    def _prepare(self) -> None:
+        try:
+            events = self._backend._events(self._job)
+        except JobboardError:
+            # The task's only attempt must not be spent on reading its history.
+            events = [self._job]
+        self._result = records.task_result(self._task, self._backend.alias, self._job, events)
+
+    def _start(self) -> None:
+        task_started.send(type(self._backend), task_result=self._result)
+
+    def arguments(self) -> _arguments.Arguments:
+        # It rejects details that have no meaning.
+        records._record(self._job.details)
+        args, kwargs = _arguments.load(self._result.task, self._result.args, self._result.kwargs)
+        return [TaskContext(task_result=self._result), *args] if self._task.takes_context else args, kwargs
+
+    def stored(self, value: Any) -> dict[str, Any]:
+        try:
+            self._plain_value = _arguments.dump_result(self._result.task, value)
+            return records._result_record(self._job, self._plain_value)
+        except Exception as error:
+            # The work is done.
+            final(error)
+            raise
+
+    def _succeed(self) -> None:
+        if not self._context.lost:
+            records._set_return_value(self._result, self._plain_value)
+            self._finish(TaskResultStatus.SUCCESSFUL)
+
+    def _fail(self, raised: BaseException) -> None:
+        """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
+        retry, job = raised if isinstance(raised, Retry) else None, self._job
+        if isinstance(raised, KeyboardInterrupt) or (retry is not None and not retry.failure) or self._context.lost:
+            return
+        cause = raised if retry is None else retry.__cause__ or retry.__context__ or retry
+        frames = cause.__traceback__
+        while frames is not None and (stacks.is_ours(frames.tb_frame) or frames.tb_frame.f_globals is globals()):
+            frames = frames.tb_next
+        error = TaskError(
+            exception_class_path=f"{type(cause).__module__}.{type(cause).__qualname__}",
+            traceback="".join(traceback.format_exception(type(cause), cause, frames)),
+        )
+        is_rejected = retry is None and (isinstance(raised, Reject) or self._context._rules.rejects(raised))
+        if is_rejected or 0 < (job.max_failures or 0) <= job.failures + 1:
+            self._result.errors.append(error)
+            self._finish(TaskResultStatus.FAILED)
+        else:
+            log.error("%s %s failed and will run again", job.name, job.uuid, exc_info=(type(cause), cause, frames))
+        raise Failure(records.failure_text(error)) from raised
+
+    def _finish(self, status: TaskResultStatus) -> None:
+        records.update(self._result, status=status, finished_at=timezone.now())
+        task_finished.send_robust(type(self._backend), task_result=self._result)
+
+
+@asynccontextmanager
+async def _own_thread() -> AsyncIterator[None]:
+    """Gives a run its own thread for `sync_to_async`, as a request under ASGI has. Its connections end with it."""
+    async with ThreadSensitiveContext():
+        try:
+            yield
+        finally:
+            # This also waits for a call that a cancel has left running.
+            await sync_to_async(connections.close_all)()
+
+
+def call(task: Task[..., Any]) -> Any:
+    attempt = _current.get()
+    args, kwargs = attempt.arguments()
+    value = task.call(*args, **kwargs)
+    # A plain decorator hides that a function is a coroutine.
+    return _awaited(attempt, value) if inspect.iscoroutine(value) else attempt.stored(value)
+
+
+async def _awaited(attempt: Attempt, value: Awaitable[Any]) -> dict[str, Any]:
+    async with _own_thread():
+        return attempt.stored(await value)
+
+
+async def acall(task: Task[..., Any]) -> dict[str, Any]:
+    attempt = _current.get()
+    args, kwargs = attempt.arguments()
+    return attempt.stored(await task.acall(*args, **kwargs))

@@ -1,0 +1,152 @@
+"""Django's tasks, with jobboard's options."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import TYPE_CHECKING, Any, Concatenate, Generic, Literal, ParamSpec, TypeVar, cast, overload
+
+from django.tasks import base
+from django.tasks.exceptions import InvalidTask
+from jobboard._core import values
+from jobboard._core.flow import ScheduleOptions
+from jobboard._core.posts import JobOptions, NewJob
+from jobboard._rules import Rules, RunOptions
+from jobboard._task import TaskSchedule, checked
+
+if TYPE_CHECKING:
+    from django.tasks.backends.base import BaseTaskBackend
+    from jobboard._client import Client
+    from jobboard.django._app import DjangoApp
+    from typing_extensions import Unpack
+
+_P = ParamSpec("_P")
+_R = TypeVar("_R")
+#: Django 6.0 has these only in its decorator.
+_DEFAULTS = {"priority": 0, "queue_name": "default", "backend": "default", "run_after": None, "takes_context": False}
+_FOR_JOBS = [*(option for option in JobOptions.__annotations__ if option not in ("priority", "not_before")), "on_commit"]
+
+if TYPE_CHECKING:
+    _Base = base.Task
+else:
+
+    class _Base(base.Task, Generic[_P, _R]):
+        """Django's class is generic only in its stubs."""
+
+
+@dataclass(frozen=True, kw_only=True, init=False)
+class JobboardTask(_Base[_P, _R]):
+    """What `@task` makes for this backend."""
+
+    #: Those that were given, by name.
+    options: Mapping[str, Any] = field(hash=False)
+
+    def __init__(self, *, func: Callable[..., _R], options: Mapping[str, Any] | None = None, **given: Any) -> None:
+        djangos = {each.name: given.pop(each.name) for each in dataclasses.fields(base.Task) if each.name in given}
+        if not callable(func):
+            raise InvalidTask(f"a task must be a function; got {func!r}")
+        object.__setattr__(self, "options", {**(options or {}), **_checked(func, given, is_definition=True)})
+        super().__init__(func=func, **cast(Any, _DEFAULTS | djangos))
+
+    def using(
+        self,
+        *,
+        priority: int | None = None,
+        queue_name: str | None = None,
+        run_after: datetime | None = None,
+        backend: str | None = None,
+        **options: Any,
+    ) -> JobboardTask[_P, _R]:
+        """Also takes job options and `on_commit`. `after` can be a `TaskResult`, or a list of them."""
+        other = super().using(priority=priority, queue_name=queue_name, run_after=run_after, backend=backend)
+        object.__setattr__(other, "options", {**self.options, **_checked(self.func, options, is_definition=False)})
+        return cast("JobboardTask[_P, _R]", other)
+
+    @property
+    def app(self) -> DjangoApp:
+        """The backend's app."""
+        if (app := getattr(self.get_backend(), "app", None)) is None:
+            raise InvalidTask(f"follow-ups and schedules need jobboard, but TASKS[{self.backend!r}] has another BACKEND")
+        return cast("DjangoApp", app)
+
+    @property
+    def client(self) -> Client:
+        """A client for the task's queue."""
+        return self.app._client_for(self.queue_name)
+
+    def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
+        """The job that `enqueue` would post, for `Client.post_many`."""
+        return self.app._job_of(self, args, kwargs)
+
+    def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
+        """As in `task.schedule(every=60).set(arguments)`. The schedule's name defaults to the task's `module_path`."""
+        return TaskSchedule(self, name, options)
+
+
+def _checked(function: Callable[..., Any], given: dict[str, Any], is_definition: bool) -> dict[str, Any]:
+    """Options that can be kept, and used for many jobs."""
+    options = dict(given)
+    if unknown := options.keys() - {*_FOR_JOBS, *RunOptions.__annotations__}:
+        known = ", ".join([*_DEFAULTS, *RunOptions.__annotations__, *_FOR_JOBS])
+        raise TypeError(f"unknown option {min(unknown)!r}; the options of a Django task are {known}")
+    # These may be iterators.
+    for name in ("retry_on", "reject_on", "after"):
+        if options.get(name) is not None:
+            options[name] = values.one_or_many(options[name])
+    for_job = job_options(options)
+    if is_definition:
+        Rules.take(dict(options))
+    else:
+        for_job |= cast(JobOptions, {name: options[name] for name in options.keys() & RunOptions.__annotations__})
+    if "tags" in checked(getattr(function, "__name__", "the task"), for_job):
+        options["tags"] = for_job["tags"]
+    return options
+
+
+def job_options(options: Mapping[str, Any]) -> JobOptions:
+    found = {name: value for name, value in options.items() if name in JobOptions.__annotations__}
+    if found.get("after") is not None:
+        found["after"] = [each.id if isinstance(each, base.TaskResult) else each for each in found["after"]]
+    return cast(JobOptions, found)
+
+
+def options_of(task: base.Task[..., Any]) -> Mapping[str, Any]:
+    """A task that was defined for another backend has none."""
+    return task.options if isinstance(task, JobboardTask) else {}
+
+
+def setting(task: base.Task[..., Any], backend: BaseTaskBackend, name: Literal["convert", "on_commit"]) -> Any:
+    """An option whose default is in the backend's OPTIONS."""
+    own = options_of(task).get(name)
+    return backend.options.get(name.upper(), False) if own is None else own
+
+
+def rules_of(task: base.Task[..., Any], backend: BaseTaskBackend) -> Rules:
+    return Rules.take(dict(options_of(task)), bool(setting(task, backend, "convert")))
+
+
+@overload
+def task(function: Callable[_P, _R], *, takes_context: Literal[False] = False, **options: Any) -> JobboardTask[_P, _R]: ...
+
+
+@overload
+def task(
+    *, takes_context: Literal[True], **options: Any
+) -> Callable[[Callable[Concatenate[base.TaskContext[Any, Any], _P], _R]], JobboardTask[_P, _R]]: ...
+
+
+@overload
+def task(*, takes_context: Literal[False] = False, **options: Any) -> Callable[[Callable[_P, _R]], JobboardTask[_P, _R]]: ...
+
+
+def task(function: Any = None, **options: Any) -> Any:
+    """`django.tasks.task` with the options of `App.task` and `on_commit`, also in Django 6.0. Other backends ignore them."""
+    if "run_after" in options:
+        raise TypeError("run_after can't be set where a task is defined; use using(run_after=...) or delay")
+
+    def define(function: Callable[_P, _R]) -> JobboardTask[_P, _R]:
+        return JobboardTask(func=function, **options)
+
+    return define if function is None else define(function)
