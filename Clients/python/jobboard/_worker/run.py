@@ -85,7 +85,7 @@ class Run:
         try:
             ending = None
             with ExitStack() as stack:
-                for middleware in self._app._middleware:
+                for middleware in self._app._middleware_for(self.job):
                     manager: Any = middleware(self.context)
                     stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(_asynchronous(manager)))
                 result = handler()
@@ -114,7 +114,7 @@ class Run:
     async def _acall(self, handler: Callable[[], Any]) -> Ending | None:
         ending = None
         async with AsyncExitStack() as stack:
-            for middleware in self._app._middleware:
+            for middleware in self._app._middleware_for(self.job):
                 manager: Any = middleware(self.context)
                 if hasattr(manager, "__enter__"):
                     stack.enter_context(manager)
