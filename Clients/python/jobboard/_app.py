@@ -229,8 +229,6 @@ class App:
         if job.fields.get("traceparent") == _current_trace():
             # The runs are not part of the trace of the caller.
             job.fields.pop("traceparent", None)
-        for option in sorted(job.fields.keys() & {"uuid", "traceparent"}):
-            log.warning("%s: %s has no effect on a schedule, since each run is a new job", job.fields["name"], option)
         if name is None:
             name, content = job.fields["name"], (job.encode(), options)
             if self._unnamed_schedules.setdefault((client.board, name), content) != content:

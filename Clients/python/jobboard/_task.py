@@ -167,7 +167,7 @@ class Task(Generic[_P, _R]):
             try:
                 arguments = converter.load(details)
             except InvalidArgument as error:
-                raise Reject(f"the details don't fit {self.name}: {error}") from None
+                raise Reject(f"the details don't fit {self.name}: {error}") from error
             return function(**arguments)
 
         async def acall() -> Any:

@@ -124,6 +124,8 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
     """
     if not isinstance(job, NewJob):
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
+    for option in sorted(job.fields.keys() & {"uuid", "traceparent"}):
+        calls.log.warning("%s: %s has no effect on a schedule, since each run is a new job", job.fields["name"], option)
 
     def send(target: Cluster, jobs: list[NewJob]) -> Call[Any]:
         request = Request("POST", f"{_path(target, name)}/set", _fields(options), {"job": jobs[0].encode()}, key=calls.new_key())

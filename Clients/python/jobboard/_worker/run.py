@@ -231,6 +231,8 @@ class Run:
             return Abandon(job)
         if isinstance(error, Reject):
             reason = "".join(traceback.format_exception_only(error)).partition(": ")[2].strip()
+            if error.__cause__ is not None:
+                _integrations.record_failure(job, error)
             log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
             return Trash(job, reason or None)
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error

@@ -18,7 +18,7 @@ from jobboard.errors import InvalidArgument
 if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
-_MOST_BOARDS = 16
+MOST_BOARDS = 16
 
 
 class Worker:
@@ -50,8 +50,8 @@ class Worker:
             raise InvalidArgument(f"concurrency must be at least 1, prefetch at least 0, and their sum at most {MOST_CLAIMS}")
         boards = app.boards if boards is None else boards
         self._boards = dict(boards) if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
-        if not 1 <= len(self._boards) <= _MOST_BOARDS:
-            raise InvalidArgument(f"a worker serves 1 to {_MOST_BOARDS} boards, not {len(self._boards)}")
+        if not 1 <= len(self._boards) <= MOST_BOARDS:
+            raise InvalidArgument(f"a worker serves 1 to {MOST_BOARDS} boards, not {len(self._boards)}")
         self._app, self._who, self._ttl = app, who, checked_ttl(ttl)
         self._concurrency, self._prefetch = concurrency, prefetch
         self._grace = values.seconds(grace, "grace")

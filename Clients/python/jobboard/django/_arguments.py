@@ -73,7 +73,7 @@ def load(task: Task[..., Any], args: list[Any], kwargs: dict[str, Any]) -> Argum
     try:
         return types.apply(_convert.Type.load, args, kwargs)
     except (InvalidArgument, TypeError) as error:
-        raise Reject(f"the details don't fit {task.module_path}: {error}") from None
+        raise Reject(f"the details don't fit {task.module_path}: {error}") from error
 
 
 def dump_result(task: Task[..., Any], value: Any) -> Any:
