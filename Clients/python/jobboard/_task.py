@@ -7,7 +7,7 @@ import functools
 import inspect
 from collections.abc import Callable, Coroutine, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, ParamSpec, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Generic, ParamSpec, Protocol, TypeVar, overload
 
 from jobboard import _convert
 from jobboard._client import Client
@@ -38,6 +38,18 @@ class Post:
     board: str
     details: dict[str, Any]
     options: JobOptions
+
+
+class Postable(Protocol[_P]):
+    """A `Task`, or a Django task."""
+
+    @property
+    def app(self) -> App: ...
+
+    @property
+    def client(self) -> Client: ...
+
+    def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob: ...
 
 
 def checked(name: str, options: JobOptions) -> JobOptions:
@@ -95,7 +107,7 @@ class Task(Generic[_P, _R]):
         return self.app._client_for(self.board)
 
     def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
-        """The same task with other options for its jobs."""
+        """The same task with another board or other `JobOptions` for its jobs."""
         other = copy.copy(self)
         other.board = self.board if board is None else board_name(board)
         other._options = self._options | checked(self.name, options)
@@ -141,7 +153,7 @@ class Task(Generic[_P, _R]):
         return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
 
     def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
-        """As in `task.schedule(every=60).set(arguments)`. The schedule's name defaults to the task's."""
+        """As in `task.schedule(every=60).set(arguments)`. It takes `ScheduleOptions`; the name defaults to the task's."""
         return TaskSchedule(self, name, options)
 
     def _bound(self, details: Mapping[str, Any]) -> Callable[[], Any]:
@@ -155,7 +167,7 @@ class Task(Generic[_P, _R]):
             try:
                 arguments = converter.load(details)
             except InvalidArgument as error:
-                raise Reject(f"the details don't fit {self.name}: {error}") from None
+                raise Reject(f"the details don't fit {self.name}: {error}") from error
             return function(**arguments)
 
         async def acall() -> Any:
@@ -170,7 +182,7 @@ class Task(Generic[_P, _R]):
 class TaskSchedule(Generic[_P]):
     """A step of its own, so that the options of a schedule can't clash with the task's parameters."""
 
-    def __init__(self, task: Task[_P, Any], name: str | None, options: ScheduleOptions) -> None:
+    def __init__(self, task: Postable[_P], name: str | None, options: ScheduleOptions) -> None:
         self._task, self._name, self._options = task, name, options
 
     def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:

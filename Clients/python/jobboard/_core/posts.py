@@ -7,6 +7,7 @@ from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid4
 
+from jobboard import _integrations
 from jobboard._core import formats, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
@@ -20,7 +21,30 @@ if TYPE_CHECKING:
 
 
 class JobOptions(TypedDict, total=False):
-    """None is the same as omitting an option."""
+    """The options of a job. None is the same as omitting one, except that `traceparent=None` keeps the job out of a trace.
+
+    `uuid`: the job's id. Posting the same job with it again has no effect. Default: a random one.
+    `priority`: "very_high", "high", "normal", "low" or "very_low". Default: "normal".
+    `delay`: how long after the post the job can first be claimed.
+    `not_before`: when the job can first be claimed; instead of `delay`.
+    `expires_after`: how long after the post an unfinished job goes to the trash.
+    `lease`: how long a claim lasts unless it is extended. It has no effect on a worker's session. Default: 30 s.
+    `max_run`: how long a claim may last before the cluster ends it as a failure.
+    `max_failures`: the job is trashed after this many failures; 0 for no limit. Default: 20 for a task, otherwise no limit.
+    `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
+    `tags`: up to 8 labels, for filters.
+    `key`: prevents duplicates, since only one job can hold a key at a time.
+    `key_until`: when the key becomes free. Default: "ended".
+    `key_for`: how long after the post the key becomes free; instead of `key_until`.
+    `on_conflict`: what the post does if another job holds the key. Default: "same", which returns that job.
+    `max_delay`: how long after the job's first post "extend_delay" can delay it at most.
+    `book`: a logbook that the job points to.
+    `traceparent`: a W3C trace context. Default: the current span; for a task, otherwise the running job's trace.
+    `group`: the group whose limits apply to the job.
+    `after`: up to 64 jobs of the same board that must be complete first.
+    `after_group`: a group that must have no unclaimed or claimed jobs first.
+    `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
+    """
 
     uuid: str | UUID | None
     priority: str | Enum | None
@@ -80,16 +104,22 @@ def option_fields(options: Mapping[str, Any]) -> dict[str, Any]:
 
 
 class NewJob:
-    """A job to post. `details` is any value that `json` can encode; later changes to it have no effect."""
+    """A job to post. `details` is any value that `json` can encode; later changes to it have no effect.
+
+    `help(jobboard.JobOptions)` describes the options.
+    """
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
     #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
     _time_limit_ms: int | None = None
+    #: It gets the span that is current when it is posted.
+    _joins_trace = False
 
     def __init__(self, name: str, details: Any = None, **options: Unpack[JobOptions]) -> None:
         self.fields = {"name": name, **option_fields(options)}
         self._details = None if details is None else values.encode(details, "details", values.JSON_BYTES)
+        self._joins_trace = "traceparent" not in options
 
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
@@ -99,6 +129,13 @@ class NewJob:
             return self
         other = copy.copy(self)
         other.fields = {"max_run_ms": self._time_limit_ms, **self.fields}
+        return other
+
+    def _traced(self, traceparent: str | None) -> NewJob:
+        if self.fields.get("traceparent") == traceparent:
+            return self
+        other = copy.copy(self)
+        other.fields = self.fields | {"traceparent": traceparent}
         return other
 
     def __repr__(self) -> str:
@@ -123,16 +160,29 @@ def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[
 
 
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
-    """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set."""
+    """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set.
+
+    `help(jobboard.JobOptions)` describes the options.
+    """
     return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
 
 
 def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str | None = None) -> Call[list[Job]]:
     """Posts up to 4,096 jobs, or 4 MiB, atomically. A repeated call with the same `idempotency_key` has no effect."""
-    jobs = new_jobs(jobs, "post_many")
+    jobs = _with_traces(new_jobs(jobs, "post_many"))
     if not jobs:
         return []
     return (yield from deliver(cluster, jobs, lambda target, ready: _post(target, ready, idempotency_key)))
+
+
+def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
+    """The cluster ignores the trace of a repeated post, but not that of a uuid which is repeated within one post."""
+    current, traced = _integrations.traceparent(), []
+    by_uuid: dict[str, str | None] = {}
+    for job in jobs:
+        trace = job.fields.get("traceparent", current if job._joins_trace else None)
+        traced.append(job._traced(by_uuid.setdefault(job.fields["uuid"], trace) if "uuid" in job.fields else trace))
+    return traced
 
 
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
 
+from jobboard import _integrations
 from jobboard._app import App
 from jobboard._client import Client, Session
 from jobboard._context import Context
@@ -255,6 +256,7 @@ def serve(app: App, role: Role) -> None:
     faulthandler.register(signal.SIGURG, role.dump, chain=True)
     # Python runs a handler only once the system call has returned.
     signal.siginterrupt(signal.SIGURG, True)
+    _integrations.start()
     answer: object = "ready"
     # The worker decides when to stop.
     with handling_stops(lambda *_: None):

@@ -5,6 +5,7 @@ import time
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from jobboard import _integrations
 from jobboard._app import App
 from jobboard._core import values
 from jobboard._core.claims import Boards
@@ -17,15 +18,17 @@ from jobboard.errors import InvalidArgument
 if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
 
-_MOST_BOARDS = 16
+MOST_BOARDS = 16
 
 
 class Worker:
     """Runs an app's tasks under one session, in the caller's process. Unlike `jobboard-worker`, it can't end a thread.
 
-    `boards`: names, or names with weights; by default the boards of the app and its tasks.
+    `app`: the app whose tasks it runs.
+    `boards`: names, or names with weights. Default: the boards of the app and its tasks.
     `concurrency`: handlers at a time, threads and coroutines together.
-    `prefetch`: jobs that are claimed beyond those.
+    `prefetch`: jobs that are claimed beyond the free slots.
+    `who`: the owner of its claims. Default: the token's prefix, host name and process id.
     `ttl`: how long a dead worker keeps its jobs.
     `grace`: how long running handlers get after `stop`.
     `until_idle`: stop when there has been no job for this long.
@@ -47,8 +50,8 @@ class Worker:
             raise InvalidArgument(f"concurrency must be at least 1, prefetch at least 0, and their sum at most {MOST_CLAIMS}")
         boards = app.boards if boards is None else boards
         self._boards = dict(boards) if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
-        if not 1 <= len(self._boards) <= _MOST_BOARDS:
-            raise InvalidArgument(f"a worker serves 1 to {_MOST_BOARDS} boards, not {len(self._boards)}")
+        if not 1 <= len(self._boards) <= MOST_BOARDS:
+            raise InvalidArgument(f"a worker serves 1 to {MOST_BOARDS} boards, not {len(self._boards)}")
         self._app, self._who, self._ttl = app, who, checked_ttl(ttl)
         self._concurrency, self._prefetch = concurrency, prefetch
         self._grace = values.seconds(grace, "grace")
@@ -69,4 +72,5 @@ class Worker:
             raise RuntimeError("a Worker can only run once")
         self._has_run = True
         logs.name_jobs()
+        _integrations.start()
         Shift(self, self._supervision).run()
