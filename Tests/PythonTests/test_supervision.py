@@ -137,6 +137,14 @@ def test_a_blocker_runs_alone_once_it_has_made_another_coroutine_late(site):
 
 
 @long
+def test_a_coroutine_that_a_blocked_loop_keeps_from_starting_does_not_fail(site):
+    site.start()
+    blocked = site.pid(site.post("block_loop"))
+    assert site.result(site.client.post("awork.timed", max_failures=1, max_run=16))["pid"] != blocked
+    site.wait_for_end(blocked)
+
+
+@long
 def test_a_task_that_holds_the_gil_keeps_its_claim_until_its_timeout(site):
     site.start("--ttl", "4")
     with open(site.project.folder / "lock", "w") as lock:

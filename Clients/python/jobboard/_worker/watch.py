@@ -21,6 +21,11 @@ THREAD_PATIENCE, COROUTINE_PATIENCE = 1.0, 5.0
 _BLOCKED, _DEADLOCK = 1.0, 2.0
 
 
+def _is_kept_from_starting(run: Run, now: float) -> bool:
+    """Its timeout counts from its start, but the cluster would fail it at its `max_run`, which counts from the claim."""
+    return run.is_async and run.began == math.inf and now - run.claimed > (run.rules.timeout or math.inf)
+
+
 class Watch:
     """`replace` has the process replaced. It is None in a program's own process, where no thread can be ended."""
 
@@ -41,7 +46,7 @@ class Watch:
         is_blocked = blocked > _BLOCKED
         if self._replace is not None and max(stalled, blocked) > _BLOCKED:
             self._delayed.update(run for run in runs if self._is_delayed(run, now, stalled, blocked))
-        is_jammed = is_blocked and any(run.task is not None for run in runners.stuck)
+        is_jammed = is_blocked and any(run.is_async or run.task is not None for run in runners.stuck)
         for run in runs:
             if run.is_alone:
                 has_long_run |= now - run.claimed > _LONG_RUN and not run.context.lost
@@ -53,6 +58,8 @@ class Watch:
                 run.end(None)
             elif now - run.began > (run.rules.timeout or math.inf):
                 self._time_out(run, blocked)
+            elif is_blocked and self._replace is not None and _is_kept_from_starting(run, now):
+                run.end(Abandon(run.job))
             elif is_jammed and self._replace is not None and (run.is_async or run.task is not None):
                 if runners.loop is not None and runners.loop.is_running(run.task):
                     self._suspect(run, "the task has blocked the event loop")
@@ -88,7 +95,8 @@ class Watch:
     def _give_up(self, run: Run, is_blocked: bool) -> None:
         job, runners = run.job, self._runners
         if self._replace is not None:
-            problem = "waits for the event loop" if is_blocked and self._waits_for_loop(run) else "does not return"
+            is_waiting = is_blocked and (run.began == math.inf or self._waits_for_loop(run))
+            problem = "waits for the event loop" if is_waiting else "does not return"
             log.warning("%s %s %s; replacing its process", job.name, job.uuid, problem)
             self._replace()
             runners.give_up(run, run.verdict or Abandon(job))
