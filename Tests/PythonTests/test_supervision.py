@@ -200,6 +200,12 @@ def test_isolated_tasks_end_at_once_and_harm_no_other(site):
 
 
 @long
+def test_an_isolated_task_may_change_its_arguments(site):
+    site.start()
+    site.result(site.post("extend_argument.isolated", settings={}))
+
+
+@long
 def test_a_process_is_replaced_after_its_number_of_jobs(site):
     jobs = [site.post("work") for _ in range(7)]
     site.start("--max-jobs-per-process", "3", "--until-idle", "0")

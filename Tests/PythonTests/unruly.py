@@ -101,6 +101,12 @@ def steps(seconds=0, then_crash=False):
 
 
 @task
+def extend_argument(settings):
+    """Adds something that pickle refuses."""
+    settings["hook"] = lambda: None
+
+
+@task
 def hang():
     begin()
     ours, _theirs = socket.socketpair()

@@ -267,4 +267,7 @@ def serve(app: App, role: Role) -> None:
             except OSError:
                 return
             run = Run(app, _IsolatedContext(job, app._connection(), channel))
-            answer = run.call(loop), processes.memory()
+            ending = run.call(loop)
+            # The task may have put anything into the job's details, and the worker has its own copy.
+            del ending.claim
+            answer = ending, processes.memory()
