@@ -197,7 +197,7 @@ class Isolation:
                     return ending, memory
                 if message is not None:
                     run.context._count_waits(message)
-                elif run.context.lost:
+                if run.context.lost:
                     return Abandon(job), None
                 if time.monotonic() > deadline:
                     return run.timed_out(cell.process.stacks()), None
