@@ -206,6 +206,27 @@ def test_an_isolated_task_may_change_its_arguments(site):
 
 
 @long
+def test_a_slow_import_does_not_use_up_the_time_of_an_isolated_job(site):
+    source = """
+        import os, time
+        from jobboard._worker import isolation, processes
+        from unruly import app
+        isolation._SLOW_START = 0.5
+        if processes.role().name == isolation.ROLE:
+            print("importing", flush=True)
+            while not os.path.exists("gate"):
+                time.sleep(0.02)
+    """
+    site.project.write("slow.py", source)
+    site.start(app="slow")
+    job = site.client.post("work.isolated", max_failures=1, max_run=60)
+    wait_for(lambda: site.client.get(job).claims > 1)
+    site.open("gate")
+    site.result(job)
+    assert site.project.output.count("importing") == 1
+
+
+@long
 def test_a_process_is_replaced_after_its_number_of_jobs(site):
     jobs = [site.post("work") for _ in range(7)]
     site.start("--max-jobs-per-process", "3", "--until-idle", "0")

@@ -36,6 +36,8 @@ ROLE = "alone"
 _MOST_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
 _LONGEST_WAIT, _LONGEST_IDLE = 5, 60
+#: Seconds after which a job with `max_run` leaves a starting process to the next job, and after which the start has failed.
+_SLOW_START, _LONGEST_START = 10, 300
 
 
 @dataclass(frozen=True)
@@ -87,6 +89,7 @@ class _Cell:
         with theirs:
             self.process = Process(command, ROLE, theirs.fileno())
         self.channel, self.jobs, self.idle_since = _Channel(ours), 0, 0.0
+        self.is_ready, self.started = False, time.monotonic()
 
     def receive(self) -> Any:
         # A program that the task has forked may keep the socket open.
@@ -148,11 +151,11 @@ class Isolation:
             while True:
                 if run.context.lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
                     return None
-                while self._idle:
-                    if (cell := self._idle.pop()).process.status is None:
-                        self._busy += 1
-                        return cell
-                    cell.close()
+                if (cell := self._take_idle()) is not None:
+                    if not cell.is_ready:
+                        break
+                    self._busy += 1
+                    return cell
                 # Starts take the processor, and a short job may free a process meanwhile.
                 if self._starting < (os.cpu_count() or 1) and (run.rules.isolated or self._busy < _MOST_FOR_SUSPECTS):
                     break
@@ -160,7 +163,7 @@ class Isolation:
             self._starting += 1
         started = None
         try:
-            started = self._start(run)
+            started = self._start(cell or _Cell(self._command), run)
             return started
         finally:
             with self._changed:
@@ -168,20 +171,39 @@ class Isolation:
                 self._busy += started is not None
                 self._changed.notify()
 
-    def _start(self, run: Run) -> _Cell | None:
-        cell = _Cell(self._command)
+    def _take_idle(self) -> _Cell | None:
+        while self._idle:
+            if (cell := self._idle.pop()).process.status is None:
+                return cell
+            cell.close()
+        return None
+
+    def _start(self, cell: _Cell, run: Run) -> _Cell | None:
+        """Waits until the process has imported the app."""
         try:
-            while not run.context.lost:
-                if cell.receive() is not None:
-                    return cell
+            while cell.receive() is None:
+                now = time.monotonic()
+                if now - cell.started > _LONGEST_START:
+                    break
+                if run.context.lost or (run.job.max_run and now - run.claimed > _SLOW_START):
+                    # If it were killed, an app that is slow to import could never run such a job.
+                    cell.idle_since = now
+                    with self._changed:
+                        self._idle.insert(0, cell)
+                    return None
+            else:
+                cell.is_ready = True
+                return cell
         except OSError:
             cause = cell.cause()
             # A service manager sends it to all processes, and a starting one has no handler yet.
-            if cell.process.status != -signal.SIGTERM:
-                cell.close()
-                raise OSError(cause) from None
+            is_stopped = cell.process.status == -signal.SIGTERM
+            cell.close()
+            if is_stopped:
+                return None
+            raise OSError(cause) from None
         cell.close()
-        return None
+        raise OSError(f"the app was not imported within {_LONGEST_START} s")
 
     def _converse(self, cell: _Cell, run: Run) -> tuple[Ending, int | None]:
         """Returns the ending, and the process's memory unless it must be killed."""
@@ -217,7 +239,7 @@ class Isolation:
         for cell in idle:
             cell.channel.socket.close()
         for cell in idle:
-            cell.close(5)
+            cell.close(5 if cell.is_ready else 0)
 
 
 class _IsolatedContext(Context):
