@@ -7,6 +7,7 @@ import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 import jobboard
 import redis
@@ -52,7 +53,7 @@ def _fill_celery(count: int) -> Callable[[], int]:
     return lambda: int(_redis.llen("celery"))
 
 
-def _released_package(folder: str) -> str:
+def _released_package(folder: Path) -> str:
     """Unpacks the Python package of 0.2.0, and returns the folder to import it from."""
     archive = subprocess.run(["git", "archive", RELEASE, "Clients/python"], check=True, capture_output=True).stdout
     subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)

@@ -74,7 +74,8 @@ class Ward:
         process.kill(spare_detached=page.exit == Exit.CLEAN)
         self.had_runs = bool(page.runs())
         if self.cause is not None and page.state != State.STARTING:
-            log.error("worker process %d has ended:%s%s", process.pid, "\n" if "\n" in self.cause else " ", self.cause)
+            stack, _, summary = self.cause.rpartition("\n")
+            log.error("worker process %d has ended: %s%s", process.pid, summary, stack and f"\n{stack}")
         if page.exit != Exit.CLEAN and (access := page.access()) is not None:
             self._give_back(access, culprit)
         if self._client is not None:
