@@ -1,6 +1,7 @@
 """The command jobboard-worker, forks, green threads and the pytest plugin, each in real processes."""
 
 import os
+import re
 import signal
 import subprocess
 
@@ -162,6 +163,32 @@ def test_child_processes_keep_the_patching_of_their_parent(project, direct):
     job = direct.post("t")
     status, output = project.run("-m", "gevent.monkey", "--module", "jobboard", "tasks", "--processes", "2", "--until-idle", "0")
     assert status == 0 and "gevent" in direct.get(job).result, output
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("command", "first_line"),
+    [
+        (WORKER, "from gevent import monkey; monkey.patch_all()"),
+        (("-c", "import eventlet; eventlet.monkey_patch(); import jobboard.__main__"), ""),
+    ],
+)
+def test_patching_in_the_app_or_in_the_command(project, direct, command, first_line):
+    app = "import jobboard, socket\napp = jobboard.App()\napp.task(name='t')(lambda: str(socket.socket))"
+    project.write("tasks.py", f"{first_line}\n{app}")
+    job = direct.post("t")
+    status, output = project.run(*command, "tasks", "--until-idle", "0")
+    assert status == 0 and re.search("gevent|eventlet", direct.get(job).result), output
+
+
+def test_an_unhandled_sighup_ends_the_worker_and_blames_no_job(tasks, direct):
+    job = direct.post("hold")
+    worker = tasks.start(*WORKER, "tasks", "--ttl", "1h")
+    started(tasks)
+    worker.send_signal(signal.SIGHUP)
+    assert worker.wait(PATIENCE) == 128 + signal.SIGHUP
+    job = direct.get(job)
+    assert (job.state, job.failures, job.last_progress) == ("UNCLAIMED", 0, None)
 
 
 @pytest.mark.long

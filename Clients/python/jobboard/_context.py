@@ -44,6 +44,9 @@ class Retry(Exception):
         super().__init__(delay)
         self.delay, self.failure = delay, failure
 
+    def __str__(self) -> str:
+        return "the task asked to run again" if self.failure else super().__str__()
+
 
 class Reject(Exception):
     """Raise it in a task, with a reason, to move the job to the trash."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 import importlib.util
 import inspect
@@ -9,7 +10,7 @@ import math
 import sys
 import types
 import typing
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from typing import TYPE_CHECKING, Any
 
 from jobboard._core import values
@@ -55,7 +56,7 @@ class Type:
                 raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
             return value
         # Making a dataclass checks nothing, and the poster can do more about a misfit than the worker.
-        self.load(plain := self._plain(value))
+        _refuse_changes(value, self.load(plain := self._plain(value)), self._what)
         return plain
 
     def _plain(self, value: Any) -> Any:
@@ -106,6 +107,26 @@ def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
         raise InvalidArgument(f"{path} can't be encoded as JSON, which has no {exact}")
     elif hasattr(exact, "get_secret_value") and exact.get_secret_value() and plain == str(exact).removeprefix("b").strip("'"):
         raise InvalidArgument(f"{path} is a secret, which would arrive as asterisks; pass its value or a reference")
+
+
+def _refuse_changes(sent: Any, arrived: Any, path: str) -> None:
+    """JSON has no type tags, so a subclass, a twin in a union and a date under `Any` would arrive as something else."""
+    parts: Iterable[tuple[object, Any, Any]] = ()
+    has_fields = dataclasses.is_dataclass(sent) or hasattr(type(sent), "model_fields")
+    if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
+        if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
+            raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
+        parts = ((key, value, arrived[key]) for key, value in sent.items() if key in arrived)
+    elif isinstance(sent, list | tuple) and isinstance(arrived, list | tuple):
+        parts = ((index, *pair) for index, pair in enumerate(zip(sent, arrived, strict=False)))
+    elif has_fields and type(arrived) is type(sent):
+        names = [each.name for each in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else type(sent).model_fields
+        parts = ((name, getattr(sent, name, None), getattr(arrived, name, None)) for name in names)
+    elif has_fields or (isinstance(arrived, str) and not isinstance(sent, str | bytes)):
+        kinds = f"of type {type(sent).__name__}, but would arrive as {type(arrived).__name__}"
+        raise InvalidArgument(f"{path} is {kinds}; annotate its exact type, or give a union a discriminator")
+    for key, old, new in parts:
+        _refuse_changes(old, new, f"{path}.{key}")
 
 
 def _is_hashable(kind: Any) -> bool:

@@ -116,6 +116,8 @@ class Request:
     was_repeated: bool = field(default=False, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
+    #: The answer's history; nodes of earlier releases name none.
+    history: str | None = field(default=None, init=False)
 
     def attempt(self, node: str, security: Security, wait: float, limit: float) -> Attempt:
         target, body, fields = self.path, self.body, self.fields
@@ -277,7 +279,7 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
         if reply.is_bad_certificate:
             raise CertificateError(f"bad certificate: {reply.reason}")
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
-    request.date = reply.date
+    request.date, request.history = reply.date, reply.history
     if reply.status == 204:
         return None
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable
+from typing import Any
 
 from jobboard._core import calls
 from jobboard._core.calls import Call, Request, T
@@ -20,6 +21,17 @@ _NO_JOB = "ffffffff-ffff-4fff-bfff-ffffffffffff"
 def _is_refused(error: JobboardError, key: str) -> bool:
     """A node of 0.2.0 doesn't know the key; a later one does, but its cluster may not be finalized."""
     return isinstance(error, Unsupported) or (isinstance(error, InvalidArgument) and str(error.details.get("key")).endswith(key))
+
+
+def send_new(cluster: Cluster, request: Request) -> Call[Any]:
+    """For a route that 0.2.0 lacks. Its `not_found` would say that the job is gone."""
+    try:
+        return (yield from calls.send(cluster, request))
+    except NotFound:
+        if request.history is not None:
+            raise
+        action = request.path.rpartition("/")[2]
+        raise Unsupported(f"{action} needs format 3: upgrade all nodes, then run 'jobboard upgrade finalize'") from None
 
 
 def with_time_limits(cluster: Cluster, send: Callable[[bool], Call[T]]) -> Call[T]:

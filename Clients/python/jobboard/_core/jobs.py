@@ -10,7 +10,7 @@ from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, TypedDict
 from uuid import UUID
 
-from jobboard._core import calls, values
+from jobboard._core import calls, formats, values
 from jobboard._core.calls import Call, Items, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.running import running
@@ -138,7 +138,7 @@ def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery])
 def _related(cluster: Cluster, route: str) -> Stream[Job]:
     cursor = None
     while True:
-        answer: Any = yield from calls.get(cluster, route, limit=1000, cursor=cursor)
+        answer: Any = yield from formats.send_new(cluster, Request("GET", route, {"limit": 1000, "cursor": cursor}))
         yield Items([Job.from_json(job) for job in answer["jobs"]])
         if (cursor := answer["cursor"]) is None:
             return
@@ -180,7 +180,8 @@ def change(cluster: Cluster, job: JobRef, **changes: Unpack[JobChanges]) -> Call
 
 def cancel(cluster: Cluster, job: JobRef) -> Call[Job]:
     """Moves a waiting or running job to the trash. Raises `Unclaimable` if it is complete."""
-    return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/cancel")))
+    request = Request("POST", f"{path(cluster, job)}/cancel", key=calls.new_key())
+    return Job.from_json((yield from formats.send_new(cluster, request)))
 
 
 def restore(cluster: Cluster, job: JobRef, *, with_dependants: bool = False) -> Call[Job]:

@@ -103,6 +103,8 @@ def work(
     logs.name_jobs()
     logs.show_prints_at_once()
     app = load()
+    if role is not None:
+        processes.end_with_parent(role.parent)
     set_up_logs()
     if options.tls_ca is not None:
         app._credentials, app._client = dataclasses.replace(app._credentials, tls_ca=None), None

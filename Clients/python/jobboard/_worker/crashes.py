@@ -22,7 +22,7 @@ class Crashed(Abandon):
 
     def __init__(self, claim: Claim | Job, cause: str, *, is_guilty: bool, delay: float | None = None) -> None:
         super().__init__(claim, delay=delay, failure=cause if is_guilty else None)
-        self.cause = cause
+        self.cause, self.is_marked = cause, False
 
 
 def _opened(progress: Any) -> tuple[int, Any]:
@@ -43,6 +43,8 @@ def unmark(job: Job) -> bool:
 
 def marked(client: Client, ending: Crashed) -> Ending:
     """Stores the mark, and returns what to report."""
+    if ending.is_marked:
+        return ending
     try:
         job = client.extend(ending.claim)
         count, earlier = _opened(job.last_progress)
@@ -57,4 +59,5 @@ def marked(client: Client, ending: Crashed) -> Ending:
     except JobboardError:
         # The report meets the same problem, and handles it.
         return ending
+    ending.is_marked = True
     return Trash(ending.claim, ending.cause) if is_spent else ending

@@ -290,6 +290,8 @@ def serve(app: App, role: Role) -> None:
                 return
             run = Run(app, _IsolatedContext(job, app._connection(), channel))
             ending = run.call(loop)
+            if run.interrupt is not None:
+                ending = Abandon(job, failure="KeyboardInterrupt", delay=run.rules.delay(job.failures))
             # The task may have put anything into the job's details, and the worker has its own copy.
             del ending.claim
             answer = ending, processes.memory()

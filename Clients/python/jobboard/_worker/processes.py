@@ -75,15 +75,18 @@ def role() -> Role | None:
         os.set_inheritable(descriptor, False)
     faulthandler.enable(found.dump)
     faulthandler.register(signal.SIGURG, found.dump)
-    threading.Thread(target=_end_with_parent, args=(found.parent,), name="jobboard-lifeline", daemon=True).start()
     return found
 
 
-def _end_with_parent(parent: int) -> None:
-    """For systems whose kernel doesn't do it."""
-    while os.getppid() == parent:
-        time.sleep(0.5)
-    os.killpg(0, signal.SIGKILL)
+def end_with_parent(parent: int) -> None:
+    """For systems whose kernel doesn't do it. Call it after importing the app: gevent can't patch beside another thread."""
+
+    def watch() -> None:
+        while os.getppid() == parent:
+            time.sleep(0.5)
+        os.killpg(0, signal.SIGKILL)
+
+    threading.Thread(target=watch, name="jobboard-lifeline", daemon=True).start()
 
 
 class Process:

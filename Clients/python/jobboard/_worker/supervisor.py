@@ -37,7 +37,6 @@ class Supervisor:
         self._crashes = self._interrupts = self._status = 0
         self._has_loaded = self._has_served = False
         self._deadline = math.inf
-        self._forwarded: set[int] = set()
 
     def run(self) -> int:
         for number in (signal.SIGTERM, signal.SIGINT):
@@ -70,9 +69,9 @@ class Supervisor:
             ward.process.send(number)
 
     def _forward(self, number: int, _: object) -> None:
-        self._forwarded.add(number)
         for ward in list(self._wards):
             if ward.page.state != State.STARTING:
+                ward.forwarded.add(number)
                 ward.process.send(number)
 
     def _replenish(self) -> None:
@@ -97,7 +96,7 @@ class Supervisor:
         status, page = ward.process.status or 0, ward.page
         if self._deadline != math.inf:
             return
-        if not self._has_loaded or -status in self._forwarded or (page.exit and status in (INVALID, UNAVAILABLE, NO_ACCESS)):
+        if not self._has_loaded or -status in ward.forwarded or (page.exit and status in (INVALID, UNAVAILABLE, NO_ACCESS)):
             if status < 0 and not self._has_loaded:
                 log.error("the app could not be loaded: %s", ward.cause)
             self._status = status if status >= 0 else 128 - status

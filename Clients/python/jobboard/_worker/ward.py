@@ -49,6 +49,8 @@ class Ward:
         #: How it has ended, unless by its own decision or at the end of the grace period.
         self.cause: str | None = None
         self.had_runs = False
+        #: Signals that the worker has passed on. One that ends the process is no task's fault.
+        self.forwarded: set[int] = set()
         #: Fences that it runs, but that its session no longer holds.
         self._lost: set[int] = set()
         self._beat: threading.Thread | None = None
@@ -69,7 +71,8 @@ class Ward:
             self._stand_in()
             time.sleep(0.05)
         else:
-            if page.exit == Exit.NONE and (page.state != State.STARTING or process.status):
+            is_intended = page.exit != Exit.NONE or -process.status in self.forwarded
+            if not is_intended and (page.state != State.STARTING or process.status):
                 self.cause = process.cause()
         process.kill(spare_detached=page.exit == Exit.CLEAN)
         self.had_runs = bool(page.runs())

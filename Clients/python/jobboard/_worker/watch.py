@@ -8,6 +8,7 @@ from collections.abc import Callable
 from weakref import WeakSet
 
 from jobboard._core.endings import Abandon
+from jobboard._worker import stacks
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
@@ -19,6 +20,8 @@ _LONG_RUN = 0.25
 THREAD_PATIENCE, COROUTINE_PATIENCE = 1.0, 5.0
 #: Seconds from which the process or its event loop counts as blocked, and slots that all wait for jobs as a deadlock.
 _BLOCKED, _DEADLOCK = 1.0, 2.0
+#: Seconds from which a blocked event loop is logged.
+_LONG_BLOCK = 10
 
 
 def _is_kept_from_starting(run: Run, now: float) -> bool:
@@ -68,6 +71,9 @@ class Watch:
             else:
                 has_long_run |= now - run.began > _LONG_RUN
         self._look_for_deadlock(runs, now)
+        if blocked > _LONG_BLOCK and now - self._warned > 60 and runners.loop is not None:
+            self._warned, stack = now, stacks.of_thread(runners.loop.thread.ident)
+            log.warning("a coroutine has blocked the event loop for %d s, and all others wait:\n%s", blocked, stack.rstrip())
         return has_long_run
 
     def _is_delayed(self, run: Run, now: float, stalled: float, blocked: float) -> bool:
