@@ -4,6 +4,7 @@ import os
 import re
 import subprocess
 import time
+from typing import Any
 
 from . import machine
 from .datafiles import Keeper
@@ -41,7 +42,7 @@ def run_load(command, folder, seconds):
     return printed, usage.ru_utime + usage.ru_stime
 
 
-def figures(line):
+def figures(line: str) -> dict[str, Any]:
     """The `name=value` words of a line as a dictionary; numeric values become numbers."""
     found = dict(re.findall(r"(\w+)=(\S+)", line))
     return {name: float(value) if re.fullmatch(r"-?[\d.]+", value) else value for name, value in found.items()}

@@ -62,7 +62,7 @@ def run(command, what, **options):
     return done.stdout
 
 
-def compile_c(source, folder, *flags):
+def compile_c(source: str, folder: str | Path, *flags: str) -> str:
     """Compiles a load program from Loads. Returns the path of the executable."""
     program = Path(folder) / source.removesuffix(".c")
     run(["gcc", "-O2", "-o", str(program), str(LOADS / source), *flags], f"can't compile {source}")

@@ -1,0 +1,16 @@
+"""How two series of measurements compare, round by round."""
+
+import math
+import statistics
+from collections.abc import Sequence
+
+
+def ratio(ones: Sequence[float], others: Sequence[float]) -> str:
+    """The geometric mean of one / other, with two standard errors if there are several rounds."""
+    if min(*ones, *others) <= 0:
+        return "-"
+    logarithms = [math.log(one / other) for one, other in zip(ones, others, strict=True)]
+    mean = f"{math.exp(statistics.mean(logarithms)):.3f}"
+    if len(logarithms) == 1:
+        return mean
+    return f"{mean} ± {200 * statistics.stdev(logarithms) / math.sqrt(len(logarithms)):.1f} %"
