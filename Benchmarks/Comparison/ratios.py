@@ -6,11 +6,12 @@ from collections.abc import Sequence
 
 
 def ratio(ones: Sequence[float], others: Sequence[float]) -> str:
-    """The geometric mean of one / other, with two standard errors if there are several rounds."""
+    """The geometric mean of one / other, with two standard errors from five rounds on."""
     if min(*ones, *others) <= 0:
         return "-"
     logarithms = [math.log(one / other) for one, other in zip(ones, others, strict=True)]
     mean = f"{math.exp(statistics.mean(logarithms)):.3f}"
-    if len(logarithms) == 1:
+    # A few rounds often agree by chance.
+    if len(logarithms) < 5:
         return mean
     return f"{mean} ± {200 * statistics.stdev(logarithms) / math.sqrt(len(logarithms)):.1f} %"
