@@ -30,6 +30,9 @@ static void begin(worker *w) {
     if (target) {
         w->t0 = now_ns();
         net_putf(w->c, "GET " JOBS "/%s?fresh=false HTTP/1.1\r\nHost: 127.0.0.1:%d\r\n\r\n", target, port);
+    } else if (is_cycle) {
+        b_uuid(w->uuid);
+        send_json(w, OP_POST, "", job, b_job(job, sizeof job, w->uuid));
     } else {
         send_json(w, OP_POST, "", job, sprintf(job, "{\"name\":\"bench\",\"details\":%s}", b_details()));
     }
@@ -39,8 +42,7 @@ static void answered(worker *w, const char *body, size_t n) {
     uint64_t t = now_ns();
     b_ack(is_cycle ? w->op : OP_CONSUME, w->t0, t);
     if (is_cycle && w->op == OP_POST) {
-        memcpy(w->uuid, after("\"uuid\":\"", body, n), 36);
-        send_json(w, OP_CLAIM, "/claim", next, sprintf(next, "{\"who\":\"w%d\",\"lease_ms\":60000}", w->c->idx));
+        send_json(w, OP_CLAIM, "/claim", next, sprintf(next, "{\"who\":\"w%d\"}", w->c->idx));
     } else if (is_cycle && w->op == OP_CLAIM) {
         unsigned long long fence = strtoull(after("\"fence\":", body, n), 0, 10);
         send_json(w, OP_CONSUME, "/consume", next, sprintf(next, "{\"who\":\"w%d\",\"fence\":%llu}", w->c->idx, fence));

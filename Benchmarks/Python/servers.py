@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -10,6 +11,7 @@ from dataclasses import dataclass
 from Comparison import processes, tools
 from Comparison.systems import jobboard, redis, zookeeper
 
+RELEASE = "b73c27d2"
 REDIS_PORT = redis.PORT + 1
 ZOOKEEPER_HOSTS = ",".join(f"127.0.0.1:{zookeeper.PORT + node}" for node in (1, 2, 3))
 
@@ -26,10 +28,21 @@ def start(kind: str, stage: processes.Stage) -> None:
         ensemble.build(stage.folder)
         ensemble.start(stage)
     else:
-        system = jobboard.Jobboard(os.environ["JOBBOARD"])
+        released = os.environ.get("JOBBOARD_RELEASED") if kind == "released" else None
+        system = jobboard.Jobboard(released or os.environ["JOBBOARD"])
         system.start(stage)
         # For clients in this process and its children.
         os.environ["JOBBOARD_URL"] = ",".join(map(system.cluster.url, system.cluster.nodes))
+
+
+def environment(kind: str, stage: processes.Stage) -> dict[str, str]:
+    """For a client's process. With the kind "released", it imports the Python package of 0.2.0."""
+    variables = dict(os.environ)
+    if kind == "released":
+        archive = subprocess.run(["git", "archive", RELEASE, "Clients/python"], check=True, capture_output=True).stdout
+        subprocess.run(["tar", "-x", "-C", stage.folder], input=archive, check=True)
+        variables["PYTHONPATH"] = os.pathsep.join([f"{stage.folder}/Clients/python", variables["PYTHONPATH"]])
+    return variables
 
 
 @dataclass

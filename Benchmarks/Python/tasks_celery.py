@@ -1,8 +1,7 @@
-import os
-
 import celery
+import servers
 
-app = celery.Celery(broker=os.environ.get("BENCHMARK_BROKER"))
+app = celery.Celery(broker=f"redis://127.0.0.1:{servers.REDIS_PORT}")
 # Like the other workers, it keeps a task until that has run.
 app.conf.task_acks_late = True
 

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import os
-import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
-from pathlib import Path
 
 import jobboard
 import redis
@@ -15,7 +12,6 @@ import servers
 from Comparison import processes
 from nodes import wait_for
 
-RELEASE = "b73c27d2"
 _redis = redis.Redis(port=servers.REDIS_PORT)
 
 
@@ -45,19 +41,11 @@ def _fill_dramatiq(count: int) -> Callable[[], int]:
 
 
 def _fill_celery(count: int) -> Callable[[], int]:
-    os.environ["BENCHMARK_BROKER"] = f"redis://127.0.0.1:{servers.REDIS_PORT}"
     from tasks_celery import nothing
 
     for number in range(count):
         nothing.delay(number=number)
     return lambda: int(_redis.llen("celery"))
-
-
-def _released_package(folder: Path) -> str:
-    """Unpacks the Python package of 0.2.0, and returns the folder to import it from."""
-    archive = subprocess.run(["git", "archive", RELEASE, "Clients/python"], check=True, capture_output=True).stdout
-    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
-    return f"{folder}/Clients/python"
 
 
 def _fill_list(count: int) -> Callable[[], int]:
@@ -83,15 +71,12 @@ class Worker:
     jobs: int
     command: list[str]
     prefetch: int = 0
-    is_released: bool = False
 
     def run(self, stage: processes.Stage) -> servers.Figures:
         server_pids = stage.all_pids()
         left = self.fill(self.jobs)
-        variables = {"dramatiq_queue_prefetch": str(self.prefetch)}
-        if self.is_released:
-            variables["PYTHONPATH"] = os.pathsep.join([_released_package(stage.folder), os.environ["PYTHONPATH"]])
-        worker = stage.spawn("worker", [sys.executable, *self.command], env=os.environ | variables)
+        variables = servers.environment(self.server, stage) | {"dramatiq_queue_prefetch": str(self.prefetch)}
+        worker = stage.spawn("worker", [sys.executable, *self.command], env=variables)
 
         def until(share: float) -> None:
             def is_reached() -> bool:
@@ -110,11 +95,11 @@ _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads"
 _CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
 ALL = [
-    Worker("jobboard, 8 threads, 8 claimed (default)", "jobboard", _fill_jobboard, 8000, _OURS),
-    Worker("jobboard 0.2.0, 8 threads, 8 claimed (default)", "jobboard", _fill_jobboard, 8000, _OURS, is_released=True),
+    Worker("jobboard, 8 threads (default)", "jobboard", _fill_jobboard, 20_000, _OURS),
+    Worker("jobboard 0.2.0, 8 threads (default)", "released", _fill_jobboard, 8000, _OURS),
     Worker("jobboard, 8 isolated processes", "jobboard", lambda count: _fill_jobboard(count, "alone"), 10_000, _OURS),
     Worker("Celery, 8 prefork processes", "redis", _fill_celery, 3000, _CELERY),
-    Worker("jobboard, 8 threads, 16 claimed", "jobboard", _fill_jobboard, 14_000, [*_OURS, "--prefetch", "8"]),
+    Worker("jobboard, 8 threads, --prefetch 0", "jobboard", _fill_jobboard, 8000, [*_OURS, "--prefetch", "0"]),
     Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
     Worker("dramatiq, 8 threads, 16 fetched (default)", "redis", _fill_dramatiq, 8000, _DRAMATIQ),
     Worker("dramatiq, 8 threads, 64 fetched", "redis", _fill_dramatiq, 8000, _DRAMATIQ, prefetch=64),

@@ -2,7 +2,7 @@
 
 from .beanstalkd import Beanstalkd
 from .etcd import Etcd
-from .jobboard import Jobboard
+from .jobboard import Jobboard, JobboardHTTP
 from .limit import Limit
 from .nats import Nats
 from .postgresql import PostgreSQL, PostgreSQLSingle
@@ -11,4 +11,4 @@ from .redis import Redis, RedisSingle
 from .zookeeper import ZooKeeper
 
 US = Jobboard
-PEERS = (Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd)
+PEERS = (JobboardHTTP, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd)

@@ -1,4 +1,4 @@
-"""jobboard: three nodes with default settings, loaded by `jobboard bench`."""
+"""jobboard: three nodes with default settings, loaded by `jobboard bench` or over HTTP."""
 
 import json
 import time
@@ -8,7 +8,7 @@ from nodes import Nodes
 
 from ..datafiles import allocated
 from ..processes import wait_for
-from ..tools import Failure, run
+from ..tools import Failure, compile_c, run
 from .base import OPERATIONS, System
 
 ROOT = Path(__file__).resolve().parents[3]
@@ -28,6 +28,8 @@ class Jobboard(System):
         self.settings = {}
 
     def build(self, folder):
+        if self.program:
+            return
         if not (ROOT / "Package.swift").exists():
             raise Failure("Benchmarks/compare must stay in its repository")
         run([str(ROOT / "Scripts/setup")], "Scripts/setup")
@@ -90,3 +92,20 @@ class Jobboard(System):
             result[f"{latency['operation']}_p50_us"] = latency["p50"]["median"]
             result[f"{latency['operation']}_p99_us"] = latency["p99"]["median"]
         return result
+
+
+class JobboardHTTP(Jobboard):
+    name = "jobboard-http"
+    title = "jobboard over HTTP"
+    packages = ("gcc", "libc6-dev")
+    note = "a connection to the leader for each job in flight; default settings"
+
+    def build(self, folder):
+        super().build(folder)
+        self.generator = compile_c("jobboard.c", folder)
+
+    def load(self, stage, level, warm_up, seconds):
+        leader = wait_for(lambda: self.leader_status(stage), "no leader")["node"]
+        return [self.generator, str(self.cluster.nodes[leader]["http_port"]), str(level), str(warm_up), str(seconds), "cycle"]
+
+    read = System.read
