@@ -22,13 +22,6 @@ let nio: [Target.Dependency] = [
 ]
 let embedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let http1 = Target.Dependency.product(name: "NIOHTTP1", package: "swift-nio")
-let http: [Target.Dependency] = [
-    .product(name: "HummingbirdCore", package: "hummingbird"),
-    .product(name: "HTTPTypes", package: "swift-http-types"),
-    http1,
-    .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
-    .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
-]
 let tls: [Target.Dependency] = [
     .product(name: "NIOSSL", package: "swift-nio-ssl"), .product(name: "NIOTLS", package: "swift-nio"),
 ]
@@ -94,10 +87,6 @@ var package = Package(
         .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
-        // Without its default traits, which bring a configuration library and all of Foundation.
-        .package(url: "https://github.com/hummingbird-project/hummingbird", from: "2.28.1", traits: []),
-        .package(url: "https://github.com/apple/swift-http-types", from: "1.8.0", traits: []),
-        .package(url: "https://github.com/apple/swift-nio-extras", from: "1.35.2"),
     ]
 )
 
@@ -128,7 +117,7 @@ package.targets += layer(
     module("NodeServer", node + ["Transport", "TransportTLS", crypto, logging, lifecycle, deque] + nio),
     // The console's files, as they are served. Changing one rebuilds this target.
     .target(name: "CConsole", exclude: ["Files", "ThirdParty.md"]),
-    module("HTTPGateway", values + ["CConsole", "Jobboard", "Transport", "TransportTLS", logging, lifecycle, deque] + http + nio))
+    module("HTTPGateway", values + ["CConsole", "Jobboard", "Transport", "TransportTLS", logging, lifecycle, deque, http1] + nio))
 
 package.targets += layer(
     "Programs",
@@ -185,7 +174,7 @@ package.targets += [
     tests("TidyTests", exclude: ["Exceptions"]),
     tests(
         "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
-    tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle] + http + nio),
+    tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
     tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", logging, embedded] + nio),
     tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),

@@ -1,6 +1,6 @@
 import BoardRules
 import Foundation
-import HTTPTypes
+import NIOHTTP1
 import TestSupport
 import Testing
 

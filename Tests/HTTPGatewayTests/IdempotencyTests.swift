@@ -1,5 +1,5 @@
 import Foundation
-import HTTPTypes
+import NIOHTTP1
 import TestSupport
 import Testing
 
@@ -102,7 +102,7 @@ import Testing
     @Test func `every post route says whether it takes a key`() async throws {
         for route in RouteTable.all {
             let without = ["claimFromBoards", "finishJobs", "openSession", "logIn", "logOut"]
-            let takes = route.method == .post && !without.contains(route.operation)
+            let takes = route.method == .POST && !without.contains(route.operation)
             #expect(route.headers.contains { $0.name == "Idempotency-Key" } == takes, "\(route.operation)")
         }
         try await TestGateway.with { gateway in

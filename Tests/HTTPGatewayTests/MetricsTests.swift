@@ -73,7 +73,7 @@ import WireFormat
 
     @Test func `a histogram counts what took no longer than each bound`() {
         let meters = GatewayMeters()
-        for milliseconds in [1, 1, 30, 20_000] { meters.answered(200, operation: "a", in: .milliseconds(milliseconds)) }
+        for milliseconds in [1, 1, 30, 20_000] { meters.answered(200, operation: "a", microseconds: UInt64(milliseconds) * 1000) }
         var text = MetricsText()
         let operation = meters.reading.operations["a"]!
         text.histogram("t", [], operation)

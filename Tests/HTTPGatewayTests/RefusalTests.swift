@@ -1,4 +1,4 @@
-import HTTPTypes
+import NIOHTTP1
 import TestSupport
 import Testing
 import WireFormat
@@ -85,7 +85,7 @@ import WireFormat
                 if route.path.contains("{token}") {
                     try await refuses(400, "token", path.replacing(Self.token, with: Self.token.uppercased()))
                 }
-                guard route.method != .get else { continue }
+                guard route.method != .GET else { continue }
                 try await refuses(403, "Origin", headers: ["Origin": "https://evil.example"])
                 guard let schema = route.body else {
                     try await refuses(415, "Content-Type", body: "{}", headers: ["Content-Type": "text/plain"])

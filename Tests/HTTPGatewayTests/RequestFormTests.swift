@@ -120,8 +120,8 @@ import WireFormat
         ("http://a.example?y", "/?y", "a.example"), ("/x?u=http://a.example", "/x?u=http://a.example", "b"),
     ])
     func `the head of a request has a path and its host`(uri: String, path: String, host: String) {
-        let head = HeadHandler.normalized(HTTPRequestHead(version: .http1_1, method: .GET, uri: uri, headers: ["Host": "b"]))
-        #expect(head.uri == path && head.headers["Host"] == [host])
+        let head = RequestHead(HTTPRequestHead(version: .http1_1, method: .GET, uri: uri, headers: ["Host": "b"]))
+        #expect(head.target == path && head[.host] == host)
     }
 
     @Test(arguments: ["text/event-stream", "application/x-ndjson"])

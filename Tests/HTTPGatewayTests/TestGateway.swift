@@ -1,6 +1,7 @@
 import Foundation
 import HTTPGateway
 import Logging
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import NodeServer
@@ -40,12 +41,19 @@ final class TestGateway: Sendable {
         settings.version = "test"
         // These never end in a test, so that a connection or a wait that ends has ended for the reason under test.
         (settings.limits.idleTime, settings.limits.drainTime) = (.seconds(3600), .seconds(3600))
+        // As on a larger machine; the tests with real nodes use the default.
+        settings.loops = 3
         change(&settings)
+        let local = NIOLockedValueBox<LocalPort?>(nil)
+        if settings.own == address, settings.nodes == [address] {
+            settings.connectToOwn = { local.withLockedValue { $0 }?.connect() }
+        }
         let gateway = Gateway(settings, logger: logger)
         let server = try NodeServer(
             configuration: configuration, node: 1, dataFolder: folder.path, emptyLog: .beginning, logger: logger,
             others: OtherConnections(limit: 100) { gateway.connections },
             observer: settings.own == address ? gateway.observer : nil)
+        local.withLockedValue { $0 = server.localPort }
         let services = ServiceGroup(configuration: .init(services: [server, gateway], logger: logger))
         async let running: Void = services.run()
         let result: Swift.Result<Result, any Error>

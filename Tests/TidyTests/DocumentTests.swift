@@ -6,7 +6,7 @@ struct DocumentTests {
     private static let libraries = [
         "deque": "swift-collections", "heap": "swift-collections", "ordered": "swift-collections", "crypto": "swift-crypto",
         "logging": "Logging", "metrics": "Metrics", "lifecycle": "ServiceLifecycle", "signals": "UnixSignals", "nio": "NIO",
-        "argumentParser": "ArgumentParser", "liblz4": "liblz4", "histogram": "hdrhistogram", "http": "Hummingbird",
+        "argumentParser": "ArgumentParser", "liblz4": "liblz4", "histogram": "hdrhistogram", "http1": "NIO",
         "tls": "swift-nio-ssl", "certificates": "swift-certificates",
     ]
 

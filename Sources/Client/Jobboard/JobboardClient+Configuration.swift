@@ -28,6 +28,8 @@ extension JobboardClient {
         package var relaysTo: String?
         /// The only history to use, whenever it returns one: for a gateway, its own node's.
         package var homeHistory: (@Sendable () -> ClusterHistory?)?
+        /// Returns a connected socket for the address of a node in this process. It needs no TLS.
+        package var shortcut: (@Sendable (String) -> CInt?)?
         /// Gets the address of a node of another cluster, in place of the logger.
         package var onOtherCluster: (@Sendable (String) -> Void)?
 

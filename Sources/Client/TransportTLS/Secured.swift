@@ -4,4 +4,8 @@ package struct Secured: Sendable {
     package let nodes: [UInt64]
     /// What this side used.
     package let identity: TLSIdentity
+
+    package init(nodes: [UInt64], identity: TLSIdentity) {
+        (self.nodes, self.identity) = (nodes, identity)
+    }
 }

@@ -24,6 +24,10 @@ struct BoardClient: Sendable {
         configuration.timeouts.call = settings.limits.answerTime
         configuration.limits.bufferedEvents = 256
         (configuration.tls, configuration.token) = (settings.security.nodes, settings.security.token)
+        if let connect = settings.connectToOwn {
+            let own = try Self.endpoints([settings.own, settings.ownLocally].compactMap(\.self)).map(\.description)
+            configuration.shortcut = { own.contains($0) ? connect() : nil }
+        }
         var staying = configuration
         staying.followsLeader = false
         if let node = settings.ownLocally ?? settings.own {

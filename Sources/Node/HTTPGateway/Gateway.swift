@@ -1,8 +1,5 @@
 package import BoardRules
-import TransportTLS
 import WireFormat
-import HTTPTypes
-import HummingbirdCore
 package import Logging
 import NIOConcurrencyHelpers
 import NIOCore
@@ -10,7 +7,7 @@ import NIOPosix
 import Primitives
 import ServiceLifecycle
 
-/// The HTTP interface: a client of the cluster that speaks HTTP and JSON with others, on an event loop of its own.
+/// The HTTP interface: a client of the cluster that speaks HTTP and JSON with others, on event loops of its own.
 package final class Gateway: Service {
     private let settings: GatewaySettings
     private let logger: Logger
@@ -38,7 +35,7 @@ package final class Gateway: Service {
     /// Runs until graceful shutdown or cancellation.
     /// - Throws: `GatewayError` when it can't listen.
     package func run() async throws {
-        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: settings.loops)
         let result: Result<Void, any Error>
         do {
             result = .success(try await run(on: group))
@@ -50,21 +47,20 @@ package final class Gateway: Service {
     }
 
     private func run(on group: MultiThreadedEventLoopGroup) async throws {
-        let loop = group.next()
-        // All that happens to a request happens on the loop that reads it: no change of thread, and what is asked of the cluster
-        // in one tick travels together.
-        let executor = EventLoopTaskExecutor(loop)
-        let client = try BoardClient(settings, on: group, logger: logger)
-        tail.wakeReaders(on: loop)
+        let executors = group.makeIterator().map { EventLoopTaskExecutor($0) }
+        // One client for all loops, so that what they ask of the cluster in one tick travels together.
+        let first = executors[0]
+        let client = try BoardClient(settings, on: first.loop, logger: logger)
+        tail.wakeReaders(on: first.loop)
         defer { tail.wakeReaders(on: nil) }
         let shared = Services.Shared(
             settings, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
-            tail: tail, activity: Activity(limit: settings.limits.waits, executor: executor), meters: meters, unsent: unsent)
+            tail: tail, activity: Activity(limit: settings.limits.waits), meters: meters, unsent: unsent)
         let services = Services(client: client, shared: shared)
+        let lanes = executors.map { Lane($0, services) }
         let result: Result<Void, any Error>
         do {
-            result = .success(
-                try await withTaskExecutorPreference(executor) { try await serve(services, group) })
+            result = .success(try await withTaskExecutorPreference(first) { try await serve(services, lanes, group) })
         } catch {
             result = .failure(error)
         }
@@ -72,104 +68,69 @@ package final class Gateway: Service {
         try result.get()
     }
 
-    private func serve(_ services: Services, _ group: MultiThreadedEventLoopGroup) async throws {
-        try await withThrowingTaskGroup(of: Void.self) { tasks in
+    private func serve(_ services: Services, _ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async throws {
+        let listener: any Channel
+        do {
+            listener = try await listen(lanes, group)
+        } catch let error as IOError {
+            throw GatewayError(error, settings)
+        }
+        await withDiscardingTaskGroup { tasks in
             if settings.own == nil { tasks.addTask { [logger] in await services.tail.watch(services.client, logger: logger) } }
             tasks.addTask { await services.facts.run(services.client) }
             tasks.addTask { await services.recent.run(services) }
-            tasks.addTask { [settings] in
-                try await withGracefulShutdownHandler {
-                    do {
-                        try await self.listen(services, group)
-                    } catch let error as IOError {
-                        throw GatewayError(error, settings)
-                    }
-                } onGracefulShutdown: {
-                    services.activity.close()
-                }
-                throw Ended()
-            }
-            tasks.addTask { [settings] in
-                try? await gracefulShutdown()
-                try await Task.sleep(for: settings.limits.drainTime)
-                throw Ended()
-            }
-            do {
-                while try await tasks.next() != nil {}
-            } catch is Ended {}
+            await cancelWhenGracefulShutdown { await self.keep(listener, lanes, group) }
+            services.activity.close()
+            let time = Task.isCancelled ? .zero : settings.limits.drainTime
+            for drained in lanes.map({ $0.drain(within: time) }) { try? await drained.get() }
             tasks.cancelAll()
         }
     }
 
-    /// Serves until graceful shutdown. A port that the system closes, for want of descriptors or by an error of the network, is
-    /// opened again; its connections live on.
-    private func listen(_ services: Services, _ group: MultiThreadedEventLoopGroup) async throws {
-        let (closures, closed) = AsyncStream.makeStream(of: Void.self)
-        try await withThrowingTaskGroup(of: Void.self) { servers in
-            servers.addTask {
-                // The first time, not to get the port is an error.
-                do {
-                    try await self.server(services, group, closed).run()
-                } catch {
-                    closed.finish()
-                    throw error
+    /// Listens until the task is cancelled. A port that the system closes, for an error of the network, is opened again; its
+    /// connections live on.
+    private func keep(_ first: any Channel, _ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async {
+        var listener: (any Channel)? = first
+        while true {
+            if let listener {
+                await withTaskCancellationHandler {
+                    _ = try? await listener.closeFuture.get()
+                } onCancel: {
+                    listener.close(promise: nil)
                 }
             }
-            for await _ in closures {
-                guard !services.activity.isClosing else { break }
-                logger.error("the system closed the HTTP listener; reopening it")
-                try await Task.sleep(for: .milliseconds(200))
-                servers.addTask {
-                    do { try await self.server(services, group, closed).run() } catch { closed.yield() }
-                }
-            }
-            try await servers.waitForAll()
+            guard !Task.isCancelled else { return }
+            logger.error("the system closed the HTTP listener; reopening it")
+            guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
+            listener = try? await listen(lanes, group)
         }
     }
 
-    /// The server has ended, or had the time that it was given.
-    private struct Ended: Error {}
-
-    /// `closed`: told when its port is.
-    private func server(
-        _ services: Services, _ group: MultiThreadedEventLoopGroup, _ closed: AsyncStream<Void>.Continuation
-    ) -> Server<RetainedChannel> {
-        let responder = Responder(RouteTable.all, services: services, logger: logger)
-        let (limits, unsent, security) = (settings.limits, self.unsent, settings.security)
-        let pacer = HandshakePacer(loop: group.next())
-        let detector: @Sendable () -> TLSDetector? = {
-            security.identity.map { TLSDetector(for: .httpPort, identity: $0, pacer: pacer) }
-        }
-        let configuration = HTTP1Channel.Configuration(
-            additionalChannelHandlers: [
-                ConnectionHandler(limits: limits, meters: services.meters, unsent: unsent, detector: detector())
-            ],
-            idleTimeout: TimeAmount(limits.idleTime),
-            httpDecoderConfiguration: .init(
-                maxHeaderFieldSize: limits.headerBytes, maxHeaderListSize: limits.headerBytes,
-                maxHeaderFieldCount: limits.headerFields))
-        let child = HTTP1Channel(
-            responder: { request, writer, channel in
-                // On the loop already, since the server's tasks run there.
-                let handler = try channel.pipeline.syncOperations.handler(type: ConnectionHandler.self)
-                try await responder.respond(to: request, writer, handler.connection)
-            }, configuration: configuration)
-        return Server(
-            childChannelSetup: RetainedChannel(http: child),
+    private func listen(_ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async throws -> any Channel {
+        let channel = try await ServerBootstrap(group: lanes[0].loop, childGroup: group)
             // A long backlog and large bursts of accepts let honest clients through a flood of connections.
-            configuration: ServerConfiguration(address: .hostname(settings.host, port: port ?? settings.port), backlog: 4096),
-            onServerRunning: { [bound, logger, settings] channel in
-                try? await channel.setOption(.maxMessagesPerRead, value: 256).get()
-                let port = channel.localAddress?.port
-                bound.withLockedValue { $0 = port }
-                channel.closeFuture.whenComplete { _ in closed.yield() }
-                let host = channel.localAddress?.ipAddress ?? settings.host
-                let place = host.contains(":") ? "[\(host)]" : host
-                let scheme = security.identity == nil ? "http" : "https"
-                logger.info("HTTP ready", metadata: ["jobboard.address": "\(scheme)://\(place):\(port ?? 0)/"])
-            }, eventLoopGroup: group,
-            // What it would say is said here. Copies of a logger may share their level, so it can't be made quiet.
-            logger: Logger(label: "jobboard.http", factory: { _ in SwiftLogNoOpLogHandler() }))
+            .serverChannelOption(.backlog, value: 4096)
+            .serverChannelOption(.maxMessagesPerRead, value: 256)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            // Without descriptors, accepting would fail again at once.
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(AcceptBackoffHandler { _ in .milliseconds(100) })
+                }
+            }
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try lanes.first { $0.loop === channel.eventLoop }?.serve(channel) }
+            }
+            .bind(host: settings.host, port: port ?? settings.port).get()
+        let port = channel.localAddress?.port
+        bound.withLockedValue { $0 = port }
+        let host = channel.localAddress?.ipAddress ?? settings.host
+        let place = host.contains(":") ? "[\(host)]" : host
+        let scheme = settings.security.identity == nil ? "http" : "https"
+        logger.info("HTTP ready", metadata: ["jobboard.address": "\(scheme)://\(place):\(port ?? 0)/"])
+        return channel
     }
 }
 

@@ -1,3 +1,4 @@
+import NIOCore
 package import WireFormat
 
 /// Where the gateway listens, whom it asks, and who may ask it.
@@ -10,6 +11,8 @@ package struct GatewaySettings: Sendable {
     package var own: String?
     /// Where to connect to that node, if not at `own`.
     package var ownLocally: String?
+    /// Returns a socket that is connected to that node within the process, or nil while it takes none.
+    package var connectToOwn: (@Sendable () -> CInt?)?
     /// False while that node's ports are closed on purpose, such as while it reads its data folder.
     package var isOwnListening: @Sendable () -> Bool = { true }
     /// That node's history; the gateway uses no other.
@@ -25,6 +28,8 @@ package struct GatewaySettings: Sendable {
     /// The HTTP address of the node that the gateway is part of.
     package var ownHTTP: String?
     package var version = ""
+    /// Event loops. The node needs cores too, and more than four would outrun it.
+    package var loops = min(max(System.coreCount / 2, 1), 4)
     package var limits = GatewayLimits()
     package var security = GatewaySecurity()
 

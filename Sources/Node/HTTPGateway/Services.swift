@@ -1,8 +1,8 @@
 import WireFormat
 
-/// What the routes work with. It is passed on many times for each request, so most of it is behind one reference.
+/// What the routes work with. A request gets its own only if it has a caller or an idempotency key.
 @dynamicMemberLookup
-struct Services: Sendable {
+final class Services: Sendable {
     final class Shared: Sendable {
         /// Nil if the gateway passes no tokens on.
         let callers: Callers?
@@ -30,10 +30,14 @@ struct Services: Sendable {
         }
     }
 
-    var client: BoardClient
+    let client: BoardClient
     /// What the caller of the present request may do.
-    var grant = Grant.unrestricted
+    let grant: Grant
     let shared: Shared
+
+    init(client: BoardClient, grant: Grant = .unrestricted, shared: Shared) {
+        (self.client, self.grant, self.shared) = (client, grant, shared)
+    }
 
     subscript<Value>(dynamicMember path: KeyPath<Shared, Value>) -> Value {
         @inline(__always) get { shared[keyPath: path] }

@@ -70,14 +70,27 @@ extension NodeServer {
                     channel.eventLoop.makeCompletedFuture {
                         let accepted = node.connections.accept(channel, on: .client)
                         try self.detectTLS(on: channel, accepted, for: .clientPort, pacer)
-                        let handler = ClientHandler(
-                            node: node, accepted: accepted, budgets: node.connections.budgets,
-                            access: door.map { ClientAccess($0, channel) })
-                        try channel.pipeline.syncOperations.addHandler(handler)
+                        try Self.serve(channel, accepted, for: node, access: door.map { ClientAccess($0, channel) })
                     }
                 }
                 .bind(to: self.network.clientAddress)
         }
+        try await loop.submit { [localPort, id = own.id] in
+            node.connections.localPort = localPort
+            localPort.open(on: loop) { channel in
+                let access = door.map { ClientAccess($0, channel) }
+                // As if it had shown this node's certificate.
+                access?.secured = door.map { Secured(nodes: [id], identity: $0.security.files.identity) }
+                try Self.serve(channel, node.connections.accept(channel, on: .client), for: node, access: access)
+            }
+        }.get()
+    }
+
+    private static func serve(
+        _ channel: any Channel, _ accepted: AcceptedConnection, for node: some ClientListener, access: ClientAccess?
+    ) throws {
+        let handler = ClientHandler(node: node, accepted: accepted, budgets: node.connections.budgets, access: access)
+        try channel.pipeline.syncOperations.addHandler(handler)
     }
 
     func listenForPeers(

@@ -21,6 +21,7 @@ package final class NodeServer: Service {
     let file: LiveClusterFile
     let own: ClusterConfiguration.Node
     let context: PeerContext
+    package let localPort = LocalPort()
     private let dataFolder: String
     private let emptyLog: EmptyLog
     let logger: Logger

@@ -21,6 +21,7 @@ struct NodeConnector: Sendable {
     var clusterGuard: ClusterGuard?
     private let tls: TLSDialer?
     private let token: JobboardToken?
+    private let shortcut: (@Sendable (String) -> CInt?)?
 
     /// TCP keep-alive: seconds of silence before the first probe, seconds between probes, and how many may stay unanswered. A
     /// watch sends nothing, so only the probes notice that the node's machine is gone.
@@ -37,7 +38,7 @@ struct NodeConnector: Sendable {
         self.eventLoop = eventLoop
         timeout = .nanoseconds(max(1_000_000, configuration.timeouts.connect.clampedNanoseconds))
         cluster = configuration.cluster ?? ""
-        (tls, token) = (configuration.tls?.dialer, configuration.token)
+        (tls, token, shortcut) = (configuration.tls?.dialer, configuration.token, configuration.shortcut)
     }
 
     /// Connects and reports the result to `owner`. Must be called on the event loop.
@@ -51,12 +52,11 @@ struct NodeConnector: Sendable {
             eventLoop.execute { bound.value.disconnected(connection, because: cause) }
             return
         }
+        let socket = shortcut?(node)
         var bootstrap = ClientBootstrap(group: eventLoop)
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(.socketOption(.so_keepalive), value: 1)
             .channelInitializer { [tls] channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try tls?.secure(channel, address.host)
+                    if socket == nil { try tls?.secure(channel, address.host) }
                     let handler = NodeChannelHandler(connection: connection, hello: hello, owner: bound.value) { theirs, done in
                         guard let clusterGuard else { return done(nil) }
                         clusterGuard.admit(theirs, at: node, on: channel, self, done: done)
@@ -64,6 +64,14 @@ struct NodeConnector: Sendable {
                     try channel.pipeline.syncOperations.addHandler(handler)
                 }
             }
+        if let socket {
+            // Later, like any connection: the owner may still be carrying out other actions.
+            return eventLoop.assumeIsolated().execute { [bootstrap] in
+                bootstrap.withConnectedSocket(socket).whenFailure { bound.value.disconnected(connection, because: .init($0)) }
+            }
+        }
+        bootstrap = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .channelOption(.socketOption(.so_keepalive), value: 1)
         for (option, value) in Self.keepAlive {
             let name = NIOBSDSocket.Option(rawValue: option)
             bootstrap = bootstrap.channelOption(ChannelOptions.Types.SocketOption(level: .tcp, name: name), value: value)

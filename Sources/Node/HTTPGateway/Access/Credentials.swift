@@ -1,5 +1,4 @@
 import BoardRules
-import HTTPTypes
 import WireFormat
 
 /// Where HTTP requests carry a token.
@@ -26,18 +25,17 @@ enum Credentials {
     }
 
     /// An `Authorization` without one of our tokens is ignored, since it may be meant for a proxy.
-    static func caller(of request: HTTPRequest, _ rules: CallerRules) throws(Problem) -> Caller {
-        let fields = request.headerFields
-        if let value = fields[.authorization], value.prefix(7).lowercased() == "bearer ", value.contains(JobboardToken.prefix) {
+    static func caller(of request: RequestHead, _ rules: CallerRules) throws(Problem) -> Caller {
+        if let value = request[.authorization], value.prefix(7).lowercased() == "bearer ", value.contains(JobboardToken.prefix) {
             return Caller(try token(value.dropFirst(7)))
         }
         guard
-            let pair = fields[values: .cookie].flatMap({ $0.split(separator: ";") }).map(Spelling.trimmed).first(where: {
+            let pair = request[.cookie]?.split(separator: ";").map(Spelling.trimmed).first(where: {
                 $0.hasPrefix(cookie + "=")
             })
         else { return Caller(nil) }
         // SameSite does not keep out other ports and sibling hosts.
-        guard request.method == .get || request.method == .head || rules.isSameOrigin(request) else {
+        guard request.isRead || rules.isSameOrigin(request) else {
             throw Problem("forbidden", "a change with the login cookie must come from the console itself", key: "Origin")
         }
         return Caller(try token(pair.dropFirst(cookie.count + 1)))

@@ -1,16 +1,16 @@
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
     static let access: [Route] = [
         Route(
-            method: .get, path: "/v1/whoami", operation: "getCaller", access: .known,
+            method: .GET, path: "/v1/whoami", operation: "getCaller", access: .known,
             summary: "Shows the caller's identity and roles.",
             answers: [.json("The caller.", Schemas.caller)]
         ) { _, services in identity(services.grant) },
         Route(
-            method: .post, path: "/v1/login", operation: "logIn", access: .open,
+            method: .POST, path: "/v1/login", operation: "logIn", access: .open,
             summary: "Checks a token and stores it in a cookie, for the console.",
             body: .object([.required("token", .free(bytes: 1024))]), answers: [.json("The caller.", Schemas.caller)],
             refusals: ["unauthorized", "unavailable"], noKeyBecause: "it changes nothing in the cluster"
@@ -23,7 +23,7 @@ extension RouteTable {
             return response
         },
         Route(
-            method: .post, path: "/v1/logout", operation: "logOut", access: .open, summary: "Removes the login cookie.",
+            method: .POST, path: "/v1/logout", operation: "logOut", access: .open, summary: "Removes the login cookie.",
             answers: [Route.Answer(status: 204, note: "The cookie is removed.", content: [:])],
             noKeyBecause: "it changes nothing in the cluster"
         ) { _, _ in RouteResponse(status: 204, headers: [("Set-Cookie", Credentials.cookie(for: nil))], body: .bytes([])) },

@@ -26,8 +26,7 @@ final class GatewayMeters: Sendable {
 
     var reading: Counts { counts.withLockedValue { $0 } }
 
-    func answered(_ status: Int, operation: String?, in time: Duration) {
-        let microseconds = UInt64(max(0, time / .microseconds(1)))
+    func answered(_ status: Int, operation: String?, microseconds: UInt64) {
         counts.withLockedValue { counts in
             counts.answers[status, default: 0] += 1
             guard let operation else { return }

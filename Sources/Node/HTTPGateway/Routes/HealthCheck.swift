@@ -1,5 +1,4 @@
 import Primitives
-import HTTPTypes
 import WireFormat
 
 /// One thing that must be so for a node to be live or ready.

@@ -19,14 +19,17 @@ struct PathPattern: Sendable, Equatable {
         }
     }
 
-    /// The parameters' values; nil when the path is another one.
-    func match(_ parts: [String]) -> [String: String]? {
-        guard parts.count == segments.count else { return nil }
+    /// `parts` has as many as there are segments. The last ones differ most often.
+    func matches(_ parts: [String]) -> Bool {
         for index in segments.indices.reversed() {
-            if case .literal(let text) = segments[index], text != parts[index] { return nil }
+            if case .literal(let text) = segments[index], text != parts[index] { return false }
         }
-        var values: [String: String] = [:]
-        for case (.parameter(let name), let part) in zip(segments, parts) { values[name] = part }
-        return values
+        return true
+    }
+
+    func arguments(in parts: [String]) -> Arguments {
+        var arguments = Arguments()
+        for case (.parameter(let name), let part) in zip(segments, parts) { arguments.pairs.append((name, part)) }
+        return arguments
     }
 }

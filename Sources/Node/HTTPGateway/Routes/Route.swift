@@ -1,4 +1,4 @@
-import HTTPTypes
+import NIOHTTP1
 
 /// One operation of the HTTP interface. The router, the checks of requests and the OpenAPI document are all made from these.
 ///
@@ -19,7 +19,7 @@ final class Route: Sendable {
         }
     }
 
-    let method: HTTPRequest.Method
+    let method: HTTPMethod
     /// Such as `/v1/boards/{board}/jobs`.
     let path: String
     /// Its name in generated clients.
@@ -42,29 +42,37 @@ final class Route: Sendable {
     let pathParameters: [(name: String, schema: Schema)]
     /// The media types that it can answer with.
     let mediaTypes: [String]
+    /// The entries of `headers`, with their fields.
+    let checkedFields: [(field: RequestHead.Field, parameter: Parameter)]
 
     init(
-        method: HTTPRequest.Method, path: String, operation: String, access: RouteAccess, summary: String,
+        method: HTTPMethod, path: String, operation: String, access: RouteAccess, summary: String,
         query: [Parameter] = [], headers: [Parameter] = [], body: Schema? = nil, answers: [Answer], refusals: [String] = [],
         waits: Bool = false, noKeyBecause: String? = nil, handler: @escaping Handler
     ) {
         (self.method, self.path, self.operation, self.access, self.summary) = (method, path, operation, access, summary)
         (self.query, self.body, self.answers, self.refusals) = (query, body, answers, refusals)
-        self.headers = method == .post && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
+        self.headers = method == .POST && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
         (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
         pathParameters = PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
         mediaTypes = answers.flatMap { $0.content.map(\.key) }
+        checkedFields = self.headers.map { parameter in
+            guard let field = RequestHead.Field(name: parameter.name) else {
+                preconditionFailure("\(parameter.name) is not read")
+            }
+            return (field, parameter)
+        }
     }
 
     /// Whether this request counts as a wait. A plain read does only if it asks to wait. Claims and reads of events always do,
     /// since they must end with their client.
     func isWait(_ request: RouteRequest) -> Bool {
-        guard waits, method == .get, !mediaTypes.contains("text/event-stream") else { return waits }
+        guard waits, method == .GET, !mediaTypes.contains("text/event-stream") else { return waits }
         return (request.number("wait_ms") ?? 0) > 0
     }
 
     /// Whether a client can repeat it under an idempotency key.
-    var takesIdempotencyKey: Bool { method == .post && noKeyBecause == nil }
+    var takesIdempotencyKey: Bool { method == .POST && noKeyBecause == nil }
 
     /// All codes by their status, for the document.
     var refusalsByStatus: [(status: Int, codes: [String])] {
@@ -73,7 +81,7 @@ final class Route: Sendable {
             500: ["internal"],
         ]
         // Where none is wanted, a body is checked for being empty.
-        if method != .get {
+        if method != .GET {
             found[413] = ["too_large"]
             found[415] = ["invalid_argument"]
         }

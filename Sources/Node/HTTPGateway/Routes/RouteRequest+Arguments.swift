@@ -1,5 +1,4 @@
 import BoardRules
-import HTTPTypes
 import Jobboard
 import WireFormat
 
@@ -12,7 +11,7 @@ extension RouteRequest {
 
     /// The trace context of the request. An invalid one is ignored, as the W3C specification requires.
     private var traceparent: String? {
-        guard let name = HTTPField.Name("traceparent"), let text = headers[name], text.utf8.count <= 255,
+        guard let text = head[.traceparent], text.utf8.count <= 255,
             text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f })
         else { return nil }
         // Version, trace id, parent id and flags. Later versions may add parts.

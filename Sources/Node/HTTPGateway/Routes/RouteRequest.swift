@@ -1,17 +1,21 @@
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 /// A request whose parameters and body have been checked against its route.
-struct RouteRequest: Sendable {
-    let method: HTTPRequest.Method
-    let headers: HTTPFields
+final class RouteRequest: Sendable {
+    let head: RequestHead
     /// The media type that the client wants, of those that the route has.
     let mediaType: String
     let connection: Connection
-    let path: [String: String]
-    let query: [String: [String]]
+    let path: Arguments
+    let query: Arguments
     let body: RequestJSON
+
+    init(_ head: RequestHead, mediaType: String, connection: Connection, path: Arguments, query: Arguments, body: RequestJSON) {
+        (self.head, self.mediaType, self.connection) = (head, mediaType, connection)
+        (self.path, self.query, self.body) = (path, query, body)
+    }
 
     /// A parameter in the path; the router has seen to it that it is there.
     func path(_ name: String) -> String { path[name] ?? "" }
@@ -21,7 +25,7 @@ struct RouteRequest: Sendable {
     /// The job's identity in the path. Its schema admits nothing else.
     var job: JobID { JobID(spelled: path("id")) ?? JobID(high: 0, low: 0) }
 
-    func text(_ name: String) -> String? { query[name]?.first }
+    func text(_ name: String) -> String? { query[name] }
     func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }
     /// A position that was given as a number or as a cursor.
     func position(_ name: String) -> UInt64? { text(name).flatMap(Self.position) }
@@ -29,7 +33,7 @@ struct RouteRequest: Sendable {
     func flag(_ name: String) -> Bool? { text(name).map { $0 == "true" } }
 
     /// The caller's name for a request that changes something.
-    var idempotencyKey: String? { method == .post ? headers[.idempotencyKey].map(Self.unquoted) : nil }
+    var idempotencyKey: String? { head.method == .POST ? head[.idempotencyKey].map(Self.unquoted) : nil }
 
     /// Quotes around a header field's value, as in a structured field, don't belong to it.
     static func unquoted(_ text: String) -> String {
@@ -43,4 +47,13 @@ struct RouteRequest: Sendable {
         let longest = min(milliseconds, Schemas.longestWait)
         return .milliseconds(Int64(longest - .random(in: 0...longest / 16)))
     }
+}
+
+/// The values of a path's or a query's parameters. They are too few for a dictionary to pay.
+struct Arguments: Sendable {
+    var pairs: [(name: String, value: String)] = []
+
+    subscript(name: String) -> String? { pairs.first { $0.name == name }?.value }
+
+    func all(_ name: String) -> [String] { pairs.filter { $0.name == name }.map(\.value) }
 }

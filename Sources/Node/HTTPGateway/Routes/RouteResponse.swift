@@ -30,6 +30,8 @@ struct RouteResponse: Sendable {
     var read: Read?
     /// Has an ETag, and is answered with 304 when the client has the same.
     var hasTag = false
+    /// Clients may keep it, if they ask whether it is still current.
+    var isCacheable = false
     /// Called when the client went away before it had the answer.
     var unsent: (@Sendable () async -> Void)?
 

@@ -1,12 +1,12 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
     static let boards: [Route] = [
         Route(
-            method: .get, path: "/v1/boards", operation: "listBoards", access: .node,
+            method: .GET, path: "/v1/boards", operation: "listBoards", access: .node,
             summary: "Lists boards with their counters, by name.",
             query: pageOfNames + reading, answers: [.json("A page.", Schemas.boardsPage)], refusals: ["unavailable"]
         ) { request, services in
@@ -25,7 +25,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/boards/{board}", operation: "getBoard", access: .node,
+            method: .GET, path: "/v1/boards/{board}", operation: "getBoard", access: .node,
             summary: "Shows a board with its counters, pauses and settings.",
             query: reading, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -34,12 +34,12 @@ extension RouteTable {
             return .json(read: read) { $0.write(board) }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
+            method: .POST, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
             summary: "Claims the next jobs, and optionally waits if there are none.", body: Schemas.claimNext,
             answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, handler: claimNext),
         Route(
-            method: .get, path: "/v1/boards/{board}/count", operation: "countJobs", access: .node,
+            method: .GET, path: "/v1/boards/{board}/count", operation: "countJobs", access: .node,
             summary: "Returns the exact number of jobs.",
             query: [
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.")
@@ -55,7 +55,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/pause", operation: "pauseBoard", access: .node,
+            method: .POST, path: "/v1/boards/{board}/pause", operation: "pauseBoard", access: .node,
             summary: "Pauses claims or posts on a board, or only for one job name.", body: Schemas.pause,
             answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "too_large", "unavailable"]
         ) { request, services in
@@ -66,7 +66,7 @@ extension RouteTable {
             return try await status(of: request.board, services)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/resume", operation: "resumeBoard", access: .node,
+            method: .POST, path: "/v1/boards/{board}/resume", operation: "resumeBoard", access: .node,
             summary: "Resumes a paused board or job name.",
             body: Schemas.resume, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -75,7 +75,7 @@ extension RouteTable {
             return try await status(of: request.board, services)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/set", operation: "setBoard", access: .node,
+            method: .POST, path: "/v1/boards/{board}/set", operation: "setBoard", access: .node,
             summary: "Changes the settings of a board.",
             body: Schemas.settings, answers: [.json("The board.", Schemas.boardStatus)],
             refusals: ["unsupported", "unavailable"]

@@ -1,20 +1,20 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
     /// Changes to everything that matches a filter.
     static let bulk: [Route] = [
         Route(
-            method: .post, path: "/v1/boards/{board}/bulk", operation: "startBulk", access: .node,
+            method: .POST, path: "/v1/boards/{board}/bulk", operation: "startBulk", access: .node,
             summary: "Starts a background operation on all jobs that match a filter.", body: Schemas.bulk,
             answers: [
                 .json("The started operation.", Schemas.bulkOperation, status: 202),
                 .json("The result of a dry run.", Schemas.bulkPreview),
             ], refusals: ["not_found", "unsupported", "unavailable"], handler: start),
         Route(
-            method: .get, path: "/v1/bulk", operation: "listBulk", access: .node,
+            method: .GET, path: "/v1/bulk", operation: "listBulk", access: .node,
             summary: "Lists running and recently ended bulk operations, newest first.",
             query: [Parameter("board", Schemas.board, "Only operations on this board.")] + reading,
             answers: [.json("The operations.", Schemas.bulkOperations)], refusals: ["unavailable"]
@@ -34,7 +34,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/bulk/{operation}", operation: "getBulk", access: .node,
+            method: .GET, path: "/v1/bulk/{operation}", operation: "getBulk", access: .node,
             summary: "Shows the progress of a bulk operation.",
             query: reading, answers: [.json("The operation.", Schemas.bulkOperation)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -43,7 +43,7 @@ extension RouteTable {
             return .json(read: read) { $0.write(operation) }
         },
         Route(
-            method: .post, path: "/v1/bulk/{operation}/cancel", operation: "cancelBulk", access: .node,
+            method: .POST, path: "/v1/bulk/{operation}/cancel", operation: "cancelBulk", access: .node,
             summary: "Cancels a bulk operation. Changes already made are not undone.",
             answers: [.json("The operation.", Schemas.bulkOperation)], refusals: ["not_found", "unavailable"]
         ) { request, services in

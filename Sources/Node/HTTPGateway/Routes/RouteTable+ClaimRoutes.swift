@@ -1,12 +1,12 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
     static let claims: [Route] = [
         Route(
-            method: .post, path: "/v1/claim", operation: "claimFromBoards", access: .node,
+            method: .POST, path: "/v1/claim", operation: "claimFromBoards", access: .node,
             summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
             body: Schemas.claimFromBoards,
             answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
@@ -18,7 +18,7 @@ extension RouteTable {
             return claimed(try await claim.run(services.client, wait: wait), by: claim.who, services)
         },
         Route(
-            method: .post, path: "/v1/finish", operation: "finishJobs", access: .node,
+            method: .POST, path: "/v1/finish", operation: "finishJobs", access: .node,
             summary: "Consumes, abandons or trashes many claimed jobs, each with its own outcome, and optionally claims more.",
             body: Schemas.finish, answers: [.json("The outcomes, and the claimed jobs.", Schemas.finished)],
             noKeyBecause: "it makes several writes, which their fences make safe to repeat", handler: finish),

@@ -1,9 +1,9 @@
-import HTTPTypes
+import NIOHTTP1
 
 extension RouteTable {
     static let console: [Route] = [
         Route(
-            method: .get, path: "/", operation: "getConsole", access: .open, summary: "Serves the web console.",
+            method: .GET, path: "/", operation: "getConsole", access: .open, summary: "Serves the web console.",
             answers: [Route.Answer(note: "A web page.", content: ["text/html": nil])]
         ) { request, services in
             var response = try file(ConsoleFile.page)
@@ -13,7 +13,7 @@ extension RouteTable {
             return response
         },
         Route(
-            method: .get, path: "/console/{file}", operation: "getConsoleFile", access: .open,
+            method: .GET, path: "/console/{file}", operation: "getConsoleFile", access: .open,
             summary: "Serves a file of the web console.",
             answers: [
                 Route.Answer(note: "Scripts and styles.", content: ["text/javascript": nil, "text/css": nil, "text/html": nil])
@@ -25,8 +25,8 @@ extension RouteTable {
         guard let file = ConsoleFile.find(name) else { throw Problem.notFound("no such console file") }
         // Browsers ask each time whether it has changed: after an upgrade, old scripts would not fit a new page.
         return RouteResponse(
-            mediaType: "\(file.mediaType); charset=utf-8", headers: [("Cache-Control", "no-cache")], body: .bytes(file.bytes),
-            hasTag: true)
+            mediaType: "\(file.mediaType); charset=utf-8", body: .bytes(file.bytes),
+            hasTag: true, isCacheable: true)
     }
 
     /// Nothing but the console's own files, whatever text of a job ends up in the page. It may ask whether the other nodes

@@ -1,6 +1,6 @@
 import BoardRules
-import HTTPTypes
 import Jobboard
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -22,7 +22,7 @@ extension RouteTable {
 
     static let events: [Route] = ["/v1/events", "/v1/boards/{board}/events"].map { path in
         Route(
-            method: .get, path: path, operation: path == "/v1/events" ? "watchAllEvents" : "watchEvents", access: .read,
+            method: .GET, path: path, operation: path == "/v1/events" ? "watchAllEvents" : "watchEvents", access: .read,
             summary: "Returns events in order, each exactly once.", query: parameters,
             headers: [
                 Parameter("Last-Event-ID", Schemas.cursor, "The cursor or position of the last event seen; overrides \"from\".")
@@ -37,9 +37,9 @@ extension RouteTable {
         let conditions = try request.filter()
         if let refusal = conditions.refusalForEvents { throw Problem.invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
-            board: request.path["board"], kinds: (request.query["kinds"] ?? []).compactMap { JobEvent.Kind(name: $0) },
+            board: request.path["board"], kinds: request.query.all("kinds").compactMap { JobEvent.Kind(name: $0) },
             job: request.text("job").flatMap { JobID(spelled: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
-        let seen = request.headers[.lastEventID].flatMap(RouteRequest.position)
+        let seen = request.head[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last
         // This node may lag, so only the leader can say that a position does not exist.
         let newest =

@@ -1,6 +1,6 @@
 import BoardRules
-import HTTPTypes
 import Jobboard
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -11,7 +11,7 @@ extension RouteTable {
 
     static let groups: [Route] = [
         Route(
-            method: .get, path: "/v1/boards/{board}/groups", operation: "listGroups", access: .node,
+            method: .GET, path: "/v1/boards/{board}/groups", operation: "listGroups", access: .node,
             summary: "Lists a board's group policies, and its groups by name.",
             query: [Parameter("pattern", Schemas.pattern, "A group's name, or a prefix followed by *.")] + pageOfNames + reading,
             answers: [.json("A page.", Schemas.groupsPage)], refusals: ["unavailable"]
@@ -28,7 +28,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/groups/set", operation: "setGroupPolicy", access: .node,
+            method: .POST, path: "/v1/boards/{board}/groups/set", operation: "setGroupPolicy", access: .node,
             summary: "Sets the limits of the groups that match a pattern. Omitted limits are unchanged.", body: Schemas.setGroup,
             answers: [.json("The board's policies.", Schemas.policies)], refusals: ["unsupported", "unavailable"]
         ) { request, services in
@@ -38,7 +38,7 @@ extension RouteTable {
             return try await policies(of: flow)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/groups/delete", operation: "deleteGroupPolicy", access: .node,
+            method: .POST, path: "/v1/boards/{board}/groups/delete", operation: "deleteGroupPolicy", access: .node,
             summary: "Deletes the policy with this pattern.", body: Schemas.deleteGroup,
             answers: [.json("The remaining policies.", Schemas.policies)], refusals: ["not_found", "unsupported", "unavailable"]
         ) { request, services in
@@ -47,7 +47,7 @@ extension RouteTable {
             return try await policies(of: flow)
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/restore-with-dependants", operation: "restoreJobWithDependants",
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/restore-with-dependants", operation: "restoreJobWithDependants",
             access: .node, summary: "Restores a trashed job, and the jobs that were trashed because it had failed.",
             answers: [.json("The job.", Schemas.job)],
             refusals: ["not_found", "not_trashed", "duplicate", "unsupported", "unavailable"]

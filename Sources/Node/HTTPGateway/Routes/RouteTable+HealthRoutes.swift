@@ -1,6 +1,6 @@
 import Jobboard
+import NIOHTTP1
 import Primitives
-import HTTPTypes
 import WireFormat
 
 extension RouteTable {
@@ -9,16 +9,16 @@ extension RouteTable {
 
     static let health: [Route] = [
         Route(
-            method: .get, path: "/livez", operation: "isLive", access: .health,
+            method: .GET, path: "/livez", operation: "isLive", access: .health,
             summary: "Checks that the node's process is responsive.",
             query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
-            method: .get, path: "/healthz", operation: "isHealthy", access: .health, summary: "The same as /livez.",
+            method: .GET, path: "/healthz", operation: "isHealthy", access: .health, summary: "The same as /livez.",
             query: [verbose],
             answers: answers, refusals: ["unavailable"], handler: live),
         Route(
-            method: .get, path: "/readyz", operation: "isReady", access: .health,
+            method: .GET, path: "/readyz", operation: "isReady", access: .health,
             summary: "Checks that the node can serve clients.",
             query: [verbose, Parameter("local", .bool, "Skips the check for a leader, which stale reads don't need.")],
             answers: answers, refusals: ["unavailable"]
@@ -28,7 +28,7 @@ extension RouteTable {
             return try HealthCheck.response(checks.filter { $0.isLocal || request.flag("local") != true }, request)
         },
         Route(
-            method: .get, path: "/metrics", operation: "getMetrics", access: .read,
+            method: .GET, path: "/metrics", operation: "getMetrics", access: .read,
             summary: "Returns this node's Prometheus metrics.",
             answers: [Route.Answer(note: "Prometheus text, version 0.0.4.", content: ["text/plain": nil])]
         ) { _, services in

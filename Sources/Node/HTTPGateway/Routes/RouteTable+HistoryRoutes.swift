@@ -1,6 +1,6 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -13,12 +13,12 @@ extension RouteTable {
 
     static let histories: [Route] = [
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/history", operation: "getHistory", access: .node,
+            method: .GET, path: "/v1/boards/{board}/jobs/{id}/history", operation: "getHistory", access: .node,
             summary: "Returns a job's history.", query: parameters, answers: answers,
             refusals: ["not_found", "unavailable"]
         ) { request, services in try await history(request, services, on: request.board) },
         Route(
-            method: .get, path: "/v1/jobs/{id}/history", operation: "findHistory", access: .node,
+            method: .GET, path: "/v1/jobs/{id}/history", operation: "findHistory", access: .node,
             summary: "Finds a job on any board and returns its history.", query: parameters, answers: answers,
             refusals: ["not_found", "unavailable"]
         ) { request, services in try await history(request, services, on: nil) },

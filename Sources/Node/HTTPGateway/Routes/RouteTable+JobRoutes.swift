@@ -1,6 +1,6 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -11,14 +11,14 @@ extension RouteTable {
 
     static let jobs: [Route] = [
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs", operation: "postJobs", access: .node,
+            method: .POST, path: "/v1/boards/{board}/jobs", operation: "postJobs", access: .node,
             summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost,
             answers: [
                 .json("The posted job or jobs.", .either(Schemas.jobs, Schemas.job), status: 201),
                 .json("Every job had already been posted.", .either(Schemas.jobs, Schemas.job)),
             ], refusals: posting, handler: post),
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs", operation: "listJobs", access: .node,
+            method: .GET, path: "/v1/boards/{board}/jobs", operation: "listJobs", access: .node,
             summary: "Lists jobs by priority and then posting order, a page at a time.",
             query: [
                 Parameter("filter", Schemas.filter, "Conditions that must all hold, such as \"name^=re failures>=3\"."),
@@ -35,15 +35,15 @@ extension RouteTable {
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
             ] + reading, answers: [.json("A page.", Schemas.jobsPage)], refusals: ["unavailable"], handler: list),
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
+            method: .GET, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
         ) { request, services in try await show(request, services, on: request.board) },
         Route(
-            method: .get, path: "/v1/jobs/{id}", operation: "findJob", access: .node, summary: "Finds a job on any board.",
+            method: .GET, path: "/v1/jobs/{id}", operation: "findJob", access: .node, summary: "Finds a job on any board.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
         ) { request, services in try await show(request, services, on: nil) },
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", access: .node,
+            method: .GET, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", access: .node,
             summary: "Shows a job's owner.",
             query: reading, answers: [.json("The owner, or null.", Schemas.owner)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -56,7 +56,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
             summary: "Claims a specific job.",
             body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
@@ -70,7 +70,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim", access: .node,
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim", access: .node,
             summary: "Extends a claim; the new lease starts now.", body: Schemas.extend,
             answers: [.json("The job.", Schemas.job)],
             refusals: holding + ["too_large", "unsupported"]
@@ -82,7 +82,7 @@ extension RouteTable {
                     progressJSON: request.body.json("progress"), checkpoint: checkpoint, board: request.board))
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob", access: .node,
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob", access: .node,
             summary: "Abandons a claim, so that the job can be claimed again.", body: Schemas.abandon,
             answers: [.json("The job.", Schemas.job)],
             refusals: holding + ["too_large"]
@@ -93,7 +93,7 @@ extension RouteTable {
                     failure: request.body.string("failure"), board: request.board))
         },
         Route(
-            method: .post, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob", access: .node,
+            method: .POST, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob", access: .node,
             summary: "Completes a claimed job and removes it from the board.", body: Schemas.consume,
             answers: [.json("The job, with the uuids of its follow-up jobs.", Schemas.job)],
             refusals: holding + ["duplicate", "too_large", "quota_exceeded", "unsupported", "read_only"], handler: consume),
@@ -155,11 +155,11 @@ extension RouteTable {
     }
 
     private static func list(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        let states = JobStates((request.query["state"] ?? []).compactMap { JobState(name: $0) })
+        let states = JobStates(request.query.all("state").compactMap { JobState(name: $0) })
         let filter = try request.filter(adding: [
             .state(states), request.text("owner").map { .owner($0) }, request.text("name").map { .name($0) },
             request.text("tag").map { .tag($0) }, request.text("key").map { .key($0) },
-            .priority(JobPriorities(words: request.query["priority"] ?? [])),
+            .priority(JobPriorities(words: request.query.all("priority"))),
             request.number("older_than_ms").map { .age(atLeastMilliseconds: $0) },
         ])
         if let board = filter.board, board != request.board {

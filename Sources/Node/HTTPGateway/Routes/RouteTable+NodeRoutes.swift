@@ -1,11 +1,11 @@
 import Jobboard
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
     static let node: [Route] = [
         Route(
-            method: .get, path: "/v1/cluster", operation: "getCluster", access: .read,
+            method: .GET, path: "/v1/cluster", operation: "getCluster", access: .read,
             summary: "Shows the status of this node and its cluster.",
             answers: [.json("The node's status.", Schemas.status)], refusals: ["unavailable"]
         ) { _, services in
@@ -13,12 +13,12 @@ extension RouteTable {
             return .json { $0.write(status) }
         },
         Route(
-            method: .get, path: "/v1/cluster/nodes", operation: "getNodes", access: .read,
+            method: .GET, path: "/v1/cluster/nodes", operation: "getNodes", access: .read,
             summary: "Shows the status of every node.",
             answers: [Route.Answer(note: "All nodes, and the recent leader changes.", content: ["application/json": nil])],
             refusals: ["unavailable"], handler: nodes),
         Route(
-            method: .get, path: "/v1/metrics/recent", operation: "getRecentMetrics", access: .read,
+            method: .GET, path: "/v1/metrics/recent", operation: "getRecentMetrics", access: .read,
             summary: "Returns this node's metric samples for the last hour.",
             query: [Parameter("since", Schemas.anyNumber, "Only samples after this time, in milliseconds since 1970.")],
             answers: [.json("The names of the values, and the samples.", Schemas.recent)]
@@ -42,7 +42,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/version", operation: "getVersion", access: .known, summary: "Shows the server's version.",
+            method: .GET, path: "/v1/version", operation: "getVersion", access: .known, summary: "Shows the server's version.",
             answers: [.json("The version.", .object([.required("version", Schemas.anyText)]))]
         ) { _, services in
             .json { json in
@@ -52,11 +52,11 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/openapi.json", operation: "getDocument", access: .open, summary: "Returns this document.",
+            method: .GET, path: "/openapi.json", operation: "getDocument", access: .open, summary: "Returns this document.",
             answers: [Route.Answer(note: "OpenAPI 3.1.", content: ["application/json": nil])]
         ) { _, services in RouteResponse(body: .bytes(services.document)) },
         Route(
-            method: .get, path: "/errors/{code}", operation: "explainError", access: .open,
+            method: .GET, path: "/errors/{code}", operation: "explainError", access: .open,
             summary: "Explains an error code and what to do about it.",
             answers: [Route.Answer(note: "A plain-text explanation.", content: ["text/plain": nil])]
         ) { request, _ in

@@ -1,6 +1,6 @@
 import BoardRules
-import HTTPTypes
 import Jobboard
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -8,7 +8,7 @@ extension RouteTable {
 
     static let related: [Route] = [
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/parents", operation: "listParents", access: .node,
+            method: .GET, path: "/v1/boards/{board}/jobs/{id}/parents", operation: "listParents", access: .node,
             summary: "Lists the jobs that a job was posted after, with their results. Fails rather than omit one.",
             query: pageOfNames, answers: [.json("A page.", Schemas.parentsPage)], refusals: relating
         ) { request, services in
@@ -17,7 +17,7 @@ extension RouteTable {
             return .json(read: .linearizable) { $0.write(page) }
         },
         Route(
-            method: .get, path: "/v1/boards/{board}/jobs/{id}/dependants", operation: "listDependants", access: .node,
+            method: .GET, path: "/v1/boards/{board}/jobs/{id}/dependants", operation: "listDependants", access: .node,
             summary: "Lists the jobs in memory that were posted after a job or its batch, or as its follow-ups.",
             query: pageOfNames, answers: [.json("A page.", Schemas.dependantsPage)], refusals: relating
         ) { request, services in

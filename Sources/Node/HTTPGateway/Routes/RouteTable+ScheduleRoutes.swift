@@ -1,6 +1,6 @@
 import BoardRules
-import HTTPTypes
 import Jobboard
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -9,7 +9,7 @@ extension RouteTable {
 
     static let schedules: [Route] = [
         Route(
-            method: .get, path: "/v1/boards/{board}/schedules", operation: "listSchedules", access: .node,
+            method: .GET, path: "/v1/boards/{board}/schedules", operation: "listSchedules", access: .node,
             summary: "Lists a board's schedules by name.", query: pageOfNames + reading,
             answers: [.json("A page.", Schemas.schedulesPage)], refusals: ["unavailable"]
         ) { request, services in
@@ -23,7 +23,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: ofSchedule, operation: "getSchedule", access: .node,
+            method: .GET, path: ofSchedule, operation: "getSchedule", access: .node,
             summary: "Shows a schedule and its counters.",
             query: reading, answers: [.json("The schedule.", Schemas.schedule)], refusals: ["not_found", "unavailable"]
         ) { request, services in
@@ -44,14 +44,14 @@ extension RouteTable {
             try await flow.resumeSchedule(request.path("schedule"))
         },
         Route(
-            method: .post, path: ofSchedule + "/run", operation: "runSchedule", access: .node,
+            method: .POST, path: ofSchedule + "/run", operation: "runSchedule", access: .node,
             summary: "Posts a schedule's job now, if its overlap rule allows.", answers: [.json("The job.", Schemas.job)],
             refusals: changingSchedule + ["duplicate", "paused", "quota_exceeded", "read_only"]
         ) { request, services in
             .job(try await services.flow(changing: request).runSchedule(request.path("schedule")))
         },
         Route(
-            method: .post, path: ofSchedule + "/delete", operation: "deleteSchedule", access: .node,
+            method: .POST, path: ofSchedule + "/delete", operation: "deleteSchedule", access: .node,
             summary: "Deletes a schedule. The jobs that it has posted stay.",
             answers: [.json("Its name.", Schemas.deletedSchedule)], refusals: changingSchedule
         ) { request, services in
@@ -63,7 +63,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .get, path: "/v1/boards/{board}/schedule-times", operation: "listScheduleTimes", access: .node,
+            method: .GET, path: "/v1/boards/{board}/schedule-times", operation: "listScheduleTimes", access: .node,
             summary: "Lists the next times of a cron expression or an interval, without setting a schedule.",
             query: [
                 Parameter("cron", Schemas.name, "Either this or every_ms is required."),
@@ -85,7 +85,7 @@ extension RouteTable {
         _ change: @escaping @Sendable (FlowControl, RouteRequest) async throws -> Void
     ) -> Route {
         Route(
-            method: .post, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary,
+            method: .POST, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary,
             body: body,
             answers: [.json("The schedule.", Schemas.schedule)], refusals: refusals
         ) { request, services in

@@ -1,6 +1,6 @@
 import Jobboard
 import BoardRules
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
@@ -15,13 +15,13 @@ extension RouteTable {
     /// Sessions that own claims, and the workers that announce themselves under them.
     static let sessions: [Route] = [
         Route(
-            method: .post, path: "/v1/sessions", operation: "openSession", access: .node,
+            method: .POST, path: "/v1/sessions", operation: "openSession", access: .node,
             summary: "Opens a session that can own claims. One heartbeat keeps them all alive.", body: Schemas.newSession,
             answers: [.json("The session and its secret token.", Schemas.openedSession, status: 201)],
             refusals: ["unavailable"],
             noKeyBecause: "an unused session expires automatically", handler: open),
         Route(
-            method: .get, path: "/v1/sessions", operation: "listSessions", access: .node,
+            method: .GET, path: "/v1/sessions", operation: "listSessions", access: .node,
             summary: "Lists the sessions that can own claims.",
             query: paging("The page size; capped at 1,000. Default: 100."),
             answers: [.json("A page, ordered by number.", Schemas.sessionsPage)], refusals: ["unavailable"]
@@ -32,7 +32,7 @@ extension RouteTable {
             return .json(read: read) { $0.page("sessions", page.sessions, next: page.next) { $0.write($1) } }
         },
         Route(
-            method: .put, path: "/v1/sessions/{token}", operation: "keepSession", access: .node,
+            method: .PUT, path: "/v1/sessions/{token}", operation: "keepSession", access: .node,
             summary: "Sends a heartbeat for a session. Send at least three per time to live.",
             answers: [.json("The time until the session expires, and the claims that it owns.", Schemas.keptSession)],
             refusals: ["session_expired", "unavailable"]
@@ -61,7 +61,7 @@ extension RouteTable {
             }
         },
         Route(
-            method: .delete, path: "/v1/sessions/{token}", operation: "closeSession", access: .node,
+            method: .DELETE, path: "/v1/sessions/{token}", operation: "closeSession", access: .node,
             summary: "Closes a session, abandons its claims without counting a failure, and ends its waiting claims.",
             answers: [Route.Answer(status: 204, note: "The session was closed, or had already ended.", content: [:])],
             refusals: ["unavailable"]
@@ -70,12 +70,12 @@ extension RouteTable {
             return RouteResponse(status: 204, body: .bytes([]))
         },
         Route(
-            method: .put, path: "/v1/entities/{kind}/{name}", operation: "registerEntity", access: .node,
+            method: .PUT, path: "/v1/entities/{kind}/{name}", operation: "registerEntity", access: .node,
             summary: "Registers a worker, which is listed until its session ends.",
             body: Schemas.newEntity, answers: [.json("The worker.", Schemas.entity)],
             refusals: ["too_large", "session_expired", "unavailable"], handler: register),
         Route(
-            method: .get, path: "/v1/entities", operation: "listEntities", access: .node,
+            method: .GET, path: "/v1/entities", operation: "listEntities", access: .node,
             summary: "Lists registered workers, including idle ones.",
             query: [Parameter("board", Schemas.board, "Only workers registered for this board or for any board.")]
                 + paging("The number of sessions to examine; capped at 1,000. Default: 100."),

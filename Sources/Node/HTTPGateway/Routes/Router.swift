@@ -1,9 +1,9 @@
-import HTTPTypes
+import NIOHTTP1
 
 /// Finds the route of a request.
 struct Router: Sendable {
     enum Match {
-        case found(Route, parameters: [String: String])
+        case found(Route, parameters: Arguments)
         /// The path is there for other methods.
         case otherMethods([String])
         case none
@@ -17,16 +17,16 @@ struct Router: Sendable {
     }
 
     /// `parts`: the segments of the path, decoded.
-    func find(_ method: HTTPRequest.Method, _ parts: [String]) -> Match {
+    func find(_ method: HTTPMethod, _ parts: [String]) -> Match {
         var methods: [String] = []
         for (pattern, route) in routes[parts.count] ?? [] {
-            guard let parameters = pattern.match(parts) else { continue }
+            guard pattern.matches(parts) else { continue }
             // A HEAD is a GET whose body is left out.
-            guard route.method != method, method != .head || route.method != .get else {
-                return .found(route, parameters: parameters)
+            guard route.method != method, method != .HEAD || route.method != .GET else {
+                return .found(route, parameters: pattern.arguments(in: parts))
             }
             methods.append(route.method.rawValue)
-            if route.method == .get { methods.append("HEAD") }
+            if route.method == .GET { methods.append("HEAD") }
         }
         return methods.isEmpty ? .none : .otherMethods(methods)
     }

@@ -1,4 +1,4 @@
-import HTTPTypes
+import NIOHTTP1
 import WireFormat
 
 /// The OpenAPI 3.1 document of a table of routes.

@@ -12,11 +12,9 @@ final class Activity: Sendable {
 
     private let state = NIOLockedValueBox(State())
     private let limit: Int
-    private let executor: EventLoopTaskExecutor
 
-    init(limit: Int, executor: EventLoopTaskExecutor) {
+    init(limit: Int) {
         self.limit = limit
-        self.executor = executor
     }
 
     var count: Int { state.withLockedValue { $0.cancels.count } }
@@ -29,20 +27,20 @@ final class Activity: Sendable {
     /// Runs something that lasts, in a task that is cancelled when the client goes away or the gateway shuts down.
     /// - Throws: `overloaded` when there are too many.
     func run<Answer: Sendable>(
-        for connection: Connection, _ body: @escaping @Sendable () async -> Answer
-    ) async throws(Problem) -> Answer {
+        for connection: Connection, _ body: @escaping @Sendable () async throws -> Answer
+    ) async throws -> Answer {
         let number = try begin()
-        let task = Task(executorPreference: executor) { await body() }
+        let task = Task(executorPreference: connection.executor) { try await body() }
         let isClosing = state.withLockedValue { state in
             state.cancels[number] = { task.cancel() }
             return state.isClosing
         }
         if isClosing { task.cancel() }
         connection.whenGone { task.cancel() }
-        let answer = await task.value
+        let answer = await task.result
         connection.whenGone(nil)
         state.withLockedValue { state in _ = state.cancels.removeValue(forKey: number) }
-        return answer
+        return try answer.get()
     }
 
     private func begin() throws(Problem) -> UInt64 {

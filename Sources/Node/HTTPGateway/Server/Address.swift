@@ -1,36 +1,51 @@
 /// The path and query of a request's address, decoded (RFC 3986, section 2.1).
 struct Address: Sendable {
-    let path: String
-    let parts: [String]
-    let query: [(name: String, value: String)]
+    private(set) var parts: [String] = []
+    private(set) var query: [(name: String, value: String)] = []
 
     init(_ text: String) throws(Problem) {
-        let halves = Array(text.utf8).split(separator: UInt8(ascii: "?"), maxSplits: 1, omittingEmptySubsequences: false)
-        path = String(decoding: halves[0], as: UTF8.self)
-        guard halves[0].first == UInt8(ascii: "/") else { throw .invalid("the request path must start with a slash") }
-        var parts: [String] = []
-        for part in halves[0].dropFirst().split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false) {
-            guard let decoded = Self.decode(part, plusIsSpace: false) else { throw Self.badEscape }
-            parts.append(decoded)
+        var text = text
+        guard text.utf8.first == UInt8(ascii: "/") else { throw .invalid("the request path must start with a slash") }
+        guard text.withUTF8({ read($0) }) else { throw Self.badEscape }
+    }
+
+    /// Returns false for a wrong escape.
+    private mutating func read(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
+        var rest = text.dropFirst()
+        var path = Self.take(&rest, upTo: "?")
+        parts.reserveCapacity(6)
+        var hasMore = !path.isEmpty
+        while hasMore {
+            hasMore = path.contains(UInt8(ascii: "/"))
+            guard let part = Self.decode(Self.take(&path, upTo: "/"), plusIsSpace: false) else { return false }
+            parts.append(part)
         }
-        self.parts = parts == [""] ? [] : parts
-        var query: [(name: String, value: String)] = []
-        for pair in halves.count > 1 ? halves[1].split(separator: UInt8(ascii: "&")) : [] {
-            let sides = pair.split(separator: UInt8(ascii: "="), maxSplits: 1, omittingEmptySubsequences: false)
-            guard let name = Self.decode(sides[0], plusIsSpace: true),
-                let value = sides.count > 1 ? Self.decode(sides[1], plusIsSpace: true) : ""
-            else { throw Self.badEscape }
+        while !rest.isEmpty {
+            var pair = Self.take(&rest, upTo: "&")
+            guard !pair.isEmpty else { continue }
+            guard let name = Self.decode(Self.take(&pair, upTo: "="), plusIsSpace: true),
+                let value = Self.decode(pair, plusIsSpace: true)
+            else { return false }
             query.append((name, value))
         }
-        self.query = query
+        return true
+    }
+
+    private typealias Text = Slice<UnsafeBufferPointer<UInt8>>
+
+    /// Removes what precedes the separator, and that too.
+    private static func take(_ text: inout Text, upTo separator: Unicode.Scalar) -> Text {
+        let taken = text.prefix { $0 != UInt8(ascii: separator) }
+        text = text[taken.endIndex...].dropFirst()
+        return taken
     }
 
     private static let badEscape = Problem.invalid("the URL contains invalid percent-encoding or UTF-8")
 
     /// Nil when an escape is wrong or the result is not UTF-8.
-    private static func decode(_ text: ArraySlice<UInt8>, plusIsSpace: Bool) -> String? {
+    private static func decode(_ text: Text, plusIsSpace: Bool) -> String? {
         guard text.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else {
-            return String(decoding: text, as: UTF8.self)
+            return String(decoding: UnsafeBufferPointer(rebasing: text), as: UTF8.self)
         }
         var bytes: [UInt8] = []
         var rest = text

@@ -1,4 +1,3 @@
-import HTTPTypes
 import NIOConcurrencyHelpers
 import NIOCore
 
@@ -32,13 +31,13 @@ struct CallerRules: Sendable {
         return (scheme, String(authority.dropLast(authority.hasSuffix(usual) ? usual.count : 0)))
     }
 
-    func check(_ request: HTTPRequest) throws(Problem) {
-        guard let authority = request.authority, !authority.isEmpty else {
+    func check(_ request: RequestHead) throws(Problem) {
+        guard let authority = request[.host], !authority.isEmpty else {
             throw .invalid("missing Host header", key: "Host")
         }
-        guard request.headerFields[.host] == nil else { throw .invalid("duplicate Host header", key: "Host") }
+        guard !request.hasTwoHosts else { throw .invalid("duplicate Host header", key: "Host") }
         try check(host: authority)
-        guard request.method != .get, request.method != .head, let origin = request.headerFields[.origin] else { return }
+        guard !request.isRead, let origin = request[.origin] else { return }
         guard isSame(origin, as: authority) || allows(origin) else {
             throw Problem(
                 "forbidden", "origin \(Schema.quoted(origin)) may not write; add it to \"http_origins\" in the cluster file",
@@ -61,9 +60,9 @@ struct CallerRules: Sendable {
     func allows(_ origin: String) -> Bool { origins.contains(origin.lowercased()) }
 
     /// Whether a browser has said that the request comes from one of the gateway's own pages.
-    func isSameOrigin(_ request: HTTPRequest) -> Bool {
-        if let site = request.headerFields[.fetchSite] { return site == "same-origin" }
-        return request.headerFields[.origin].map { isSame($0, as: request.authority ?? "") } ?? false
+    func isSameOrigin(_ request: RequestHead) -> Bool {
+        if let site = request[.fetchSite] { return site == "same-origin" }
+        return request[.origin].map { isSame($0, as: request[.host] ?? "") } ?? false
     }
 
     private func isSame(_ origin: String, as authority: String) -> Bool {

@@ -12,9 +12,11 @@ final class Connection: Sendable {
 
     private let state = NIOLockedValueBox(State())
     private let unsent: UnsentAnswers
+    /// Runs the tasks of its requests.
+    let executor: EventLoopTaskExecutor?
 
-    init(_ unsent: UnsentAnswers) {
-        self.unsent = unsent
+    init(_ unsent: UnsentAnswers, executor: EventLoopTaskExecutor? = nil) {
+        (self.unsent, self.executor) = (unsent, executor)
     }
 
     /// Counts bytes of an answer that wait for the client; negative when they no longer do.

@@ -1,197 +1,285 @@
+import DequeModule
+import NIOCore
+import NIOHTTP1
 import Transport
 import TransportTLS
 import WireFormat
-import HTTPTypes
-import NIOCore
-import NIOHTTP1
-import NIOHTTPTypes
-import NIOHTTPTypesHTTP1
 
-/// Watches over one connection: notices when the client goes away, and closes it when a request does not arrive in time or an
-/// answer is not read.
-final class ConnectionHandler: ChannelDuplexHandler, RemovableChannelHandler {
-    typealias InboundIn = HTTPRequestPart
-    typealias OutboundIn = HTTPResponsePart
-    typealias OutboundOut = HTTPResponsePart
+/// Serves one connection. It answers the requests in order, each in a task on the connection's loop, and closes the connection
+/// when a request does not arrive in time or an answer is not read.
+///
+/// `@unchecked`: used on that loop only.
+final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
+    typealias InboundIn = HTTPServerRequestPart
+    typealias OutboundIn = ByteBuffer
+    typealias OutboundOut = ByteBuffer
+
+    enum Part {
+        case head(HTTPRequestHead)
+        case body(ByteBuffer)
+        case end
+        /// What followed is no HTTP.
+        case failure(HTTPParserError)
+    }
+
+    private enum Phase {
+        case serving
+        /// No request is begun any more, and the connection is closed once all is sent.
+        case closing
+        /// The last answer is written. The client may still be sending, and to close all would take the answer away from it.
+        case lingering
+    }
 
     let connection: Connection
-    private let unsent: UnsentAnswers
-    private let limits: GatewayLimits
-    private let meters: GatewayMeters
-    /// Nil without TLS.
-    private let detector: TLSDetector?
+    private let lane: Lane
+    private var context: ChannelHandlerContext?
+    private var phase = Phase.serving
+    /// What has arrived and is not taken yet. Reading pauses until it is.
+    private var parts = Deque<Part>()
+    private var wantsRead = false
+    /// Answers the current request.
+    private var task: Task<Void, Never>?
+    /// That task, while it waits for a part or for room to write.
+    private var waiter: CheckedContinuation<Void, Never>?
     /// Requests that have arrived and are not answered yet; -1 while one that was refused by its head is still arriving.
     private var unanswered = 0
-    /// The head of a request has arrived, and its end has not.
-    private var isArriving = false
-    /// It has sent what is no request, and was told so.
-    private var isRefused = false
-    private var arrival: Scheduled<Void>?
-    private var reading: Scheduled<Void>?
+    /// The bytes that the system has not taken yet, and how many of them count against the budget.
+    private var unsent = (bytes: 0, counted: 0)
+    private var deadlines = ConnectionDeadlines()
 
-    init(limits: GatewayLimits, meters: GatewayMeters, unsent: UnsentAnswers, detector: TLSDetector? = nil) {
-        self.detector = detector
-        connection = Connection(unsent)
-        self.unsent = unsent
-        self.limits = limits
-        self.meters = meters
+    init(_ lane: Lane) {
+        self.lane = lane
+        connection = Connection(lane.services.unsent, executor: lane.executor)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
-        // The decoder passes nothing on before a request's head is complete, so bytes are noticed in front of it.
-        let pipeline = context.pipeline.syncOperations
-        do {
-            if let detector { try pipeline.addHandler(detector, position: .first) }
-            try pipeline.addHandler(ByteHandler { [unowned self] in bytesArrived($0) }, position: .first)
-            let codec = try pipeline.handler(type: HTTP1ToHTTPServerCodec.self)
-            try pipeline.addHandler(HeadHandler(), position: .before(codec))
-        } catch {
-            // Without them, requests would not be checked.
-            context.close(promise: nil)
+        self.context = context
+        let (channel, services) = (context.channel, lane.services)
+        connection.address = channel.remoteAddress?.ipAddress ?? ""
+        deadlines.idle = .now() + lane.times.idle
+        if !services.meters.connected(from: connection.address, limit: services.settings.limits.connections) {
+            // A connection too many stays only to hear that. In a crowd it has only a moment, since each takes a descriptor.
+            connection.refuse()
+            let isCrowd = services.meters.reading.surplus > max(16, services.settings.limits.connections / 8)
+            deadlines.life = .now() + (isCrowd ? .milliseconds(10) : lane.times.request)
         }
-        let address = context.channel.remoteAddress?.ipAddress ?? ""
-        connection.address = address
-        let channel = context.channel
-        let isSurplus = !meters.connected(from: address, limit: limits.connections)
-        if isSurplus { refuse(channel) }
         // It is closed later, since its own write may be the caller.
-        unsent.opened(connection) { channel.eventLoop.execute { channel.close(promise: nil) } }
-        channel.closeFuture.whenComplete { [meters, unsent, connection] _ in
-            meters.disconnected(from: address, wasSurplus: isSurplus)
-            unsent.closed(connection)
-        }
+        services.unsent.opened(connection) { channel.eventLoop.execute { channel.close(promise: nil) } }
+        lane.add(self)
+        armTimer()
     }
 
-    /// A connection too many stays only to hear that. In a crowd it has only a moment for it, since each takes a descriptor.
-    private func refuse(_ channel: any Channel) {
-        connection.refuse()
-        let isCrowd = meters.reading.surplus > max(16, limits.connections / 8)
-        let time: TimeAmount = isCrowd ? .milliseconds(10) : TimeAmount(limits.requestTime)
-        let end = channel.eventLoop.scheduleTask(in: time) { channel.close(promise: nil) }
-        channel.closeFuture.whenComplete { _ in end.cancel() }
+    func channelInactive(context: ChannelHandlerContext) { connection.gone() }
+
+    func handlerRemoved(context: ChannelHandlerContext) {
+        (self.context, parts) = (nil, [])
+        deadlines.set(nil)
+        lane.services.meters.disconnected(from: connection.address, wasSurplus: connection.isSurplus)
+        lane.services.unsent.closed(connection)
+        connection.gone()
+        wake()
+        if task == nil { lane.remove(self) }
     }
 
-    private func bytesArrived(_ channel: any Channel) {
-        guard arrival == nil else { return }
-        arrival = channel.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(limits.requestTime)) { [weak self] in
-            guard let self else { return }
-            arrival = nil
-            // Its next request may have to wait until this one is answered.
-            if unanswered > 0 { bytesArrived(channel) } else { channel.close(promise: nil) }
+    /// Closes the connection after the request that it is working on, or at once.
+    func close(isUrgent: Bool) {
+        guard !isUrgent else {
+            task?.cancel()
+            return context?.close(promise: nil) ?? ()
         }
+        phase = .closing
+        if task == nil { advance() }
+    }
+
+    // MARK: Reading
+
+    /// The decoder passes nothing on before a request's head is complete, so bytes are noticed in front of it.
+    func bytesArrived() {
+        guard deadlines.arrival == .distantFuture else { return }
+        deadlines.arrival = .now() + lane.times.request
+        armTimer()
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard phase != .lingering else { return }
         switch unwrapInboundIn(data) {
         case .head(let head):
-            isArriving = true
-            if isWaiting(head) { sendContinue(context) }
-        case .body: guard !isDiscarding else { return }
+            bytesArrived()
+            deadlines.idle = .distantFuture
+            parts.append(.head(head))
+        case .body(let buffer): parts.append(.body(buffer))
         case .end:
-            isArriving = false
             unanswered += 1
-            arrival?.cancel()
-            arrival = nil
+            deadlines.arrival = .distantFuture
+            parts.append(.end)
         }
-        context.fireChannelRead(data)
+        if task == nil { advance() } else { wake() }
     }
 
-    /// The request was refused before it had arrived. Many clients read nothing until they have sent all of it.
-    private var isDiscarding: Bool { isArriving && unanswered < 0 }
-
-    func channelReadComplete(context: ChannelHandlerContext) {
-        if isDiscarding { context.read() }
-        context.fireChannelReadComplete()
+    func read(context: ChannelHandlerContext) {
+        // To pause costs two system calls, so not for the body and end of the usual small request.
+        if parts.isEmpty || isAlmostTaken { context.read() } else { wantsRead = true }
     }
 
-    /// Whether the client holds its body back until it hears that it may send it.
-    private func isWaiting(_ head: HTTPRequest) -> Bool {
-        head.headerFields[.expect]?.lowercased() == "100-continue" && unanswered == 0
-            && (head.headerFields[.contentLength].flatMap { Int($0) } ?? 0) <= limits.bodyBytes
+    private var isAlmostTaken: Bool {
+        guard parts.count <= 2, case .end? = parts.last else { return false }
+        return task != nil
     }
 
-    private func sendContinue(_ context: ChannelHandlerContext) {
-        context.writeAndFlush(wrapOutboundOut(.head(HTTPResponse(status: .continue))), promise: nil)
+    private func takePart() -> Part? {
+        let part = parts.popFirst()
+        if wantsRead, parts.isEmpty {
+            // A burst of requests must not leave its memory behind.
+            (wantsRead, parts) = (false, [])
+            context?.read()
+        }
+        return part
     }
 
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        let part = unwrapOutboundIn(data)
-        if case .end = part {
+    /// The next part of the current request's body. Nil if it has not arrived: call `waitForPart`.
+    func takeBodyPart() -> Part? {
+        if case .failure? = parts.first { return parts.first }
+        return takePart() ?? (connection.isGone ? .failure(.invalidEOFState) : nil)
+    }
+
+    func waitForPart() async { await withCheckedContinuation { waiter = $0 } }
+
+    private func wake() { waiter.take()?.resume() }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        if event is Secured { connection.isEncrypted = true }
+        guard case ChannelEvent.inputClosed? = event as? ChannelEvent else { return }
+        connection.gone()
+        if task == nil { advance() } else { wake() }
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        if error is TLSFailure { lane.services.meters.failedHandshake() }
+        // After a failure, the decoder reports all that still arrives.
+        if error is ByteToMessageDecoderError { return }
+        guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
+        guard phase != .lingering else { return }
+        parts.append(.failure(error))
+        if task == nil { advance() } else { wake() }
+    }
+
+    // MARK: Answering
+
+    /// Begins the next request, or ends the connection. No request is being answered.
+    private func advance(is new: Phase? = nil) {
+        guard let context else { return }
+        if let new, phase != .closing { phase = new }
+        while phase == .serving, context.channel.isWritable, let part = takePart() {
+            switch part {
+            case .head(let head): return begin(RequestHead(head))
+            // The rest of a request that was refused by its head. Many clients read nothing until they have sent all of it.
+            case .body, .end: continue
+            case .failure(let error):
+                phase = .lingering
+                if unanswered == 0 { send(lane.responder.refusal(of: error)) }
+            }
+        }
+        if phase != .serving { while takePart() != nil {} }
+        guard parts.isEmpty else { return }
+        if deadlines.idle == .distantFuture { deadlines.idle = .now() + lane.times.idle }
+        armTimer()
+        guard unsent.bytes == 0 else { return }
+        if phase == .closing || connection.isGone {
+            context.close(promise: nil)
+        } else if phase == .lingering {
+            context.close(mode: .output, promise: nil)
+        }
+    }
+
+    private func begin(_ head: RequestHead) {
+        deadlines.idle = .distantFuture
+        // The client holds its body back until it hears that it may send it.
+        if head[.expect]?.lowercased() == "100-continue", !head.isOld, unanswered == 0,
+            head.contentLength ?? 0 <= lane.services.settings.limits.bodyBytes
+        {
+            send(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n"))
+        }
+        task = Task(executorPreference: lane.executor) { @concurrent [self] in
+            let isWhole = await lane.responder.respond(to: head, self)
+            lane.loop.preconditionInEventLoop()
+            task = nil
             unanswered -= 1
-            if isDiscarding { context.read() }
+            guard context != nil else { return lane.remove(self) }
+            // What a surplus connection may still send is not waited for.
+            advance(is: !isWhole || connection.isSurplus ? .closing : head.isLast ? .lingering : nil)
         }
-        guard case .body(let buffer) = part else { return context.write(data, promise: promise) }
-        let bytes = buffer.readableBytes
-        let written = promise ?? context.eventLoop.makePromise(of: Void.self)
-        connection.addUnsent(bytes)
-        written.futureResult.whenComplete { [connection] _ in connection.addUnsent(-bytes) }
-        context.write(data, promise: written)
+    }
+
+    // MARK: Writing
+
+    func send(_ buffer: ByteBuffer) {
+        lane.loop.preconditionInEventLoop()
+        guard let context else { return }
+        let (bytes, written) = (buffer.readableBytes, context.eventLoop.makePromise(of: Void.self))
+        unsent.bytes += bytes
+        written.futureResult.whenComplete { [self] _ in
+            unsent.bytes -= bytes
+            // Most answers are taken at once, and are never counted.
+            guard unsent.counted > 0 else { return }
+            countUnsent()
+            if task == nil, unsent.bytes == 0 { advance() }
+        }
+        context.writeAndFlush(wrapOutboundOut(buffer), promise: written)
+        countUnsent()
+    }
+
+    private func countUnsent() {
+        guard unsent.bytes != unsent.counted else { return }
+        connection.addUnsent(unsent.bytes - unsent.counted)
+        unsent.counted = unsent.bytes
+    }
+
+    /// Waits while the client has not read what was sent before. Throws if it is gone or the task is cancelled.
+    func waitForRoom() async throws {
+        while context?.channel.isWritable == false, !Task.isCancelled {
+            await withTaskCancellationHandler {
+                await waitForPart()
+            } onCancel: {
+                lane.loop.execute { self.wake() }
+            }
+        }
+        guard context?.channel.isWritable == true else { throw CancellationError() }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        reading?.cancel()
-        reading = nil
-        if !context.channel.isWritable {
-            let channel = context.channel
-            reading = context.eventLoop.scheduleTask(in: TimeAmount(limits.readTime)) { channel.close(promise: nil) }
-        }
-        context.fireChannelWritabilityChanged()
+        deadlines.reading = context.channel.isWritable ? .distantFuture : .now() + lane.times.read
+        guard context.channel.isWritable else { return armTimer() }
+        if task == nil { advance() } else { wake() }
     }
 
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        if case ChannelEvent.inputClosed? = event as? ChannelEvent { connection.gone() }
-        if event is Secured { connection.isEncrypted = true }
-        context.fireUserInboundEventTriggered(event)
+    // MARK: Time limits
+
+    private func armTimer() {
+        guard deadlines.needTimer, context != nil else { return }
+        deadlines.set(lane.loop.scheduleTask(deadline: deadlines.earliest) { self.checkDeadlines() })
     }
 
-    /// What is no request reaches no route, so it is answered here. After the head, the route notices it by itself.
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if error is TLSFailure { meters.failedHandshake() }
-        // The decoder reports all that still arrives. It is dropped until the client closes, or the time for a request is over.
-        if isRefused, error is ByteToMessageDecoderError { return }
-        guard let error = error as? HTTPParserError, unanswered == 0, !isArriving else { return context.fireErrorCaught(error) }
-        isRefused = true
-        let problem =
-            error == .headerOverflow
-            ? Problem(
-                "too_large",
-                "the URL and headers exceed the limit of \(limits.headerBytes) bytes or \(limits.headerFields) headers",
-                status: 431)
-            : Problem.invalid("malformed HTTP/1.1 request\(detector == nil ? " (this port does not accept TLS)" : ""): \(error)")
-        let body = problem.body(path: "", requestID: "")
-        var head = HTTPResponse(status: .init(code: problem.status))
-        head.headerFields[.contentType] = "application/problem+json"
-        head.headerFields[.contentLength] = "\(body.count)"
-        head.headerFields[.connection] = "close"
-        context.write(wrapOutboundOut(.head(head)), promise: nil)
-        context.write(wrapOutboundOut(.body(ByteBuffer(bytes: body))), promise: nil)
-        let written = context.eventLoop.makePromise(of: Void.self)
-        context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: written)
-        // The client may still be sending: to close all would take the answer away from it.
-        written.futureResult.whenComplete { [channel = context.channel] _ in channel.close(mode: .output, promise: nil) }
-    }
-
-    func channelInactive(context: ChannelHandlerContext) {
-        arrival?.cancel()
-        reading?.cancel()
-        connection.gone()
-        context.fireChannelInactive()
+    private func checkDeadlines() {
+        deadlines.set(nil)
+        let now = NIODeadline.now()
+        // The next request may have to wait until this one is answered.
+        if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + lane.times.request }
+        if deadlines.earliest <= now { context?.close(promise: nil) } else { armTimer() }
     }
 }
 
-/// Tells that bytes have arrived.
-private final class ByteHandler: ChannelInboundHandler {
+/// Tells that bytes have arrived, in front of TLS and the decoder.
+final class ByteHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
-    typealias InboundOut = ByteBuffer
 
-    private let arrived: (any Channel) -> Void
+    private let handler: ConnectionHandler
 
-    init(_ arrived: @escaping (any Channel) -> Void) {
-        self.arrived = arrived
+    init(_ handler: ConnectionHandler) {
+        self.handler = handler
     }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        arrived(context.channel)
+        handler.bytesArrived()
         context.fireChannelRead(data)
     }
 }

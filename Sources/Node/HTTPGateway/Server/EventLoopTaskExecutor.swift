@@ -6,7 +6,7 @@ package import NIOCore
 ///
 /// Jobs are gathered, since a closure and an entry in the loop's queue for each would cost more than most jobs do.
 package final class EventLoopTaskExecutor: TaskExecutor {
-    private let loop: any EventLoop
+    let loop: any EventLoop
     private let jobs = NIOLockedValueBox<[UnownedJob]>([])
 
     package init(_ loop: any EventLoop) {

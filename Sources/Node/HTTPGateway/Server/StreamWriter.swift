@@ -1,22 +1,22 @@
-import HummingbirdCore
 import NIOCore
 
 /// Writes the body of an endless answer; each write waits until the client has room for it.
-///
-/// `@unchecked`: one task writes at a time.
-final class StreamWriter: @unchecked Sendable {
-    private var writer: any ResponseBodyWriter
-    private let connection: Connection
-
-    init(_ writer: any ResponseBodyWriter, _ connection: Connection) {
-        self.writer = writer
-        self.connection = connection
-    }
+struct StreamWriter: Sendable {
+    let handler: ConnectionHandler
+    /// Without chunks, the end of the connection ends the body.
+    let hasChunks: Bool
 
     func write(_ bytes: [UInt8]) async throws {
         guard !bytes.isEmpty else { return }
-        connection.addUnsent(bytes.count)
-        defer { connection.addUnsent(-bytes.count) }
-        try await writer.write(ByteBuffer(bytes: bytes))
+        var buffer = ByteBufferAllocator().buffer(capacity: bytes.count + 20)
+        if hasChunks { buffer.writeString(String(bytes.count, radix: 16) + "\r\n") }
+        buffer.writeBytes(bytes)
+        if hasChunks { buffer.writeStaticString("\r\n") }
+        try await handler.waitForRoom()
+        handler.send(buffer)
+    }
+
+    func finish() {
+        if hasChunks { handler.send(ByteBuffer(staticString: "0\r\n\r\n")) }
     }
 }

@@ -116,6 +116,7 @@ struct ServeCommand: AsyncParsableCommand {
         let gateway = gatewaySettings(configuration, nodes, own, security, phases, connections).map { settings in
             var settings = settings
             settings.ownHistory = { running.withLockedValue { $0 }?.history }
+            settings.connectToOwn = { running.withLockedValue { $0 }?.localPort.connect() }
             return Gateway(settings, logger: logger)
         }
         let server = try NodeServer(
