@@ -8,7 +8,8 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
-from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Step, Stream, Survey, T
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
+from jobboard._core.calls import Call, Items, Pause, Step, Stream, T
 from jobboard._core.security import tls_context, tls_reason
 
 try:

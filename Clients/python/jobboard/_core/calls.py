@@ -12,6 +12,7 @@ from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
 from jobboard._core import history, values
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
 from jobboard._core.cluster import Cluster, Nodes, default_name
 from jobboard._core.security import Security
 from jobboard.errors import (
@@ -35,47 +36,6 @@ WAIT_SLICE = 10.0
 SURVEY_TIME = 1.0
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
-
-
-@dataclass
-class Attempt:
-    node: str
-    method: str
-    target: str
-    body: bytes | None
-    headers: dict[str, str]
-    connect_timeout: float
-    timeout: float
-    security: Security
-
-
-@dataclass
-class Reply:
-    status: int
-    body: bytes
-    date: str | None
-    history: str | None
-    has_leader: bool
-
-    @staticmethod
-    def of(status: int, body: bytes, headers: Mapping[str, str]) -> Reply:
-        return Reply(status, body, headers.get("Date"), headers.get(history.HEADER), "Jobboard-Leader" in headers)
-
-
-@dataclass
-class NoReply:
-    reason: str
-    #: False if the request certainly didn't reach the node.
-    was_sent: bool
-    is_bad_certificate: bool = False
-
-
-@dataclass
-class Survey:
-    """Attempts that are made at the same time. Its result has, by node, the replies that came within `seconds`."""
-
-    attempts: Sequence[Attempt]
-    seconds: float
 
 
 @dataclass

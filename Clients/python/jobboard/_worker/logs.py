@@ -46,9 +46,6 @@ def configure(level: str, is_asked_for: bool) -> None:
     root, number = logging.getLogger(), getattr(logging, level.upper())
     if is_asked_for or not root.handlers:
         root.setLevel(number)
-        # Its debug records have URLs, and those have the tokens of sessions.
-        if number < logging.INFO and not (library := logging.getLogger("urllib3")).level:
-            library.setLevel(logging.INFO)
     if not root.handlers:
         root.addHandler(handler())
     if is_asked_for or not logging.getLogger("jobboard").level:

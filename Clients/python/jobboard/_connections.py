@@ -1,0 +1,237 @@
+"""HTTP/1.1 on connections that urllib3 opens. Its own way of sending and reading costs more than all the rest of a call."""
+
+from __future__ import annotations
+
+import os
+import re
+import socket
+import ssl
+import time
+import weakref
+from contextlib import suppress
+from typing import Any
+from urllib.parse import quote
+
+import urllib3
+from jobboard._core.attempts import Attempt, NoReply, Reply
+from jobboard._core.security import tls_context, tls_reason
+from urllib3 import exceptions
+
+# The module that defines CertificateError has moved within 1.26, but this one has always imported it.
+from urllib3.connection import CertificateError, HTTPConnection, HTTPSConnection  # type: ignore[attr-defined]
+from urllib3.util import parse_url, wait_for_read
+
+#: Idle connections that are kept per node. More can be in use.
+_MOST_IDLE = 256
+#: urllib3 1.26 hides IP addresses from `ssl`. It checks the host itself if the context doesn't.
+_CONTEXT_CHECKS_HOST = not urllib3.__version__.startswith("1.")  # type: ignore[attr-defined]
+_MOST_HEAD_BYTES, _MOST_BYTES = 64 << 10, 256 << 20
+#: Bytes per second. An answer may outlast its timeout only while it arrives faster.
+_SLOWEST = 16 << 10
+
+_UNSAFE = re.compile(r'[^!"$-~]')
+_STATUS = re.compile(r"HTTP/1\.([01]) ([1-9][0-9][0-9])\s")
+_FIELDS = re.compile(r"\n(content-length|transfer-encoding|connection|date|jobboard-\w+):([^\r\n]*)", re.ASCII | re.IGNORECASE)
+_CHUNK = re.compile(r"([0-9a-fA-F]{1,16})[ \t]*[;\r\n]")
+_END_OF_HEAD, _END_OF_LINE = re.compile(rb"\n\r?\n"), re.compile(rb"\n")
+
+
+class _NotHTTP(OSError):
+    def __init__(self, reason: str = "the connection closed without an HTTP answer") -> None:
+        super().__init__(reason)
+
+
+class _Reader:
+    """Reads one answer."""
+
+    def __init__(self, connection: socket.socket, timeout: float) -> None:
+        self._connection, self._end = connection, time.monotonic() + timeout
+        self._data = bytearray(connection.recv(65536))
+        self._start = 0
+
+    def answer(self) -> tuple[Reply, bool]:
+        """Also returns whether the connection can take another request."""
+        if not b"HTTP/".startswith(self._data[:5]):
+            raise _NotHTTP
+        status = 100
+        while status < 200:
+            head = self._through(_END_OF_HEAD)
+            if not (match := _STATUS.match(head)) or (status := int(match[2])) == 101:
+                raise _NotHTTP
+        fields: dict[str, str] = {}
+        for name, value in _FIELDS.findall(head):
+            name, value = name.lower(), value.strip()
+            if fields.setdefault(name, value) != value:
+                fields[name] += f",{value}"
+        stays_open = match is not None and match[1] == "1" and "close" not in fields.get("connection", "").lower()
+        if status in (204, 304):
+            body = b""
+        elif (coding := fields.get("transfer-encoding")) is not None:
+            if coding.lower() != "chunked":
+                raise _NotHTTP("the answer has an unknown transfer encoding")
+            body = self._chunks()
+        elif (length := fields.get("content-length")) is not None:
+            if not length.isdecimal() or len(length) > 18:
+                raise _NotHTTP("the answer has an invalid length")
+            body = self._take(int(length))
+        else:
+            while self._receive():
+                pass
+            body, stays_open = bytes(self._data[self._start :]), False
+        return Reply.of(status, body, fields), stays_open and self._start == len(self._data)
+
+    def _chunks(self) -> bytes:
+        body = bytearray()
+        while match := _CHUNK.match(self._through(_END_OF_LINE)):
+            if not (size := int(match[1], 16)):
+                # Trailers end like a head, and the last line break may be part of that end.
+                self._start -= 1
+                self._through(_END_OF_HEAD)
+                return bytes(body)
+            body += self._take(size)
+            if self._through(_END_OF_LINE).strip():
+                break
+        raise _NotHTTP("the answer has an invalid chunk")
+
+    def _through(self, end: re.Pattern[bytes]) -> str:
+        start = searched = self._start
+        while not (match := end.search(self._data, searched, start + _MOST_HEAD_BYTES)):
+            searched = max(len(self._data) - 2, start)
+            if len(self._data) - start >= _MOST_HEAD_BYTES:
+                raise _NotHTTP("the answer's headers are too large")
+            if not self._receive():
+                raise _NotHTTP
+        self._start = match.end()
+        return self._data[start : self._start].decode("latin-1")
+
+    def _take(self, count: int) -> bytes:
+        start, self._start = self._start, self._start + count
+        if self._start > _MOST_BYTES:
+            raise _NotHTTP("the answer is too large")
+        while len(self._data) < self._start:
+            if not self._receive():
+                raise _NotHTTP
+        return bytes(self._data[start : self._start])
+
+    def _receive(self) -> bool:
+        if len(self._data) > _MOST_BYTES:
+            raise _NotHTTP("the answer is too large")
+        if time.monotonic() > self._end + len(self._data) / _SLOWEST:
+            raise TimeoutError
+        self._data += (more := self._connection.recv(65536))
+        return bool(more)
+
+
+class Connections:
+    """Those to one node, for any number of threads. `authorities`: the ones that they trust."""
+
+    def __init__(self, node: str, authorities: str | None) -> None:
+        url = parse_url(node)
+        self.authorities, self._is_secure, self._prefix = authorities, url.scheme == "https", url.path or ""
+        usual_port = 443 if self._is_secure else 80
+        self._host, self._port = (url.host or "").strip("[]"), usual_port if url.port is None else url.port
+        host = f"[{self._host.partition('%')[0]}]" if ":" in self._host else self._host.rstrip(".")
+        port = "" if self._port == usual_port else f":{self._port}"
+        self._common = f"HTTP/1.1\r\nHost: {host}{port}\r\nUser-Agent: jobboard-python\r\nAccept-Encoding: identity\r\n"
+        self._idle: list[socket.socket] = []
+        self._is_closed = False
+        weakref.finalize(self, _close_all, self._idle)
+
+    def close(self) -> None:
+        """Requests in flight keep their connections until they end."""
+        self._is_closed = True
+        _close_all(self._idle)
+
+    def attempt(self, step: Attempt) -> Reply | NoReply:
+        message = self._message(step)
+        try:
+            connection = self._reuse() or self._connect(step.connect_timeout)
+        except (exceptions.HTTPError, OSError, CertificateError) as error:
+            return _no_reply(error, was_sent=False)
+        is_kept = False
+        try:
+            if connection.gettimeout() != step.timeout:
+                connection.settimeout(step.timeout)
+            is_whole = True
+            try:
+                connection.sendall(message)
+            except (ConnectionError, ssl.SSLEOFError):
+                # A server may refuse a request without reading all of it.
+                is_whole = False
+            reply, stays_open = _Reader(connection, step.timeout).answer()
+            is_kept = is_whole and stays_open and not self._is_closed and len(self._idle) < _MOST_IDLE
+            return reply
+        except OSError as error:
+            return _no_reply(error, was_sent=True)
+        finally:
+            if is_kept:
+                self._idle.append(connection)
+            else:
+                connection.close()
+
+    def _message(self, step: Attempt) -> bytes:
+        target = _UNSAFE.sub(lambda match: quote(match[0], errors="surrogatepass"), step.target)
+        head = f"{step.method} {self._prefix}{target} {self._common}"
+        # The values have been checked where they come from.
+        for name, value in step.security.headers(step.headers).items():
+            head += f"{name}: {value}\r\n"
+        body = step.body or b""
+        if body or step.method in ("POST", "PUT"):
+            head += f"Content-Length: {len(body)}\r\n"
+        return f"{head}\r\n".encode() + body
+
+    def _reuse(self) -> socket.socket | None:
+        while connection := _pop(self._idle):
+            # One that has something to read was closed by the other side.
+            if not wait_for_read(connection, 0):
+                return connection
+            connection.close()
+        return None
+
+    def _connect(self, timeout: float) -> socket.socket:
+        opener: Any
+        if self._is_secure:
+            context = tls_context(self.authorities, _CONTEXT_CHECKS_HOST)
+            opener = HTTPSConnection(self._host, self._port, timeout=timeout, ssl_context=context)
+            if not _CONTEXT_CHECKS_HOST:
+                opener.set_cert(cert_reqs="CERT_REQUIRED")
+        else:
+            opener = HTTPConnection(self._host, self._port, timeout=timeout)
+        try:
+            opener.connect()
+        except BaseException:
+            opener.close()
+            raise
+        connection: socket.socket = opener.sock
+        return connection
+
+
+def _pop(idle: list[socket.socket]) -> socket.socket | None:
+    try:
+        return idle.pop()
+    except IndexError:
+        return None
+
+
+def _close_all(idle: list[socket.socket]) -> None:
+    while connection := _pop(idle):
+        with suppress(OSError):
+            connection.close()
+
+
+def _no_reply(error: BaseException, was_sent: bool) -> NoReply:
+    """The innermost error says it best."""
+    cause: Any = error
+    while isinstance(cause, exceptions.HTTPError) and (inner := cause.__cause__ or cause.__context__) is not None:
+        cause = inner
+    return NoReply(_reason(cause), was_sent, isinstance(cause, ssl.SSLCertVerificationError | CertificateError))
+
+
+def _reason(cause: BaseException) -> str:
+    if isinstance(cause, ssl.SSLError):
+        return tls_reason(cause)
+    if isinstance(cause, TimeoutError | exceptions.TimeoutError):
+        return "timed out"
+    if isinstance(cause, ConnectionError) and cause.errno:
+        return os.strerror(cause.errno).lower()
+    return str(cause)
