@@ -10,11 +10,12 @@ from datetime import datetime
 from importlib.metadata import version
 from itertools import islice
 from types import SimpleNamespace
+from uuid import UUID
 
 import jobboard
 import pytest
 from jobboard import Abandon, Consume, NewJob, errors
-from jobboard._core import calls, ledger, sessions
+from jobboard._core import calls, ledger, sessions, values
 from jobboard._nodes import PATIENCE, wait_for
 from support import HOUR, refusing_url
 
@@ -154,7 +155,7 @@ def test_answers_are_frozen_and_may_hold_anything(direct):
     assert str(job.details) == "9" * 5000
     with pytest.raises(dataclasses.FrozenInstanceError):
         job.name = "y"
-    assert jobboard.Book.from_json({"uuid": "u", "name": "n", "new": 1}) == jobboard.Book("u", "n")
+    assert vars(jobboard.Book.from_json({"uuid": "u", "name": "n", "new": 1})) == vars(jobboard.Book("u", "n"))
 
 
 def test_closing_a_session_ends_its_waiting_claim(client, direct):
@@ -203,3 +204,8 @@ def test_unanswered_heartbeats_end_the_claims_and_a_new_session_is_opened(client
         wait_for(lambda: [entity for entity in direct.entities() if entity.session != claim.session])
         (again,) = session.claim_next(wait=PATIENCE)
         assert again.uuid == job.uuid and again.fence > claim.fence
+
+
+def test_a_new_uuid_is_a_random_one_in_its_usual_spelling():
+    texts = {values.new_uuid() for _ in range(100)}
+    assert len(texts) == 100 and all(str(uuid := UUID(text)) == text and uuid.version == 4 for text in texts)

@@ -24,6 +24,7 @@ LOG = logging.getLogger(__name__)
 
 #: Seconds after which a waiting call notices that its board was closed.
 _SLICE = 5.0
+_SCALARS = (str, int, bool, float, type(None))
 
 
 def _seconds(conf: Mapping[str, Any], key: str, default: float) -> float:
@@ -38,6 +39,13 @@ def _seconds(conf: Mapping[str, Any], key: str, default: float) -> float:
 def _signed_seconds(duration: Duration, what: str) -> float:
     """TaskFlow's methods give negative numbers a meaning of their own."""
     return duration if isinstance(duration, int | float) else seconds(duration, what)
+
+
+def _encodable(value: Any) -> Any:
+    """Converts what only oslo can encode, such as times and sets."""
+    if type(value) is dict and all(type(key) is str and type(item) in _SCALARS for key, item in value.items()):
+        return value
+    return json.loads(jsonutils.dumps(value))
 
 
 def _check_who(who: object) -> None:
@@ -196,7 +204,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
         self, name: str, book: Any = None, details: Any = None, priority: base.JobPriority | str = base.JobPriority.NORMAL
     ) -> JobboardJob:
         level = base.JobPriority.convert(priority).value
-        encodable = json.loads(jsonutils.dumps(details or {}))
+        encodable = _encodable(details or {})
         with translated(f"post job '{name}'"):
             reference = None if book is None else jobboard.Book(book.uuid, book.name or "")
             new = jobboard.NewJob(name, encodable, priority=level, book=reference)
@@ -243,11 +251,13 @@ class JobboardJobBoard(base.NotifyingJobBoard):
     def _record_of(self, job: base.Job) -> _claims.Record | None:
         """The nearest record wins, so that a newer claim elsewhere in the process doesn't lend its fence to an older one."""
         own, key = job._record if isinstance(job, JobboardJob) else None, (self._client.board, job.uuid)
-        records = own, self._claims.get(*key), _claims.of_process.get(*key)
+        if own and not own.has_ended:
+            return own
+        records = self._claims.get(*key), _claims.of_process.get(*key)
         return next((record for record in records if record and not record.has_ended), None)
 
     def register_entity(self, entity: Any) -> None:
-        details = json.loads(jsonutils.dumps(entity.metadata))
+        details = _encodable(entity.metadata)
 
         def register() -> None:
             with translated(f"register {entity.kind} '{entity.name}'"):

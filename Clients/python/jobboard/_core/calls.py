@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import math
+import os
 import random
 import time
 from collections.abc import Generator, Mapping, Sequence
@@ -289,7 +290,7 @@ def worker_name(cluster: Cluster, who: str | None) -> Call[str]:
 
 
 def new_key() -> str:
-    return random.SystemRandom().randbytes(16).hex()
+    return os.urandom(16).hex()
 
 
 def post_once(cluster: Cluster, path: str, fields: Mapping[str, Any] | None = None) -> Call[Any]:

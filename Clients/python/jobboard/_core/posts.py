@@ -5,7 +5,7 @@ import dataclasses
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
-from uuid import UUID, uuid4
+from uuid import UUID
 
 from jobboard import _integrations
 from jobboard._core import formats, values
@@ -194,7 +194,7 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     if key is None and conflicts and not (is_optional and len(jobs) > 16):
         key = new_key()
     # The caller's key must meet the same content in another call.
-    uuids = [None if idempotency_key is not None else str(uuid4()) for _ in jobs]
+    uuids = [None if idempotency_key is not None else values.new_uuid() for _ in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     body = values.encode_array(items) if len(items) > 1 else items[0]

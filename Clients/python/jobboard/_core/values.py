@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import os
 import re
 from collections.abc import Iterable, Mapping
 from datetime import datetime, timedelta, timezone, tzinfo
@@ -26,6 +27,8 @@ JSON_BYTES = 256 << 10
 CHECKPOINT_BYTES = 64 << 10
 FAILURE_BYTES = 16 << 10
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")
+_UUID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_decoder = json.JSONDecoder()
 _encoder = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
 
 
@@ -54,7 +57,8 @@ def encode_array(items: Iterable[bytes]) -> bytes:
 
 def decode(text: bytes) -> Any:
     try:
-        return json.loads(text)
+        # `loads` would first have to find out the encoding.
+        return _decoder.decode(text.decode())
     except ValueError:
         # Python refuses integers of over 4,300 digits. One job that has one must not hide the others in an answer.
         return json.loads(text, parse_int=lambda digits: int(digits) if len(digits) < 600 else Decimal(digits))
@@ -106,7 +110,15 @@ def zone_name(zone: str | tzinfo, what: str) -> str:
     return name
 
 
+def new_uuid() -> str:
+    """A random one, without the cost of a `UUID`."""
+    text = os.urandom(16).hex()
+    return f"{text[:8]}-{text[8:12]}-4{text[13:16]}-{'89ab'[int(text[16], 16) & 3]}{text[17:20]}-{text[20:]}"
+
+
 def uuid_text(value: str | UUID) -> str:
+    if type(value) is str and _UUID.fullmatch(value):
+        return value
     try:
         return str(value if isinstance(value, UUID) else UUID(value.strip().lower()))
     except (ValueError, AttributeError, TypeError):
