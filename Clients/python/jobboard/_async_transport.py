@@ -9,7 +9,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
 from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
-from jobboard._core.calls import Call, Items, Pause, Step, Stream, T
+from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.security import tls_context, tls_reason
 
 try:
@@ -23,6 +23,7 @@ class AsyncTransport:
     def __init__(self) -> None:
         # A forked child has its own event loop, so it never uses its parent's connections.
         self._open: dict[asyncio.AbstractEventLoop, tuple[aiohttp.ClientSession, AsyncGenerator[None, None]]] = {}
+        self._background: set[asyncio.Task[None]] = set()
 
     async def run(self, call: Call[T]) -> T:
         with closing(call):
@@ -67,13 +68,23 @@ class AsyncTransport:
             yield
         finally:
             self._open.pop(loop, None)
+            # They would open new connections.
+            for task in self._background.copy():
+                if task.get_loop() is loop:
+                    task.cancel()
             await http.close()
 
     async def _perform(self, step: Step) -> object:
-        if isinstance(step, Pause):
+        if isinstance(step, Attempt):
+            return await self._attempt(step)
+        if isinstance(step, Survey):
+            return await self._survey(step)
+        if isinstance(step, Background):
+            self._background.add(task := asyncio.create_task(self.run(step.call), name="jobboard-survey"))
+            task.add_done_callback(self._background.discard)
+        else:
             await asyncio.sleep(step.seconds)
-            return None
-        return await (self._survey(step) if isinstance(step, Survey) else self._attempt(step))
+        return None
 
     async def _survey(self, survey: Survey) -> dict[str, Reply]:
         async def ask(step: Attempt) -> Reply | NoReply | None:

@@ -9,7 +9,7 @@ from contextlib import closing, suppress
 
 from jobboard._connections import Connections
 from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
-from jobboard._core.calls import Call, Items, Pause, Step, Stream, T
+from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.forking import PerProcess
 
 
@@ -47,10 +47,17 @@ class Transport:
                 pool.close()
 
     def _perform(self, step: Step, sleep: Callable[[float], object] | None) -> object:
-        if isinstance(step, Pause):
+        if isinstance(step, Attempt):
+            return self._attempt(step)
+        if isinstance(step, Survey):
+            return self._survey(step)
+        if isinstance(step, Background):
+            # The interpreter may be exiting, or the process may have no more threads.
+            with suppress(RuntimeError):
+                threading.Thread(target=self.run, args=(step.call,), name="jobboard-survey", daemon=True).start()
+        else:
             (sleep or time.sleep)(step.seconds)
-            return None
-        return self._survey(step) if isinstance(step, Survey) else self._attempt(step)
+        return None
 
     def _survey(self, survey: Survey) -> dict[str, Reply]:
         def ask(step: Attempt) -> None:

@@ -26,12 +26,19 @@ class Reply:
     body: bytes
     date: str | None
     history: str | None
-    has_leader: bool
+    #: The ids of the node that has answered, and of its leader.
+    node: str | None
+    leader: str | None
 
     @staticmethod
     def of(status: int, body: bytes, headers: Mapping[str, str]) -> Reply:
         """`headers` are looked up in lower case."""
-        return Reply(status, body, headers.get("date"), headers.get("jobboard-cluster"), "jobboard-leader" in headers)
+        get = headers.get
+        return Reply(status, body, get("date"), get("jobboard-cluster"), get("jobboard-node"), get("jobboard-leader"))
+
+    @property
+    def has_leader(self) -> bool:
+        return self.leader is not None
 
 
 @dataclass

@@ -35,6 +35,8 @@ log = logging.getLogger("jobboard")
 WAIT_SLICE = 10.0
 #: Seconds that the addresses get to say which cluster they belong to.
 SURVEY_TIME = 1.0
+#: Seconds until a silent leader is given up, by when the others have about replaced it.
+_SHORTCUT_TIME = 1.0
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
 
@@ -45,13 +47,20 @@ class Pause:
 
 
 @dataclass
+class Background:
+    """A call that is started and not waited for. It may never run to its end."""
+
+    call: Call[None]
+
+
+@dataclass
 class Items(Generic[T]):
     """Part of an iterator's result."""
 
     items: Sequence[T]
 
 
-Step = Attempt | Survey | Pause
+Step = Attempt | Survey | Pause | Background
 Call = Generator[Step, Any, T]
 Stream = Generator[Step | Items[T], Any, None]
 
@@ -79,6 +88,8 @@ class Request:
     date: str | None = field(default=None, init=False)
     #: The answer's history; nodes of earlier releases name none.
     history: str | None = field(default=None, init=False)
+    #: The address that has answered.
+    node: str = field(default="", init=False)
 
     def attempt(self, node: str, security: Security, wait: float, limit: float) -> Attempt:
         target, body, fields = self.path, self.body, self.fields
@@ -124,11 +135,16 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         yield from _choose_cluster(cluster)
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
+    # Any node serves a stale read by itself, and a follower notices a silent leader long before a wait is over.
+    may_cut_short = not (request.method == "GET" and request.fields and request.fields.get("fresh") is False)
     while True:
         node, began = nodes.current, time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
+        shortcut = nodes.shortcut.url if may_cut_short and not wait else None
+        node, is_shortcut, may_cut_short = shortcut or node, shortcut not in (None, node), False
         replacements = cluster.security.reload()
-        step = request.attempt(node, cluster.security, wait, max(min(limit, end - began), 0.01))
+        patience = min(limit / 2, _SHORTCUT_TIME) if is_shortcut else limit
+        step = request.attempt(node, cluster.security, wait, max(min(patience, end - began), 0.01))
         if (pinned := nodes.pin.history) is not None:
             step.headers[history.HEADER] = pinned.text
         reply = yield step
@@ -140,6 +156,10 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                     raise _from_another_cluster(node, request, reply)
                 if reply.history is None:
                     _check_nameless(nodes, node, reply)
+                elif reply.status < 300 and (unknown := nodes.shortcut.follow(node, reply)):
+                    yield Background(_identify(cluster, unknown))
+                if is_shortcut and reply.status == 401:
+                    raise Unavailable("it doesn't accept the token")
             return _answer(node, request, reply)
         except TRANSIENT as error:
             errors[node] = error
@@ -158,10 +178,11 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 error.outcome = "unknown"
             raise
         now = time.monotonic()
-        if better is None:
-            nodes.failed(node)
-        else:
-            nodes.current = better
+        nodes.failed(node, better)
+        if is_shortcut:
+            # It is no part of the round.
+            del errors[node]
+            continue
         failures += 1
         if now - began >= wait + limit and failures >= len(nodes.urls):
             # Every node has had its turn, so the cluster may be slow rather than silent.
@@ -184,7 +205,14 @@ def _survey(cluster: Cluster, urls: Sequence[str]) -> Call[tuple[list[str], list
     attempts = [Request("GET", "/v1/whoami").attempt(url, cluster.security, 0, SURVEY_TIME) for url in urls]
     replies: Mapping[str, Reply] = (yield Survey(attempts, SURVEY_TIME)) if urls else {}
     found = {url: history.parse(replies[url].history) for url in urls if url in replies}
+    for url in found:
+        cluster.nodes.shortcut.identify(url, replies[url])
     return list(found), [history.Sighting(url, each, replies[url].has_leader) for url, each in found.items() if each]
+
+
+def _identify(cluster: Cluster, urls: Sequence[str]) -> Call[None]:
+    for each in (yield from _survey(cluster, urls))[1]:
+        cluster.nodes.pin.meet(each.url, each.history.text)
 
 
 def _choose_cluster(cluster: Cluster) -> Call[None]:
@@ -240,7 +268,7 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
         if reply.is_bad_certificate:
             raise CertificateError(f"bad certificate: {reply.reason}")
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
-    request.date, request.history = reply.date, reply.history
+    request.date, request.history, request.node = reply.date, reply.history, node
     if reply.status == 204:
         return None
     try:

@@ -14,6 +14,7 @@ from jobboard._core.forking import PerProcess
 from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
 from jobboard._core.security import Credentials, Security, without_tokens
+from jobboard._core.shortcut import Shortcut
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, Job
 
@@ -40,7 +41,7 @@ def _url(text: str, scheme: str) -> str:
 
 
 class Nodes:
-    """Stays with one node until it fails."""
+    """Stays with one node until it fails. Requests that gain by it try the shortcut to the leader first."""
 
     def __init__(self, urls: str | Iterable[str] | None, security: Security) -> None:
         if urls is None:
@@ -55,6 +56,7 @@ class Nodes:
             raise InvalidArgument("at least one node's URL is required")
         self.current = self.urls[0]
         self.pin = Pin()
+        self.shortcut = Shortcut(self.urls, self.pin)
         #: A request was served without a history, as by an earlier release.
         self.lack_history = False
         #: By the monotonic clock: until when calls wait for another call's first survey.
@@ -66,9 +68,12 @@ class Nodes:
     def need_survey(self) -> bool:
         return self.pin.history is None and len(self.urls) > 1 and not self.lack_history
 
-    def failed(self, url: str) -> None:
+    def failed(self, url: str, better: str | None = None) -> None:
+        self.shortcut.failed(url)
+        if better is not None:
+            self.current = better
         # Calls that fail at the same node must not skip one node each.
-        if self.current == url:
+        elif self.current == url:
             self.current = self.urls[(self.urls.index(url) + 1) % len(self.urls)]
 
 

@@ -214,7 +214,7 @@ def _finish_batch(
         batch, claim = [each for each in batch if isinstance(result.errors.get(each), calls.TRANSIENT)], None
         if not batch or time.monotonic() >= end:
             return
-        cluster.nodes.failed(cluster.nodes.current)
+        cluster.nodes.failed(request.node)
         yield Pause(calls.backoff(rounds))
         rounds += 1
 
