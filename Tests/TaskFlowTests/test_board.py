@@ -9,6 +9,7 @@ from unittest import mock
 
 import jobboard
 import pytest
+from jobboard._core import sharing
 from jobboard._nodes import PATIENCE, wait_for
 from taskflow import exceptions, states
 from taskflow.jobs import backends, base
@@ -51,6 +52,27 @@ def test_jobs_are_listed_by_priority_then_age_in_two_requests(board):
     assert sorted(set(jobs)) == jobs
     board.claim(high, "w")
     assert jobs[0].state == states.CLAIMED
+
+
+def test_consumes_that_share_a_request_have_their_own_outcomes(board, monkeypatch):
+    def attempt(step, send=board._client._transport._attempt):
+        targets.append(step.target.rpartition("/")[2])
+        if len(targets) == 1:
+            wait_for(lambda: any(len(waiting) == 2 for waiting, _ in list(sharing.Part._lanes.values())))
+        return send(step)
+
+    targets, (first, good, lost) = [], (jobs := [board.post("x") for _ in range(3)])
+    for job in jobs:
+        board.claim(job, "w")
+    board.force_release(lost, "stuck")
+    monkeypatch.setattr(sharing, "GATHERING", PATIENCE)
+    monkeypatch.setattr(board._client._transport, "_attempt", attempt)
+    with ThreadPoolExecutor(3) as threads:
+        consumes = [threads.submit(board.consume, first, "w")]
+        wait_for(lambda: targets)
+        consumes += [threads.submit(board.consume, job, "w") for job in (good, lost)]
+    assert [each.result() for each in consumes[:2]] == [None, None] and "finish" in targets and board.job_count == 1
+    assert isinstance(error := consumes[2].exception(), exceptions.NotFound) and error.cause.outcome == "not_applied"
 
 
 @pytest.mark.parametrize("action", ["consume", "abandon", "trash"])

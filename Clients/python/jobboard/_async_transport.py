@@ -8,7 +8,7 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
 from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.security import tls_context, tls_reason
 
@@ -17,6 +17,23 @@ try:
     from yarl import URL
 except ImportError as error:
     raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error
+
+
+async def _wait(step: Wait) -> bool:
+    def wake() -> None:
+        # An unfinished sender may be collected after its event loop was closed.
+        if not woken.done() and not loop.is_closed():
+            woken.set_result(None)
+
+    if not step.signal.is_set:
+        loop = asyncio.get_running_loop()
+        woken, timer = loop.create_future(), loop.call_later(step.seconds, wake)
+        step.signal.wake = wake
+        try:
+            await woken
+        finally:
+            timer.cancel()
+    return step.signal.is_set
 
 
 class AsyncTransport:
@@ -77,6 +94,10 @@ class AsyncTransport:
     async def _perform(self, step: Step) -> object:
         if isinstance(step, Attempt):
             return await self._attempt(step)
+        if isinstance(step, Where):
+            return asyncio.get_running_loop(), asyncio.current_task()
+        if isinstance(step, Wait):
+            return await _wait(step)
         if isinstance(step, Survey):
             return await self._survey(step)
         if isinstance(step, Background):

@@ -122,6 +122,7 @@ class Client:
     explain_claim = _method(_claims.explain_claim)
 
     consume = _method(_endings.consume)
+    _consume_in_company = _method(_endings.consume_in_company)
     abandon = _method(_endings.abandon)
     trash = _method(_endings.trash)
     finish = _method(_endings.finish)

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 
 from jobboard._connections import Connections
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
 from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.forking import PerProcess
 
@@ -49,6 +50,10 @@ class Transport:
     def _perform(self, step: Step, sleep: Callable[[float], object] | None) -> object:
         if isinstance(step, Attempt):
             return self._attempt(step)
+        if isinstance(step, Where):
+            return os.getpid(), threading.get_ident()
+        if isinstance(step, Wait):
+            return _wait(step)
         if isinstance(step, Survey):
             return self._survey(step)
         if isinstance(step, Background):
@@ -88,3 +93,15 @@ class Transport:
             if old is not None:
                 old.close()
         return pool.attempt(step)
+
+
+def _wait(step: Wait) -> bool:
+    def wake() -> None:
+        # It may be woken twice.
+        with suppress(RuntimeError):
+            lock.release()
+
+    lock = threading.Lock()
+    lock.acquire()
+    step.signal.wake = wake
+    return step.signal.is_set or lock.acquire(timeout=min(step.seconds, threading.TIMEOUT_MAX))

@@ -280,7 +280,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
             _claims.of_process.remove(known)
 
     def consume(self, job: base.Job, who: str) -> None:
-        self._end("consume", self._client.consume, job, who)
+        self._end("consume", self._client._consume_in_company, job, who)
 
     def abandon(self, job: base.Job, who: str) -> None:
         delay = job._retry_delay if isinstance(job, JobboardJob) else None

@@ -1,8 +1,8 @@
-"""One HTTP exchange, as calls ask for it and transports report it."""
+"""What calls ask their transport for: HTTP exchanges, and waiting for each other."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from jobboard._core.security import Security
@@ -55,3 +55,31 @@ class Survey:
 
     attempts: Sequence[Attempt]
     seconds: float
+
+
+class Signal:
+    """Lets one call wake another in the same scope. It may be set more than once."""
+
+    is_set = False
+    #: The transport's, while the call waits.
+    wake: Callable[[], object] | None = None
+
+    def set(self) -> None:
+        self.is_set = True
+        if (wake := self.wake) is not None:
+            wake()
+
+
+@dataclass
+class Wait:
+    """Ends when the signal is set, or after `seconds`."""
+
+    signal: Signal
+    seconds: float
+
+
+class Where:
+    """Its result is the scope in which calls can wait for each other, and the thread or task that runs this one."""
+
+
+WHERE = Where()

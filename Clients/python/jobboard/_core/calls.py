@@ -13,7 +13,7 @@ from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
 from jobboard._core import history, values
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
 from jobboard._core.cluster import Cluster, Nodes, default_name
 from jobboard._core.security import Security
 from jobboard.errors import (
@@ -60,7 +60,7 @@ class Items(Generic[T]):
     items: Sequence[T]
 
 
-Step = Attempt | Survey | Pause | Background
+Step = Attempt | Survey | Pause | Background | Wait | Where
 Call = Generator[Step, Any, T]
 Stream = Generator[Step | Items[T], Any, None]
 

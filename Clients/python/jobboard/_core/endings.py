@@ -12,6 +12,7 @@ from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
+from jobboard._core.sharing import Part
 from jobboard._core.values import Duration
 from jobboard.errors import (
     ClaimLost,
@@ -98,11 +99,27 @@ class Trash(Ending):
         super().__init__(claim, "trash", {"reason": values.failure_text(reason)}, {})
 
 
-def _end(cluster: Cluster, ending: Ending) -> Call[Any]:
+class _SharedConsume(Part):
+    def joined(self, items: list[bytes]) -> Request:
+        return Request("POST", "/v1/finish", {"who": (self.request.fields or {})["who"]}, {"jobs": values.encode_array(items)})
+
+    def split(self, answer: Any) -> list[Any]:
+        return list(answer["outcomes"])
+
+    def accept(self, answer: Any) -> None:
+        if "error" in answer:
+            self.request.was_repeated = answer["error"].get("outcome") != "not_applied"
+        else:
+            self.answer = answer
+
+
+def _end(cluster: Cluster, ending: Ending, *, may_share: bool = False) -> Call[Any]:
     path = f"{jobs.path(cluster, ending.claim)}/{ending._action}"
     request = Request("POST", path, credential(ending.claim) | dict(ending._fields), ending._encoded)
     with cluster.ending([ending.claim]) as kept:
         try:
+            if may_share:
+                return (yield from _SharedConsume(request, ending._item).send(cluster, ending.who))
             return (yield from calls.send(cluster, request))
         except JobboardError as error:
             if ending._is_refused_by(error):
@@ -116,6 +133,12 @@ def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: I
     ending = Consume(claim, result, post=post)
     yield from ending._add_time_limits(cluster)
     return Job.from_json((yield from _end(cluster, ending)))
+
+
+def consume_in_company(cluster: Cluster, claim: Claim) -> Call[None]:
+    """`consume` for a caller that doesn't need the job, which lets concurrent calls share a request."""
+    # Without a fence, a consume that has succeeded is refused when it is repeated.
+    yield from _end(cluster, Consume(claim), may_share=bool(claim.fence))
 
 
 def abandon(cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> Call[None]:
