@@ -18,6 +18,7 @@ from jobboard._core import durations
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._worker import isolation, logs, processes
 from jobboard._worker.child import Supervision
+from jobboard._worker.lead import UNSET
 from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops
 from jobboard._worker.supervisor import INVALID, NO_ACCESS, UNAVAILABLE, Supervisor
@@ -65,7 +66,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     serves = "a board to serve; can be repeated (default: those of the app and its tasks)"
     add("--board", action="extend", type=_boards, metavar="BOARD[:WEIGHT]", help=serves)
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
-    add("--prefetch", type=int, default=0, metavar="N", help="jobs to claim beyond those, for short tasks (default: 0)")
+    ahead = "jobs to claim beyond those (default: some while tasks are very short)"
+    add("--prefetch", type=int, default=UNSET, metavar="N", help=ahead)
     add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")
     add("--max-jobs-per-process", type=_jobs, metavar="N", help="replace a process after this many jobs")
     add("--max-memory", type=_size, metavar="SIZE", help="replace a process that uses more after a job, such as 500M")

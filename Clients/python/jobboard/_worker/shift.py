@@ -14,10 +14,11 @@ from jobboard._context import Context
 from jobboard._core import calls
 from jobboard._core.endings import Abandon, Consume, Ending
 from jobboard._worker import crashes, outcomes
+from jobboard._worker.lead import LONGEST_WAIT, Lead
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 from jobboard._worker.runners import Runners
-from jobboard._worker.slots import Rates, Slots
+from jobboard._worker.slots import Limits, Slots
 from jobboard._worker.watch import Watch
 from jobboard.errors import CertificateError, ClaimLost, JobboardError, NotFound, SessionExpired
 from jobboard.models import Job
@@ -30,8 +31,8 @@ MOST_CLAIMS = 1000
 #: Seconds that a report waits for handlers that are still running. Short tasks then share one request.
 _GATHERING = 0.002
 _CHECK_INTERVAL = 0.7
-#: Seconds that a job with `max_run` may wait for a slot, since that limit counts from the claim.
-_LONGEST_WAIT = 1
+#: Seconds that a job with `max_run` may wait for a slot under a set `prefetch`, since that limit counts from the claim.
+_PREFETCH_WAIT = 1
 
 
 def _may_pass(error: JobboardError, has_started: bool) -> bool:
@@ -56,8 +57,11 @@ class Shift:
         self._has_free, self._has_endings, self._changed = (threading.Condition(self._lock) for _ in range(3))
         self._runners = Runners(worker._concurrency, self._lock, self._done, supervision)
         self._watch = Watch(self._runners, None if supervision is None else lambda: self._retire(is_stuck=True))
-        self._slots = Slots(worker._concurrency, worker._prefetch, math.inf if supervision is None else supervision.lifetime.jobs)
-        self._rates = Rates(self._client)
+        # Jobs that are being reported and their replacements are in the session at the same time.
+        self._lead = Lead(worker._concurrency, MOST_CLAIMS // 2 - worker._concurrency) if worker._has_lead else None
+        quota = math.inf if supervision is None else supervision.lifetime.jobs
+        self._slots = Slots(worker._concurrency, worker._prefetch, quota, self._lead)
+        self._limits = Limits(self._client, only_rates=self._lead is None)
         self._endings: list[Ending] = []
         self._is_reporting = False
         #: Counts reports. A claim during which none was made or pending has seen all follow-up jobs.
@@ -100,17 +104,27 @@ class Shift:
 
     def _tend(self) -> None:
         """Waits a moment, and looks at everything that depends on time."""
-        self._changed.wait(0.1)
+        waiting, lead, due = self._runners.waiting, self._lead, math.inf
+        if lead is not None and (waiting or lead.size):
+            due = LONGEST_WAIT - (time.monotonic() - waiting[0].claimed if waiting else 0)
+        self._changed.wait(min(due, 0.1))
         if self._watch.look():
             self._has_long_run.set()
-        before = time.monotonic() - _LONGEST_WAIT
-        if late := [run for run in self._runners.waiting if run.job.max_run and run.claimed < before]:
-            self._slots.pause_prefetch()
-            self._give_back(late)
+        self._give_back_late(time.monotonic())
         if self._slots.free:
             self._has_free.notify()
         if self._supervision is not None:
             self._supervision.tend(self._session)
+
+    def _give_back_late(self, now: float) -> None:
+        waiting = self._runners.waiting
+        if self._lead is None:
+            if late := [run for run in waiting if run.job.max_run and now - run.claimed > _PREFETCH_WAIT]:
+                self._slots.pause_prefetch()
+                self._give_back(late)
+        elif waiting and now - waiting[0].claimed >= LONGEST_WAIT:
+            self._lead.overshot(now)
+            self._give_back(run for run in waiting if now - run.claimed >= LONGEST_WAIT)
 
     def _retire(self, *, is_stuck: bool = False) -> None:
         assert self._supervision is not None
@@ -179,14 +193,23 @@ class Shift:
         self._endings.append(ending)
         if len(self._endings) == 1 or not (self._runners.running or self._runners.waiting):
             self._has_endings.notify()
+        if self._lead is not None:
+            began = min(run.began, now := time.monotonic())
+            # An isolated run has begun in another process.
+            self._lead.ran(began - run.claimed, now - (run.claimed if run.is_alone else began))
+            # A task that has kept the GIL has also kept the watching thread from doing this.
+            if self._runners.waiting and self._runners.waiting[0].job.max_run:
+                self._give_back_late(now)
         if run.interrupt is not None:
             self._fail(run.interrupt)
         if self._worker._deadline is not None:
             self._give_back(self._runners.waiting)
 
-    def _take(self, jobs: list[Job], reserved: int) -> None:
+    def _take(self, jobs: list[Job], reserved: int, *, are_replacements: bool = False) -> None:
         runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
-        urgent = [run for run in runs if self._rates.applies(run.job)] if self._slots.prefetch else []
+        lead = self._lead
+        may_wait = self._slots.prefetch or (lead is not None and (lead.size or lead.are_tasks_short or self._slots.is_ahead))
+        urgent = [run for run in runs if self._limits.apply_to(run.job)] if may_wait else []
         with self._lock:
             self._slots.fill(reserved, len(jobs))
             if self._supervision is not None:
@@ -198,6 +221,11 @@ class Shift:
             if urgent:
                 self._slots.pause_prefetch()
                 self._give_back(run for run in urgent if run in self._runners.waiting)
+            elif lead is not None and may_wait and are_replacements:
+                had_lead = lead.size > 0
+                lead.claimed(reserved, len(jobs), time.monotonic())
+                if lead.size and not had_lead:
+                    self._changed.notify()
             if self._slots.is_spent and not self._is_stopping:
                 self._retire()
             if self._slots.free:
@@ -272,13 +300,16 @@ class Shift:
                 self._reports += 1
                 if self._supervision is not None and not self._is_stopping and self._supervision.is_too_large():
                     self._retire()
-                self._slots.taken -= len(endings)
                 # The claim runs beside the endings, so the session must have room for both.
                 room = MOST_CLAIMS - self._worker._concurrency - self._worker._prefetch
-                reserved = self._slots.reserve(len(endings))
+                reserved = self._slots.replace(len(endings))
                 count = 0 if self._is_stopping else min(reserved, room)
             endings = [crashes.marked(self._client, each) if isinstance(each, crashes.Crashed) else each for each in endings]
+            sent = time.monotonic()
             finished = self._session.finish(endings, count, boards=self._worker._boards)
+            if self._lead is not None:
+                with self._lock:
+                    self._lead.reported(time.monotonic() - sent)
             again = [other for ending, error in finished.errors.items() if (other := self._instead(ending, error))]
             if any(isinstance(error, CertificateError) for error in finished.errors.values()):
                 # That error comes at once, not after the timeout.
@@ -287,7 +318,7 @@ class Shift:
                 with self._lock:
                     self._endings += again
                     self._slots.taken += len(again)
-            self._take(finished.jobs, reserved)
+            self._take(finished.jobs, reserved, are_replacements=True)
 
     def _instead(self, ending: Ending, error: JobboardError) -> Ending | None:
         """What to report after an ending has failed."""

@@ -12,6 +12,7 @@ from jobboard._core.claims import Boards
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker import logs
+from jobboard._worker.lead import UNSET, Unset
 from jobboard._worker.shift import MOST_CLAIMS, Shift
 from jobboard.errors import InvalidArgument
 
@@ -27,7 +28,7 @@ class Worker:
     `app`: the app whose tasks it runs.
     `boards`: names, or names with weights. Default: the boards of the app and its tasks.
     `concurrency`: handlers at a time, threads and coroutines together.
-    `prefetch`: jobs that are claimed beyond the free slots.
+    `prefetch`: jobs that are claimed beyond the free slots. Default: some while tasks are very short.
     `who`: the owner of its claims. Default: the token's prefix, host name and process id.
     `ttl`: how long a dead worker keeps its jobs.
     `grace`: how long running handlers get after `stop`.
@@ -40,7 +41,7 @@ class Worker:
         boards: Boards | None = None,
         *,
         concurrency: int = 8,
-        prefetch: int = 0,
+        prefetch: int = UNSET,
         who: str | None = None,
         ttl: Duration = 30,
         grace: Duration = 30,
@@ -53,7 +54,8 @@ class Worker:
         if not 1 <= len(self._boards) <= MOST_BOARDS:
             raise InvalidArgument(f"a worker serves 1 to {MOST_BOARDS} boards, not {len(self._boards)}")
         self._app, self._who, self._ttl = app, who, checked_ttl(ttl)
-        self._concurrency, self._prefetch = concurrency, prefetch
+        self._has_lead = isinstance(prefetch, Unset)
+        self._concurrency, self._prefetch = concurrency, int(prefetch)
         self._grace = values.seconds(grace, "grace")
         self._until_idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
         #: By the monotonic clock: when running handlers are given up. None until `stop`.

@@ -1,0 +1,70 @@
+"""How far a worker claims ahead if `prefetch` isn't set."""
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+#: Seconds that a job which was claimed ahead may wait for a slot. Its `max_run` counts from the claim.
+LONGEST_WAIT = 0.05
+_MOST = 120
+#: Seconds without claiming ahead after jobs have waited too long. It doubles if that happens again within `_RELAPSE`.
+_FIRST_REST, _LONGEST_REST, _RELAPSE = 0.25, 60, 10
+
+
+class Unset(float):
+    """A default that equals the 0 of earlier releases, yet can be told from a 0 that the user has given."""
+
+
+UNSET: Any = Unset()
+
+
+class Lead:
+    """Grows while tasks are shorter than a round trip, the boards have enough jobs, and those start soon after their claim.
+
+    The caller holds the worker's lock. Times are by the monotonic clock. `room`: the most that the session allows.
+    """
+
+    def __init__(self, concurrency: int, room: int) -> None:
+        self.size = 0
+        self._step, self._most = concurrency, max(min(room, _MOST), 0)
+        #: Moving averages, in seconds.
+        self._task, self._round_trip = math.inf, 0.0
+        #: The longest since the last claim.
+        self._wait = 0.0
+        self._rest, self._rests_until = _FIRST_REST, -math.inf
+
+    @property
+    def are_tasks_short(self) -> bool:
+        return self._task < self._round_trip
+
+    def ran(self, wait: float, duration: float) -> None:
+        # One long task must not count against hundreds of later ones.
+        duration = min(duration, 1)
+        self._task = duration if self._task == math.inf else self._task + (duration - self._task) / 32
+        self._wait = max(self._wait, wait)
+
+    def reported(self, round_trip: float) -> None:
+        # A slow cluster is no reason to hold jobs that can't start in time.
+        round_trip = min(round_trip, LONGEST_WAIT / 2)
+        self._round_trip += (round_trip - self._round_trip) / 8 if self._round_trip else round_trip
+
+    def claimed(self, asked: int, got: int, now: float) -> None:
+        if not self.are_tasks_short or now < self._rests_until:
+            self.size = 0
+        elif got < asked:
+            self.size = min(self.size, got)
+        elif self._wait > LONGEST_WAIT / 2:
+            self.size = self.size * 3 // 4
+        elif got and self._wait < LONGEST_WAIT / 4:
+            self.size = min(self.size + min(self._step, 8), self._most)
+        self._wait = 0
+
+    def overshot(self, now: float) -> None:
+        """Jobs have waited too long."""
+        if now >= self._rests_until:
+            self._rest = min(2 * self._rest, _LONGEST_REST) if now < self._rests_until + _RELAPSE else _FIRST_REST
+            self.rest(now + self._rest)
+
+    def rest(self, until: float) -> None:
+        self.size, self._rests_until = 0, max(self._rests_until, until)

@@ -1,0 +1,83 @@
+"""Without `prefetch`, a worker claims ahead while its tasks are short."""
+
+import argparse
+import json
+import threading
+
+import jobboard
+import pytest
+from jobboard._nodes import PATIENCE, wait_for
+from jobboard._worker import command, lead, shift
+from jobboard._worker.lead import Lead
+from jobboard._worker.slots import Slots
+from support import HOUR, working
+
+
+def after(ahead, rounds=50, *, task=0.0001, wait=0.0, got=8, now=0):
+    for _ in range(rounds):
+        ahead.ran(wait, task)
+        ahead.reported(0.002)
+        ahead.claimed(8, got, now)
+    return ahead.size
+
+
+def test_the_lead_needs_short_tasks_short_waits_and_enough_jobs():
+    assert [after(Lead(8, 492)), after(Lead(8, 20)), after(Lead(600, -100))] == [120, 20, 0]
+    for change in ({"task": 0.003}, {"wait": 0.03}, {"got": 0}):
+        after(ahead := Lead(8, 492))
+        assert after(ahead, **change) == 0
+
+
+def test_long_tasks_that_keep_coming_between_short_ones_end_the_lead_ever_longer():
+    ahead, overshoots = Lead(8, 492), 0
+    for second in range(600):
+        if after(ahead, 2, now=second):
+            ahead.overshot(second)
+            overshoots += 1
+    assert 10 < overshoots < 20
+
+
+def test_only_replacements_are_claimed_ahead_and_only_within_the_quota():
+    after(ahead := Lead(8, 492))
+    slots = Slots(8, 0, 30, ahead)
+    slots.fill(slots.reserve(), 8)
+    assert (slots.free, slots.replace(1)) == (0, 22)
+
+
+@pytest.fixture
+def eager(monkeypatch):
+    """However slow the machine is, tasks count as short."""
+    monkeypatch.setattr(Lead, "are_tasks_short", True)
+    for module in (lead, shift):
+        monkeypatch.setattr(module, "LONGEST_WAIT", HOUR)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "policy", "is_ahead"),
+    [([], {"weight": 2}, True), (["--prefetch", "0"], {"weight": 2}, False), ([], {"running": 100}, False)],
+)
+def test_not_with_prefetch_0_or_for_a_limited_group(eager, proxy, direct, arguments, policy, is_ahead):
+    command.add_arguments(parser := argparse.ArgumentParser())
+    app = jobboard.App()
+    direct.set_group("g", **policy)
+    direct.post_many([app.task(name="t", group="g")(lambda: None).job()] * 12)
+    jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
+    with working(app, concurrency=2, prefetch=parser.parse_args(arguments).prefetch):
+        wait_for(lambda: direct.count() == 0)
+    claims = [json.loads(body).get("claim", {}) for _, path, _, body in proxy.requests if path == "/v1/finish"]
+    assert (max(claim.get("count", 0) for claim in claims) > 2) == is_ahead
+
+
+def test_jobs_that_wait_behind_a_long_one_are_abandoned(eager, direct, monkeypatch):
+    app, release = jobboard.App(), threading.Event()
+    short, long = app.task(name="short")(lambda: None), app.task(name="long")(lambda: release.wait(PATIENCE))
+    direct.post_many([*[short.job()] * 20, long.job(), *[short.job()] * 20])
+    with working(app, concurrency=1):
+        try:
+            wait_for(lambda: direct.status().complete == 20 and direct.count("claimed") > 1)
+            monkeypatch.setattr(shift, "LONGEST_WAIT", 0.05)
+            wait_for(lambda: direct.count("claimed") == 1)
+        finally:
+            release.set()
+        wait_for(lambda: direct.count() == 0)
+    assert {job.failures for job in direct.jobs(state="complete")} == {0}
