@@ -31,7 +31,8 @@ _SLOWEST = 16 << 10
 
 _UNSAFE = re.compile(r'[^!"$-~]')
 _STATUS = re.compile(r"HTTP/1\.([01]) ([1-9][0-9][0-9])\s")
-_FIELDS = re.compile(r"\n(content-length|transfer-encoding|connection|date|jobboard-\w+):([^\r\n]*)", re.ASCII | re.IGNORECASE)
+_NAMES = "content-length|transfer-encoding|connection|date|jobboard-(?:cluster|node|leader)"
+_FIELDS = re.compile(rf"\n({_NAMES}):[ \t]*((?:[^\r\n]*[^ \t\r\n])?)", re.ASCII | re.IGNORECASE)
 _CHUNK = re.compile(r"([0-9a-fA-F]{1,16})[ \t]*[;\r\n]")
 _END_OF_HEAD, _END_OF_LINE = re.compile(rb"\n\r?\n"), re.compile(rb"\n")
 
@@ -58,11 +59,10 @@ class _Reader:
             head = self._through(_END_OF_HEAD)
             if not (match := _STATUS.match(head)) or (status := int(match[2])) == 101:
                 raise _NotHTTP
-        fields: dict[str, str] = {}
-        for name, value in _FIELDS.findall(head):
-            name, value = name.lower(), value.strip()
-            if fields.setdefault(name, value) != value:
-                fields[name] += f",{value}"
+        found = _FIELDS.findall(head)
+        fields = {name.lower(): value for name, value in found}
+        if len(fields) < len(found):
+            fields = {key: ",".join({value: 0 for name, value in found if name.lower() == key}) for key in fields}
         stays_open = match is not None and match[1] == "1" and "close" not in fields.get("connection", "").lower()
         if status in (204, 304):
             body = b""
