@@ -8,7 +8,8 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
-from jobboard._core.calls import Attempt, Call, Items, NoReply, Pause, Reply, Step, Stream, Survey, T
+from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
+from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.security import tls_context, tls_reason
 
 try:
@@ -18,10 +19,28 @@ except ImportError as error:
     raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error
 
 
+async def _wait(step: Wait) -> bool:
+    def wake() -> None:
+        # An unfinished sender may be collected after its event loop was closed.
+        if not woken.done() and not loop.is_closed():
+            woken.set_result(None)
+
+    if not step.signal.is_set:
+        loop = asyncio.get_running_loop()
+        woken, timer = loop.create_future(), loop.call_later(step.seconds, wake)
+        step.signal.wake = wake
+        try:
+            await woken
+        finally:
+            timer.cancel()
+    return step.signal.is_set
+
+
 class AsyncTransport:
     def __init__(self) -> None:
         # A forked child has its own event loop, so it never uses its parent's connections.
         self._open: dict[asyncio.AbstractEventLoop, tuple[aiohttp.ClientSession, AsyncGenerator[None, None]]] = {}
+        self._background: set[asyncio.Task[None]] = set()
 
     async def run(self, call: Call[T]) -> T:
         with closing(call):
@@ -66,13 +85,27 @@ class AsyncTransport:
             yield
         finally:
             self._open.pop(loop, None)
+            # They would open new connections.
+            for task in self._background.copy():
+                if task.get_loop() is loop:
+                    task.cancel()
             await http.close()
 
     async def _perform(self, step: Step) -> object:
-        if isinstance(step, Pause):
+        if isinstance(step, Attempt):
+            return await self._attempt(step)
+        if isinstance(step, Where):
+            return asyncio.get_running_loop(), asyncio.current_task()
+        if isinstance(step, Wait):
+            return await _wait(step)
+        if isinstance(step, Survey):
+            return await self._survey(step)
+        if isinstance(step, Background):
+            self._background.add(task := asyncio.create_task(self.run(step.call), name="jobboard-survey"))
+            task.add_done_callback(self._background.discard)
+        else:
             await asyncio.sleep(step.seconds)
-            return None
-        return await (self._survey(step) if isinstance(step, Survey) else self._attempt(step))
+        return None
 
     async def _survey(self, survey: Survey) -> dict[str, Reply]:
         async def ask(step: Attempt) -> Reply | NoReply | None:

@@ -5,13 +5,14 @@ import dataclasses
 from collections.abc import Callable, Iterable, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
-from uuid import UUID, uuid4
+from uuid import UUID
 
 from jobboard import _integrations
 from jobboard._core import formats, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
+from jobboard._core.sharing import Part
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Book, Job
@@ -185,6 +186,18 @@ def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
     return traced
 
 
+#: A job with one of these can meet another of the same request, and what a repeat does to it depends on more than its uuid.
+_RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
+
+
+class _SharedPost(Part):
+    def joined(self, items: list[bytes]) -> Request:
+        return Request("POST", self.request.path, body=values.encode_array(items))
+
+    def split(self, answer: Any) -> list[Any]:
+        return list(answer["jobs"])
+
+
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     key = idempotency_key
     # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
@@ -194,11 +207,13 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     if key is None and conflicts and not (is_optional and len(jobs) > 16):
         key = new_key()
     # The caller's key must meet the same content in another call.
-    uuids = [None if idempotency_key is not None else str(uuid4()) for _ in jobs]
+    uuids = [None if idempotency_key is not None else values.new_uuid() for _ in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
     body = values.encode_array(items) if len(items) > 1 else items[0]
-    answer = yield from send(cluster, Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional))
+    request = Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional)
+    may_share = key is None and len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
+    answer = yield from (_SharedPost(request, body).send(cluster, cluster.path) if may_share else send(cluster, request))
     answers = answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)

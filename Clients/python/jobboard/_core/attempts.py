@@ -1,0 +1,85 @@
+"""What calls ask their transport for: HTTP exchanges, and waiting for each other."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+
+from jobboard._core.security import Security
+
+
+@dataclass
+class Attempt:
+    node: str
+    method: str
+    target: str
+    body: bytes | None
+    headers: dict[str, str]
+    connect_timeout: float
+    timeout: float
+    security: Security
+
+
+@dataclass
+class Reply:
+    status: int
+    body: bytes
+    date: str | None
+    history: str | None
+    #: The ids of the node that has answered, and of its leader.
+    node: str | None
+    leader: str | None
+
+    @staticmethod
+    def of(status: int, body: bytes, headers: Mapping[str, str]) -> Reply:
+        """`headers` are looked up in lower case."""
+        get = headers.get
+        return Reply(status, body, get("date"), get("jobboard-cluster"), get("jobboard-node"), get("jobboard-leader"))
+
+    @property
+    def has_leader(self) -> bool:
+        return self.leader is not None
+
+
+@dataclass
+class NoReply:
+    reason: str
+    #: False if the request certainly didn't reach the node.
+    was_sent: bool
+    is_bad_certificate: bool = False
+
+
+@dataclass
+class Survey:
+    """Attempts that are made at the same time. Its result has, by node, the replies that came within `seconds`."""
+
+    attempts: Sequence[Attempt]
+    seconds: float
+
+
+class Signal:
+    """Lets one call wake another in the same scope. It may be set more than once."""
+
+    is_set = False
+    #: The transport's, while the call waits.
+    wake: Callable[[], object] | None = None
+
+    def set(self) -> None:
+        self.is_set = True
+        if (wake := self.wake) is not None:
+            wake()
+
+
+@dataclass
+class Wait:
+    """Ends when the signal is set, or after `seconds`."""
+
+    signal: Signal
+    seconds: float
+
+
+class Where:
+    """Its result is the scope in which calls can wait for each other, and the thread or task that runs this one."""
+
+
+WHERE = Where()
