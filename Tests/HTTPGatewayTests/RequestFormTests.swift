@@ -124,6 +124,31 @@ import WireFormat
         #expect(head.target == path && head[.host] == host)
     }
 
+    @Test func `pipelined requests are answered in order, also after one that is refused by its head`() async throws {
+        try await TestGateway.with { gateway in
+            let connection = try await HTTPConnection.open(gateway.port)
+            let post = gateway.request("POST", "/v1/boards/b/jobs", body: #"{"name":"a"}"#)
+            let refused = gateway.request("POST", "/nowhere", body: "GET /v1/version HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            try await connection.write(post + refused + post + gateway.request("GET", "/v1/boards/b/count") + "nonsense\r\n\r\n")
+            var statuses: [Int] = []
+            for _ in 0..<5 { statuses.append(try await connection.response().status) }
+            #expect(statuses == [201, 404, 201, 200, 400])
+        }
+    }
+
+    @Test func `connections on different loops get each job once`() async throws {
+        try await TestGateway.with { gateway in
+            let claimed = try await withThrowingTaskGroup(of: String?.self) { group in
+                for _ in 0..<24 {
+                    group.addTask { try await gateway.post("/v1/boards/b/claim", #"{"who":"w","wait_ms":50000}"#).text }
+                    group.addTask { try await gateway.post("/v1/boards/b/jobs", #"{"name":"a"}"#).status == 201 ? nil : "" }
+                }
+                return try await group.reduce(into: Set<Substring>()) { if let text = $1 { $0.insert(text.prefix(54)) } }
+            }
+            #expect(claimed.count == 24 && claimed.allSatisfy { $0.hasPrefix(#"{"jobs":[{"uuid":"#) })
+        }
+    }
+
     @Test(arguments: ["text/event-stream", "application/x-ndjson"])
     func `nothing follows the head of the answer to a HEAD of a stream`(type: String) async throws {
         try await TestGateway.with { gateway in

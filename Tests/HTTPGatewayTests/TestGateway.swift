@@ -45,7 +45,7 @@ final class TestGateway: Sendable {
         settings.loops = 3
         change(&settings)
         let local = NIOLockedValueBox<LocalPort?>(nil)
-        if settings.own == address, settings.nodes == [address] {
+        if settings.own == address, settings.nodes == [address], settings.ownLocally == nil {
             settings.connectToOwn = { local.withLockedValue { $0 }?.connect() }
         }
         let gateway = Gateway(settings, logger: logger)

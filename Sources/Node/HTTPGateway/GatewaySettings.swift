@@ -28,8 +28,9 @@ package struct GatewaySettings: Sendable {
     /// The HTTP address of the node that the gateway is part of.
     package var ownHTTP: String?
     package var version = ""
-    /// Event loops. The node needs cores too, and more than four would outrun it.
-    package var loops = min(max(System.coreCount / 2, 1), 4)
+    /// Event loops. The node needs cores too, and more than four would outrun it. On two cores, a second uses the time in which
+    /// the node waits for its disk.
+    package var loops = min(max(System.coreCount / 2, 2), System.coreCount, 4)
     package var limits = GatewayLimits()
     package var security = GatewaySecurity()
 

@@ -82,6 +82,8 @@ class Request:
     key_is_optional: bool = False
     #: By the monotonic clock: until when the server may wait.
     wait_until: float | None = None
+    #: False if a repetition does harm, so that a slow node should get its full time.
+    is_repeatable: bool = True
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
     #: The cluster's time at the answer.
@@ -136,7 +138,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
     # Any node serves a stale read by itself, and a follower notices a silent leader long before a wait is over.
-    may_cut_short = not (request.method == "GET" and request.fields and request.fields.get("fresh") is False)
+    is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
+    may_cut_short = request.is_repeatable and not is_stale_read
     while True:
         node, began = nodes.current, time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)

@@ -71,7 +71,8 @@ def claim_next(
     key = calls.new_key() if fields.get("boards") is None else None
     end = calls.deadline(wait)
     while True:
-        answer = yield from calls.send(cluster, Request("POST", claim_path(cluster, fields), fields, key=key, wait_until=end))
+        request = Request("POST", claim_path(cluster, fields), fields, key=key, wait_until=end, is_repeatable=key is not None)
+        answer = yield from calls.send(cluster, request)
         if answer["jobs"] or time.monotonic() >= end:
             return [Job.from_json(job) for job in answer["jobs"] if not job.get("gone")]
 

@@ -80,6 +80,9 @@ class Limits:
         self._known: dict[str, tuple[float, list[GroupPolicy] | None]] = {}
 
     def apply_to(self, job: Job) -> bool:
+        if not self._only_rates and job.max_lost_claims == job.lost_claims + 1:
+            # It would be trashed without a run if this machine failed.
+            return True
         if (group := job.group) is None:
             return False
         until, policies = self._known.get(job.board, (0, None))

@@ -134,12 +134,14 @@ final class EventTail: EventObserver {
     func wait(after position: UInt64?, upTo limit: Duration, isUrgent: Bool = false) async {
         let (ticket, loop) = state.withLockedValue { ($0.readers.newTicket(), $0.loop) }
         guard let loop else { return }
-        let timeout = loop.scheduleTask(in: TimeAmount(limit)) { self.end(ticket) }
+        let deadline = NIODeadline.now() + TimeAmount(limit)
+        let timeout = loop.scheduleTask(deadline: deadline) { self.end(ticket) }
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let waits = state.withLockedValue { state in
                     let hasCome = state.last.map { last in position.map { last > $0 } ?? true } ?? false
-                    guard !Task.isCancelled, !hasCome else { return false }
+                    // The timer is on another loop, and may have fired already.
+                    guard !Task.isCancelled, !hasCome, NIODeadline.now() < deadline else { return false }
                     state.readers.add(continuation, as: ticket, isUrgent: isUrgent)
                     return true
                 }

@@ -26,7 +26,7 @@ struct ClaimEnding: Sendable {
             throw Problem.invalid("\"\(key)\" is only allowed with the action \(action)", key: "jobs[\(index)].\(key)")
         }
         board = item.string("board") ?? ""
-        id = item.string("uuid").flatMap { JobID(spelled: $0) } ?? JobID(high: 0, low: 0)
+        id = item.string("uuid").flatMap { JobID(argument: $0) } ?? JobID(high: 0, low: 0)
         fence = item.number("fence")
         switch word {
         case "consume": action = .consume(result: item.json("result"), followUps: try request.followUps(in: item, of: id))

@@ -25,7 +25,10 @@ extension RouteRequest {
 
     /// Reads a job to post from a value in the body.
     func newJob(_ value: JSONValue) throws -> NewJob {
-        var job = try NewJobJSON.read(value, of: body.text)
+        let id = JobID.next()
+        var job = try NewJobJSON.read(value, of: body.text, otherwise: id)
+        // A repeated request gets another, so it must not count as the caller's.
+        if job.id == id { job.generate(id) }
         job.traceparent = job.traceparent ?? traceparent
         return job
     }

@@ -38,7 +38,7 @@ extension RouteTable {
         if let refusal = conditions.refusalForEvents { throw Problem.invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
             board: request.path["board"], kinds: request.query.all("kinds").compactMap { JobEvent.Kind(name: $0) },
-            job: request.text("job").flatMap { JobID(spelled: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
+            job: request.text("job").flatMap { JobID(argument: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
         let seen = request.head[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last
         // This node may lag, so only the leader can say that a position does not exist.

@@ -41,7 +41,9 @@ extension Schema {
         switch self {
         case .named(_, let schema), .nullable(let schema): return try schema.check(text, at: path)
         case .text(let bytes):
-            let hasControl = text.unicodeScalars.contains { $0.properties.generalCategory == .control }
+            let hasControl =
+                text.utf8.contains { $0 < 0x20 || $0 >= 0x7f }
+                && text.unicodeScalars.contains { $0.properties.generalCategory == .control }
             guard bytes.contains(text.utf8.count), !hasControl else { throw wrong(path) }
         case .free(let bytes):
             guard text.utf8.count <= bytes else {
@@ -57,6 +59,7 @@ extension Schema {
             guard let number = Spelling.wholeNumber(text), range.contains(number) else { throw wrong(path) }
             return "\(number)"
         case .bool:
+            if text == "true" || text == "false" { break }
             guard let flag = Spelling.flag(text) else { throw wrong(path) }
             return "\(flag)"
         case .json, .array, .object, .either: preconditionFailure("a parameter has no such schema")
@@ -66,17 +69,19 @@ extension Schema {
 
     private func check(_ value: JSONValue, _ fields: [Field], at path: String) throws(Problem) {
         guard let members = value.members else { throw wrong(path) }
-        var seen: Set<String> = []
+        assert(fields.count <= UInt64.bitWidth)
+        var seen: UInt64 = 0
         for member in members {
             let offset = path.isEmpty ? member.name : "\(path).\(member.name)"
-            guard let field = fields.first(where: { $0.name == member.name }) else {
+            guard let index = fields.indices.first(where: { fields[$0].name == member.name }) else {
                 throw .invalid("unknown key \(Self.quoted(offset))", key: offset)
             }
-            guard seen.insert(member.name).inserted else { throw .invalid("duplicate key \(Self.quoted(offset))", key: offset) }
-            try field.schema.check(member.value, at: offset)
+            guard seen & 1 << index == 0 else { throw .invalid("duplicate key \(Self.quoted(offset))", key: offset) }
+            seen |= 1 << index
+            try fields[index].schema.check(member.value, at: offset)
         }
-        for field in fields where field.isRequired && !seen.contains(field.name) {
-            let offset = path.isEmpty ? field.name : "\(path).\(field.name)"
+        for index in fields.indices where fields[index].isRequired && seen & 1 << index == 0 {
+            let offset = path.isEmpty ? fields[index].name : "\(path).\(fields[index].name)"
             throw .invalid("\(Self.quoted(offset)) is missing", key: offset)
         }
     }

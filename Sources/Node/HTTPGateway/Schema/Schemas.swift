@@ -35,7 +35,7 @@ enum Schemas {
     ) { _ in
         "a UUID such as \"0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21\""
     } check: {
-        JobID(spelled: $0) != nil
+        JobID(argument: $0) != nil
     }
 
     static let shortID = Schema.pattern("^[0-9a-fA-F]{8}$", example: "0192f0c1", check: { JobID.shortForm($0) != nil })

@@ -217,9 +217,10 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         guard let context else { return }
         let (bytes, written) = (buffer.readableBytes, context.eventLoop.makePromise(of: Void.self))
         unsent.bytes += bytes
+        if bytes > 16 << 10 { countUnsent() }
         written.futureResult.whenComplete { [self] _ in
             unsent.bytes -= bytes
-            // Most answers are taken at once, and are never counted.
+            // A small answer that is taken at once is never counted.
             guard unsent.counted > 0 else { return }
             countUnsent()
             if task == nil, unsent.bytes == 0 { advance() }
