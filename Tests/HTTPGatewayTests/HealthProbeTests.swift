@@ -7,8 +7,8 @@ import Testing
     @Test(arguments: [(false, 200), (true, 503)])
     func `a node with closed ports is live only while it starts`(isListening: Bool, status: Int) async throws {
         try await TestGateway.with(isReady: false) { settings in
-            settings.ownLocally = "127.0.0.1:1"
-            settings.isOwnListening = { isListening }
+            settings.local.address = "127.0.0.1:1"
+            settings.local.isListening = { isListening }
         } _: { gateway in
             let live = try await HealthProbe.ask("/livez", host: "127.0.0.1", port: gateway.port, timeout: .seconds(60))
             #expect(live.status == status && live.problem == (isListening ? "the node does not answer" : nil))

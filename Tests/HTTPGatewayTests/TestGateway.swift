@@ -45,8 +45,8 @@ final class TestGateway: Sendable {
         settings.loops = 3
         change(&settings)
         let local = NIOLockedValueBox<LocalPort?>(nil)
-        if settings.own == address, settings.nodes == [address], settings.ownLocally == nil {
-            settings.connectToOwn = { local.withLockedValue { $0 }?.connect() }
+        if settings.own == address, settings.nodes == [address], settings.local.address == nil {
+            settings.local.connect = { local.withLockedValue { $0 }?.connect() }
         }
         let gateway = Gateway(settings, logger: logger)
         let server = try NodeServer(

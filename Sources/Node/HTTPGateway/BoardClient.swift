@@ -24,19 +24,19 @@ struct BoardClient: Sendable {
         configuration.timeouts.call = settings.limits.answerTime
         configuration.limits.bufferedEvents = 256
         (configuration.tls, configuration.token) = (settings.security.nodes, settings.security.token)
-        if let connect = settings.connectToOwn {
-            let own = try Self.endpoints([settings.own, settings.ownLocally].compactMap(\.self)).map(\.description)
+        if let connect = settings.local.connect {
+            let own = try Self.endpoints([settings.own, settings.local.address].compactMap(\.self)).map(\.description)
             configuration.shortcut = { own.contains($0) ? connect() : nil }
         }
         var staying = configuration
         staying.followsLeader = false
-        if let node = settings.ownLocally ?? settings.own {
+        if let node = settings.local.address ?? settings.own {
             staying.endpoints = try Self.endpoints([node])
             staying.learnsNodes = false
         }
         let near = try JobboardClient(staying, logger: logger, eventLoopGroup: group)
         // On its own, the gateway goes by the client that is never idle.
-        configuration.homeHistory = settings.ownHistory ?? { near.knownHistory?.history }
+        configuration.homeHistory = settings.local.history ?? { near.knownHistory?.history }
         own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
         (leading, self.near) = (own, near)
     }

@@ -9,14 +9,7 @@ package struct GatewaySettings: Sendable {
     package var nodes: [String]
     /// The client address of the node beside which it runs; nil when it runs alone.
     package var own: String?
-    /// Where to connect to that node, if not at `own`.
-    package var ownLocally: String?
-    /// Returns a socket that is connected to that node within the process, or nil while it takes none.
-    package var connectToOwn: (@Sendable () -> CInt?)?
-    /// False while that node's ports are closed on purpose, such as while it reads its data folder.
-    package var isOwnListening: @Sendable () -> Bool = { true }
-    /// That node's history; the gateway uses no other.
-    package var ownHistory: (@Sendable () -> ClusterHistory?)?
+    package var local = LocalNode()
     /// The cluster's name; empty for any.
     package var cluster = ""
     /// Names under which clients may address it, beside IP addresses and localhost.
@@ -40,4 +33,16 @@ package struct GatewaySettings: Sendable {
         self.nodes = nodes
         self.own = own
     }
+}
+
+/// What the gateway learns from the node in its own process.
+package struct LocalNode: Sendable {
+    /// Where to connect to it, if not at `GatewaySettings.own`.
+    package var address: String?
+    /// Returns a socket that is connected to it within the process, or nil while it takes none.
+    package var connect: (@Sendable () -> CInt?)?
+    /// False while its ports are closed on purpose, such as while it reads its data folder.
+    package var isListening: @Sendable () -> Bool = { true }
+    /// The gateway uses no other history.
+    package var history: (@Sendable () -> ClusterHistory?)?
 }

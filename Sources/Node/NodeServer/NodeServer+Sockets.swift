@@ -76,7 +76,8 @@ extension NodeServer {
                 .bind(to: self.network.clientAddress)
         }
         try await loop.submit { [localPort, id = own.id] in
-            node.connections.localPort = localPort
+            guard let port = node.connections.ports.first else { return }
+            port.local = localPort
             localPort.open(on: loop) { channel in
                 let access = door.map { ClientAccess($0, channel) }
                 // As if it had shown this node's certificate.

@@ -42,8 +42,6 @@ final class Route: Sendable {
     let pathParameters: [(name: String, schema: Schema)]
     /// The media types that it can answer with.
     let mediaTypes: [String]
-    /// The entries of `headers`, with their fields.
-    let checkedFields: [(field: RequestHead.Field, parameter: Parameter)]
 
     init(
         method: HTTPMethod, path: String, operation: String, access: RouteAccess, summary: String,
@@ -56,12 +54,7 @@ final class Route: Sendable {
         (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
         pathParameters = PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
         mediaTypes = answers.flatMap { $0.content.map(\.key) }
-        checkedFields = self.headers.map { parameter in
-            guard let field = RequestHead.Field(name: parameter.name) else {
-                preconditionFailure("\(parameter.name) is not read")
-            }
-            return (field, parameter)
-        }
+        precondition(self.headers.allSatisfy { $0.field != nil }, "RequestHead must know the header fields of \(operation)")
     }
 
     /// Whether this request counts as a wait. A plain read does only if it asks to wait. Claims and reads of events always do,
@@ -102,6 +95,8 @@ struct Parameter: Sendable {
     let note: String?
     /// Several values, by commas or by repeating the parameter.
     let isList: Bool
+    /// For a header field.
+    let field: RequestHead.Field?
     /// Of a list.
     static let mostValues = 16
 
@@ -110,5 +105,6 @@ struct Parameter: Sendable {
         self.schema = schema
         self.note = note
         self.isList = isList
+        field = RequestHead.Field(name: name)
     }
 }

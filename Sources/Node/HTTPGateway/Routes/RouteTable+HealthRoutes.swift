@@ -41,7 +41,7 @@ extension RouteTable {
 
     private static func live(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
         // Reading a large log takes longer than probes wait, and a restart would only begin it again.
-        let isListening = services.settings.isOwnListening
+        let isListening = services.settings.local.isListening
         guard services.settings.own != nil, isListening() else { return try HealthCheck.response([], request) }
         let status = try? await services.client.near.status(timeout: .seconds(5))
         return try HealthCheck.response([HealthCheck("node answers", status != nil || !isListening())], request)

@@ -272,6 +272,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 /// Tells that bytes have arrived, in front of TLS and the decoder.
 final class ByteHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
+    typealias InboundOut = ByteBuffer
 
     private let handler: ConnectionHandler
 

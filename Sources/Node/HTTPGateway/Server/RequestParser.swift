@@ -17,8 +17,8 @@ final class RequestParser: Sendable {
             path.pairs[index].value = try parameter.schema.check(path.pairs[index].value, at: parameter.name)
         }
         let query = try Self.query(address, route)
-        for (field, parameter) in route.checkedFields {
-            if let value = head[field] { try parameter.schema.check(value, at: parameter.name) }
+        for parameter in route.headers {
+            if let field = parameter.field, let value = head[field] { try parameter.schema.check(value, at: parameter.name) }
         }
         let mediaType = try Self.mediaType(head, route)
         var body = RequestJSON(text: [], value: nil)

@@ -19,7 +19,6 @@ final class ConnectionRegistry: @unchecked Sendable {
     private var otherDescriptors = 0
     /// The ports on which connections are accepted.
     var ports: [ListeningPort] = []
-    var localPort: LocalPort?
     private var table: ConnectionTable
     private var open: [UInt64: AcceptedConnection] = [:]
     private var nextNumber: UInt64 = 1
@@ -133,7 +132,6 @@ final class ConnectionRegistry: @unchecked Sendable {
         loop.preconditionInEventLoop()
         for port in ports { port.close() }
         ports = []
-        localPort?.close()
     }
 
     /// Closes connections that take too long to send a frame. To be called once a second.

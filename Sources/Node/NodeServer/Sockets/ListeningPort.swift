@@ -19,6 +19,8 @@ final class ListeningPort: @unchecked Sendable {
     private var isClosed = false
     /// The socket; nil while the port is closed.
     private(set) var channel: (any Channel)?
+    /// Its counterpart within the process, which closes with it.
+    var local: LocalPort?
 
     /// `bind` is called on the loop, each time that the port is opened.
     init(loop: any EventLoop, name: String, logger: Logger, bind: @escaping () -> EventLoopFuture<any Channel>) {
@@ -37,6 +39,7 @@ final class ListeningPort: @unchecked Sendable {
     func close() {
         loop.preconditionInEventLoop()
         isClosed = true
+        local?.close()
         channel?.close(promise: nil)
     }
 

@@ -115,8 +115,8 @@ struct ServeCommand: AsyncParsableCommand {
         let running = NIOLockedValueBox<NodeServer?>(nil)
         let gateway = gatewaySettings(configuration, nodes, own, security, phases, connections).map { settings in
             var settings = settings
-            settings.ownHistory = { running.withLockedValue { $0 }?.history }
-            settings.connectToOwn = { running.withLockedValue { $0 }?.localPort.connect() }
+            settings.local.history = { running.withLockedValue { $0 }?.history }
+            settings.local.connect = { running.withLockedValue { $0 }?.localPort.connect() }
             return Gateway(settings, logger: logger)
         }
         let server = try NodeServer(
@@ -158,8 +158,8 @@ struct ServeCommand: AsyncParsableCommand {
         guard let port = own.httpPort else { return nil }
         var settings = GatewaySettings(
             host: own.listenHost, port: port, nodes: configuration.clientAddresses, own: own.clientAddress)
-        settings.ownLocally = own.localAddress(port: own.clientPort)
-        settings.isOwnListening = { phases.isListening }
+        settings.local.address = own.localAddress(port: own.clientPort)
+        settings.local.isListening = { phases.isListening }
         settings.cluster = configuration.cluster
         settings.hosts = configuration.httpHosts + [own.host]
         settings.origins = configuration.httpOrigins
