@@ -5,7 +5,6 @@ import os
 import re
 import shlex
 import shutil
-import signal
 import sqlite3
 import sys
 from contextlib import closing, suppress
@@ -116,7 +115,8 @@ def test_watchfiles_restarts_a_busy_worker_and_leaves_no_process(project, direct
         *second, _ = wait_for(lambda: "new" in (progress := direct.get(job).progress or ()) and progress)
         assert not any(map(is_running, first)) and all(map(is_running, second))
     finally:
-        watcher.send_signal(signal.SIGINT)
+        # Not SIGINT, which is ignored if the tests run in the background of a shell.
+        watcher.terminate()
         watcher.wait(PATIENCE)
     assert not any(map(is_running, second)) and "SIGKILL" not in project.output, project.output
     job = direct.get(job)
