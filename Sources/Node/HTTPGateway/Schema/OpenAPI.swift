@@ -8,7 +8,7 @@ struct OpenAPI {
 
     /// In no route's table, since the responder handles it before the route.
     private static let cluster = Parameter(
-        "Jobboard-Cluster", .free(bytes: 1024),
+        "Jobboard-Cluster", .free(bytes: .max),
         "Its value in the latest response. A node of another cluster does nothing, and answers 503 with the reason other_cluster."
     )
 
@@ -155,7 +155,7 @@ struct OpenAPI {
             notes.append("At most \(bytes.upperBound) bytes of UTF-8.")
         case .free(let bytes):
             writer.field("type", "string")
-            writer.field("maxLength", UInt64(bytes))
+            if bytes < .max { writer.field("maxLength", UInt64(bytes)) }
         case .pattern(let pattern, let example, _, _):
             writer.field("type", "string")
             writer.field("pattern", pattern)
