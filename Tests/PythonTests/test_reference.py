@@ -38,7 +38,7 @@ def table(heads, rows):
 
 
 def docstring(thing):
-    """Only its own, since `inspect.getdoc` would take that of a base class."""
+    """Only its own, since `inspect.getdoc` would take a base class's."""
     assert thing.__doc__, f"{thing} has no docstring"
     return inspect.cleandoc(thing.__doc__)
 

@@ -137,7 +137,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         yield from _choose_cluster(cluster)
     end = time.monotonic() + timeout
     errors: dict[str, JobboardError] = {}
-    # Any node serves a stale read by itself, and a follower notices a silent leader long before a wait is over.
+    # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
     may_cut_short = request.is_repeatable and not is_stale_read
     while True:
@@ -183,7 +183,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         now = time.monotonic()
         nodes.failed(node, better)
         if is_shortcut:
-            # It is no part of the round.
+            # It doesn't count as a node's turn.
             del errors[node]
             continue
         failures += 1

@@ -177,7 +177,7 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
 
 
 def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
-    """The cluster ignores the trace of a repeated post, but not that of a uuid which is repeated within one post."""
+    """The cluster ignores the trace of a repeated post, but compares it if one post has the same uuid twice."""
     current, traced = _integrations.traceparent(), []
     by_uuid: dict[str, str | None] = {}
     for job in jobs:

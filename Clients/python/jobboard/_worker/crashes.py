@@ -25,6 +25,11 @@ class Crashed(Abandon):
         self.cause, self.is_marked = cause, False
 
 
+def most_lost_claims(job: Job) -> int:
+    """0 stands for no limit."""
+    return _MOST if job.max_lost_claims is None else job.max_lost_claims
+
+
 def _opened(progress: Any) -> tuple[int, Any]:
     if isinstance(progress, dict) and isinstance(progress.get(_COUNT), int):
         return progress[_COUNT], progress.get("progress")
@@ -48,7 +53,7 @@ def marked(client: Client, ending: Crashed) -> Ending:
     try:
         job = client.extend(ending.claim)
         count, earlier = _opened(job.last_progress)
-        is_spent = 0 < (_MOST if job.max_lost_claims is None else job.max_lost_claims) <= count + 1
+        is_spent = 0 < most_lost_claims(job) <= count + 1
         # Only those that crash again and again reach this limit. After a restore, they start over.
         is_spent = is_spent and (count > 0 or ending._fields["failure"] is not None)
         progress = earlier if job.progress is None else _opened(job.progress)[1]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 
 from jobboard._client import Client
+from jobboard._worker.crashes import most_lost_claims
 from jobboard._worker.lead import Lead
 from jobboard.errors import JobboardError
 from jobboard.models import GroupPolicy, Job
@@ -69,7 +70,7 @@ class Slots:
 
 
 class Limits:
-    """Knows the jobs that must start when they are claimed, because their group has a limit.
+    """Knows the jobs that must start when they are claimed: their group has a limit, or they may lose no further claim.
 
     A rate spaces their claims. Under other limits a waiting job holds up its group, which `only_rates` accepts.
     """
@@ -80,7 +81,7 @@ class Limits:
         self._known: dict[str, tuple[float, list[GroupPolicy] | None]] = {}
 
     def apply_to(self, job: Job) -> bool:
-        if not self._only_rates and job.max_lost_claims == job.lost_claims + 1:
+        if not self._only_rates and most_lost_claims(job) == job.lost_claims + 1:
             # It would be trashed without a run if this machine failed.
             return True
         if (group := job.group) is None:

@@ -44,7 +44,7 @@ final class CheckpointStore: Sendable {
         if let error = await write(change) { throw error }
     }
 
-    /// The result of a step as JSON: the stored one, or else that of `body` once it is stored.
+    /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
     func step<Value>(
         _ name: String, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
     ) async throws -> [UInt8] {

@@ -23,7 +23,7 @@ extension JobID {
 
     static func next() -> JobID { supply.withLockedValue { random(using: &$0) } }
 
-    /// Like `init(spelled:)`, which is generic and ten times as slow for the usual form.
+    /// Like `init(spelled:)`, which is generic and slow, with a fast path for the usual form.
     init?(argument: String) {
         var text = argument
         let usual: JobID? = text.withUTF8 { bytes in
