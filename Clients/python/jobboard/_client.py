@@ -194,6 +194,11 @@ class Session:
         """Whether the claim still lasts, as of the last heartbeat. It makes no request."""
         return self._keeper.get().state.holds(claim)
 
+    def _keep(self, jobs: Iterable[Job]) -> None:
+        """For claims whose ending is tried again. Heartbeats would abandon them, as they do after any that failed."""
+        if (ledger := self._keeper.get().state.ledger) is not None:
+            ledger.add(jobs)
+
     def close(self) -> None:
         """Abandons all claims, which doesn't count as a failure, and ends waiting calls."""
         keeper = self._keeper.get()

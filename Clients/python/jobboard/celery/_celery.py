@@ -1,0 +1,43 @@
+"""What the transport needs from Celery itself. It imports nothing, so a producer doesn't load the worker's modules."""
+
+from __future__ import annotations
+
+import sys
+from typing import Any
+
+
+def allow_mingle() -> None:
+    """A new worker learns the revoked tasks from the others only on the transports that Celery lists."""
+    if step := getattr(sys.modules.get("celery.worker.consumer.mingle"), "Mingle", None):
+        step.compatible_transports.add("jobboard")
+
+
+def running_tags() -> set[str]:
+    """The delivery tags of the tasks that this worker is running. The pool "threads" can't drop its prefetched ones either."""
+    which = "reserved_requests" if "celery.concurrency.thread" in sys.modules else "active_requests"
+    requests = getattr(sys.modules.get("celery.worker.state"), which, ())
+    while True:
+        try:
+            return {request.message.delivery_tag for request in requests}
+        except RuntimeError:
+            # Another thread has changed the set.
+            continue
+
+
+def _apps() -> list[Any]:
+    # `current_app` is a blank one in threads other than the one that made the app.
+    state = sys.modules.get("celery._state")
+    return list(state._get_active_apps()) if state else []
+
+
+def declared_group(task: str) -> Any:
+    """The option `jobboard_group` of a task's decorator, which Celery doesn't pass to the broker."""
+    # Not `tasks`, which would finalize the app.
+    groups = (getattr(app._tasks.get(task), "jobboard_group", None) for app in _apps())
+    return next((group for group in groups if group is not None), None)
+
+
+def is_broadcast(exchange: str) -> bool:
+    """Celery's producers don't declare the exchange of a `Broadcast` queue."""
+    queues = (queue for app in _apps() if app.configured for queue in app.amqp.queues.values())
+    return any(queue.exchange and (queue.exchange.name, queue.exchange.type) == (exchange, "fanout") for queue in queues)

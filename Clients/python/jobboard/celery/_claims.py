@@ -1,0 +1,139 @@
+"""A connection's claims: the sessions that own them, and the thread that ends them in batches."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from jobboard._client import Session
+from jobboard._core.calls import DENIED, TRANSIENT, log
+from jobboard._core.endings import Consume, Ending
+from jobboard.celery._messages import Address
+from jobboard.celery._settings import Settings
+from jobboard.errors import JobboardError, SessionExpired
+from jobboard.models import Job
+
+MOST_PER_CLAIM = 100
+_MOST_PER_SESSION = 1000
+#: Seconds between two batches, which lets acknowledgements gather.
+_PACE = 0.005
+#: Seconds until unused sessions are closed. Not all programs close their connections.
+_IDLE = 10
+
+
+@dataclass(eq=False)
+class Held:
+    job: Job
+    session: Session
+
+    @property
+    def is_lost(self) -> bool:
+        return not self.session.holds(self.job)
+
+
+class Claims:
+    def __init__(self, settings: Settings, on_lost: Callable[[Job], object]) -> None:
+        self._settings, self._on_lost = settings, on_lost
+        self._changed = threading.Condition()
+        #: Each session's claims, including those that a request may bring.
+        self._loads: dict[Session, int] = {}
+        #: They stay here until the cluster has answered.
+        self._endings: dict[Ending, Held] = {}
+        self._has_thread = self._is_closed = False
+
+    @property
+    def are_ending(self) -> bool:
+        return bool(self._endings)
+
+    def claim(self, addresses: Sequence[Address], count: int, wait: float) -> list[Held]:
+        session, jobs = self._reserve(count), []
+        try:
+            jobs = session.claim_next(count, wait=wait, boards=[each.board for each in addresses], name=addresses[0].name)
+        finally:
+            self._release(session, count - len(jobs))
+        return [Held(job, session) for job in jobs]
+
+    def _reserve(self, count: int) -> Session:
+        with self._changed:
+            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self._is_closed)
+            if self._is_closed:
+                raise SessionExpired("the connection is closed")
+            session = next((each for each, load in self._loads.items() if load + count <= _MOST_PER_SESSION), None)
+            session = session or self._settings.client.session(ttl=self._settings.ttl, on_lost=self._on_lost)
+            self._loads[session] = self._loads.get(session, 0) + count
+            if not self._has_thread:
+                threading.Thread(target=self._run, name="jobboard-acks", daemon=True).start()
+                self._has_thread = True
+            return session
+
+    def _release(self, session: Session, count: int) -> None:
+        with self._changed:
+            if session in self._loads:
+                self._loads[session] -= count
+
+    def drop(self, held: Held) -> None:
+        """For a claim that is lost."""
+        self._release(held.session, 1)
+
+    def end(self, held: Held, ending: Ending) -> None:
+        with self._changed:
+            if not self._is_closed:
+                self._endings[ending] = held
+                self._changed.notify_all()
+
+    def flush(self) -> None:
+        with self._changed:
+            self._changed.wait_for(lambda: not self._endings, self._settings.client._cluster.timeout)
+
+    def close(self) -> None:
+        """Sends what is left to send, and abandons all other claims."""
+        self.flush()
+        with self._changed:
+            self._is_closed = True
+            sessions, self._loads, unsent, self._endings = self._loads, {}, self._endings, {}
+            self._changed.notify_all()
+        for ending in unsent:
+            _report(ending, "the cluster did not answer before the connection was closed")
+        for session in sessions:
+            session.close()
+
+    def _run(self) -> None:
+        while True:
+            with self._changed:
+                self._changed.wait_for(lambda: self._endings or self._is_closed, _IDLE)
+                if self._is_closed or not (self._endings or any(self._loads.values())):
+                    sessions, self._loads, self._has_thread = self._loads, {}, False
+                    break
+                batch = self._endings.copy()
+            if batch:
+                time.sleep(_PACE if self._send(batch) else 1)
+        for session in sessions:
+            session.close()
+
+    def _send(self, batch: dict[Ending, Held]) -> bool:
+        """Returns whether all are settled."""
+        try:
+            errors = self._settings.client.finish(batch)
+        except Exception as error:
+            log.exception("can't acknowledge messages")
+            errors = dict.fromkeys(batch, JobboardError(str(error)))
+        again = {ending for ending, error in errors.items() if isinstance(error, (*TRANSIENT, *DENIED))}
+        for ending in again:
+            batch[ending].session._keep([batch[ending].job])
+        with self._changed:
+            for ending in batch.keys() - again:
+                self._endings.pop(ending, None)
+                self.drop(batch[ending])
+            self._changed.notify_all()
+        for ending in errors.keys() - again:
+            _report(ending, errors[ending])
+        if again:
+            log.warning("can't acknowledge messages yet (%d): %s", len(again), errors[next(iter(again))])
+        return not again
+
+
+def _report(ending: Ending, reason: object) -> None:
+    if isinstance(ending, Consume):
+        log.warning("can't acknowledge %r, so it may be delivered again: %s", ending.claim, reason)

@@ -1,0 +1,181 @@
+"""Claims jobs for a channel's consumers, in threads, and holds them until they are delivered and acknowledged."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
+
+from jobboard._core.calls import TRANSIENT, WAIT_SLICE, log
+from jobboard._core.endings import Abandon, Ending
+from jobboard.celery._claims import MOST_PER_CLAIM, Held
+from jobboard.celery._messages import Address
+from jobboard.errors import SessionExpired
+from jobboard.models import Job
+
+if TYPE_CHECKING:
+    from jobboard.celery._link import Link
+
+_BOARDS_PER_CLAIM = 16
+#: What one thread claims from, and whether that needs no acknowledgements.
+_Source = tuple[tuple[Address, ...], bool]
+
+
+@dataclass(frozen=True)
+class Consumer:
+    queue: str
+    address: Address
+    no_ack: bool
+    callback: Callable[[Any], object] | None
+
+
+def tag_of(job: Job) -> str:
+    return f"{job.uuid}.{job.fence}"
+
+
+class Intake:
+    """The link's lock guards it. A finalizer can cancel a consumer at any point, so loops run over copies."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+        self._has_room = threading.Condition(link.lock)
+        self.prefetch_count = 0
+        self._consumers: dict[str, Consumer] = {}
+        self._by_address: dict[Address, list[Consumer]] = {}
+        #: None if the consumers have changed since the threads were started.
+        self._wanted: set[_Source] | None = set()
+        self._claiming: set[_Source] = set()
+        #: Claimed and not yet delivered, by `no_ack`. As in AMQP, the prefetch count doesn't hold those back.
+        self._waiting: dict[bool, deque[tuple[Held, Address]]] = {False: deque(), True: deque()}
+        #: By delivery tag.
+        self.unacked: dict[str, Held] = {}
+
+    def add(self, tag: str, consumer: Consumer) -> None:
+        with self._link.lock:
+            self._consumers[tag] = consumer
+            self._reset()
+
+    def cancel(self, tag: str | None = None) -> None:
+        """Cancels one consumer, or all. Delivered messages can still be acknowledged."""
+        with self._link.lock:
+            self._consumers = {key: each for key, each in self._consumers.copy().items() if tag not in (None, key)}
+            self._reset()
+            for waiting in self._waiting.values():
+                earlier = list(waiting)
+                waiting.clear()
+                for held, address in earlier:
+                    self._accept(held, address)
+
+    def _reset(self) -> None:
+        by_address: dict[Address, list[Consumer]] = {}
+        for consumer in self._consumers.copy().values():
+            by_address.setdefault(consumer.address, []).append(consumer)
+        self._by_address, self._wanted = by_address, None
+        self._has_room.notify_all()
+        self._link.wake()
+
+    def set_prefetch_count(self, count: int) -> None:
+        with self._link.lock:
+            self.prefetch_count = count
+            self._made_room()
+
+    def _made_room(self) -> None:
+        self._has_room.notify_all()
+        if self._waiting[False]:
+            self._link.wake()
+
+    def _accept(self, held: Held, address: Address) -> None:
+        if consumers := self._by_address.get(address):
+            self._waiting[consumers[0].no_ack].append((held, address))
+        else:
+            self._link.claims.end(held, Abandon(held.job))
+
+    def _may_deliver(self, no_ack: bool) -> bool:
+        return bool(self._waiting[no_ack]) and (no_ack or not self.prefetch_count or len(self.unacked) < self.prefetch_count)
+
+    @property
+    def is_due(self) -> bool:
+        """Whether `take` has something to do."""
+        return self._wanted is None or self._may_deliver(True) or self._may_deliver(False)
+
+    def take(self, no_ack: bool) -> tuple[Held, Consumer] | None:
+        """The next job to deliver."""
+        if self._wanted is None:
+            self._start_threads()
+        while self._may_deliver(no_ack):
+            held, address = self._waiting[no_ack].popleft()
+            consumers = self._by_address.get(address)
+            if no_ack or not self.prefetch_count or held.is_lost:
+                self._has_room.notify_all()
+            if held.is_lost:
+                self._link.claims.drop(held)
+            elif not consumers:
+                self._accept(held, address)
+            else:
+                # Consumers of one queue take turns.
+                consumers.append(consumer := consumers.pop(0))
+                self.unacked[tag_of(held.job)] = held
+                return held, consumer
+        return None
+
+    def settle(self, tag: str, ending: Callable[[Job], Ending] | None) -> bool:
+        """Returns whether the message was unacknowledged. Without `ending`, its claim is lost."""
+        with self._link.lock:
+            if (held := self.unacked.pop(tag, None)) is None:
+                return False
+            if ending is None:
+                self._link.claims.drop(held)
+            else:
+                self._link.claims.end(held, ending(held.job))
+            self._made_room()
+            return True
+
+    def _start_threads(self) -> None:
+        """Not until the connection is drained, since consumers are added one by one and a waiting claim can't be changed."""
+        wanted: set[_Source] = set()
+        self._wanted = wanted
+        kinds = {address: consumers[0].no_ack for address, consumers in self._by_address.items()}
+        for no_ack in (False, True):
+            wanted.update(((each,), no_ack) for each in kinds if each.name is not None and kinds[each] == no_ack)
+            boards = [each for each in kinds if each.name is None and kinds[each] == no_ack]
+            wanted.update((tuple(boards[at : at + _BOARDS_PER_CLAIM]), no_ack) for at in range(0, len(boards), _BOARDS_PER_CLAIM))
+        for source in wanted - self._claiming:
+            threading.Thread(target=self._claim, args=(source,), name="jobboard-claims", daemon=True).start()
+            self._claiming.add(source)
+
+    def _room(self, source: _Source) -> int:
+        """Waits for room. Returns 0 once the thread is not needed.
+
+        A waiting claim reserves nothing, or an empty queue would starve the others. `take` holds back any excess.
+        """
+        no_ack = source[1]
+        with self._link.lock:
+            while source in (self._wanted or ()):
+                limit = MOST_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
+                if (room := limit - len(self._waiting[no_ack])) > 0:
+                    return min(room, MOST_PER_CLAIM)
+                self._has_room.wait()
+            self._claiming.discard(source)
+            return 0
+
+    def _claim(self, source: _Source) -> None:
+        addresses = {address.board: address for address in source[0]}
+        while count := self._room(source):
+            try:
+                claimed = self._link.claims.claim(source[0], count, WAIT_SLICE)
+            except Exception as error:
+                # A new connection would give up the claims, which outlast a short outage.
+                if isinstance(error, (*TRANSIENT, SessionExpired)) and self._link.has_claims:
+                    log.warning("can't claim jobs: %s", error)
+                else:
+                    self._link.fail(error)
+                time.sleep(1)
+                continue
+            if claimed:
+                with self._link.lock:
+                    for held in claimed:
+                        self._accept(held, addresses[held.job.board])
+                    self._link.wake()

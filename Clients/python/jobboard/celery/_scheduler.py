@@ -1,0 +1,85 @@
+from __future__ import annotations
+
+import re
+import shelve
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from typing import Any
+
+from celery import beat
+from celery.utils.log import get_logger
+from jobboard._core.calls import TRANSIENT
+from jobboard.celery import _entries
+from jobboard.celery._settings import Settings, fitted
+from jobboard.errors import Forbidden, InvalidArgument, NotFound, TooLarge
+from kombu.utils.functional import retry_over_time
+
+_NOT_OF_SCHEDULE = re.compile(r"[^A-Za-z0-9._-]")
+log = get_logger("celery.beat")
+
+
+class Scheduler(beat.PersistentScheduler):  # type: ignore[misc]
+    """Stores `beat_schedule` in the cluster, which posts each run once, however many beats there are.
+
+    Entries that the cluster can't run are left to this beat, with a warning.
+    """
+
+    def setup_schedule(self) -> None:
+        ordinary = beat.Scheduler(self.app, lazy=True)
+        ordinary.merge_inplace(self.app.conf.beat_schedule)
+        ordinary.install_default_entries(ordinary.schedule)
+        entries: dict[str, Any] = ordinary.schedule
+        if self.connection.transport.driver_type == "jobboard":
+            most = self.app.conf.broker_connection_max_retries
+            left = retry_over_time(self._store_all, TRANSIENT, (entries,), errback=_report, max_retries=most or None)
+        else:
+            left = dict.fromkeys(entries, "the broker is not jobboard")
+        for name, reason in left.items():
+            log.warning("beat: %r is not stored in the cluster, so it needs exactly one running beat: %s", name, reason)
+        log.info("beat: the cluster runs %d of %d entries", len(entries) - len(left), len(entries))
+        self._stored, self._needs_file = entries.keys() - left.keys(), bool(left)
+        super().setup_schedule()
+        for name in self._stored:
+            self.schedule.pop(name, None)
+
+    def _open_schedule(self) -> Any:
+        # Two beats in one folder can't share the file.
+        return super()._open_schedule() if self._needs_file else shelve.Shelf({}, writeback=True)
+
+    def _store_all(self, entries: Mapping[str, Any]) -> dict[str, str]:
+        """Returns the entries that are left, with the reasons."""
+        self.connection.ensure_connection(max_retries=0, reraise_as_library_errors=False)
+        channel = self.connection.default_channel
+        settings: Settings = channel.connection.settings
+        owner = f"celery:{fitted(settings.prefix + (self.app.main or '__main__'), _NOT_OF_SCHEDULE, 48)}:"
+        left, stored = {}, set()
+        for name, entry in entries.items():
+            schedule = owner + fitted(str(name), _NOT_OF_SCHEDULE, 128 - len(owner))
+            try:
+                timing, (board, job) = _entries.timing(entry), _entries.post(entry, channel)
+                settings.client.using(board=board).set_schedule(schedule, job, **timing)
+                stored.add((board, schedule))
+            except (InvalidArgument, TooLarge) as error:
+                left[name] = str(error)
+        for board, schedule in set(self._schedules(settings, {board for board, _ in stored})) - stored:
+            if schedule.startswith(owner):
+                log.warning("beat: deleting the schedule %s from the board %s", schedule, board)
+                with suppress(NotFound):
+                    settings.client.using(board=board).delete_schedule(schedule)
+        return left
+
+    def _schedules(self, settings: Settings, boards: set[str]) -> Iterator[tuple[str, str]]:
+        try:
+            boards = {each.board for each in settings.client.boards() if each.schedules}
+        except Forbidden:
+            log.warning("beat: this token can't list all boards, so entries on queues that the app no longer names are kept")
+            boards = boards | {settings.queue_board(queue) for queue in self.app.amqp.queues}
+        for board in boards:
+            with suppress(Forbidden):
+                yield from ((board, each.schedule) for each in settings.client.using(board=board).schedules())
+
+
+def _report(error: Exception, intervals: Iterator[float], _: int) -> float:
+    seconds = next(intervals)
+    log.error("beat: can't store the schedule: %s; trying again in %g s", error, seconds)
+    return seconds

@@ -1,0 +1,77 @@
+from __future__ import annotations
+
+import re
+from typing import Any, ClassVar
+
+import jobboard
+from jobboard._core import calls
+from jobboard._core.security import without_tokens
+from jobboard.celery import _celery
+from jobboard.celery._channel import Channel
+from jobboard.celery._link import Link
+from jobboard.celery._routes import EXCHANGE_TYPES
+from jobboard.celery._settings import SCHEME, Settings
+from jobboard.errors import SessionExpired
+from kombu.transport import base
+
+
+class Transport(base.Transport):
+    """A kombu transport: each queue is a board, and each message a job. These are its `broker_transport_options`.
+
+    `ttl`: how long a silent worker keeps its unacknowledged tasks. Default: 30 s.
+    `timeout`: how long a request keeps trying. Default: 10 s.
+    `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
+    `token_file`: a file with the access token. Default: JOBBOARD_TOKEN_FILE.
+    `prefix`: starts the name of each board, which keeps apps on one cluster apart.
+    `priority_order`: "amqp" if priority 9 runs first, or "redis" if 0 does. Default: "amqp".
+    """
+
+    driver_type = driver_name = "jobboard"
+    can_parse_url = True
+    default_connection_params: ClassVar[dict[str, str]] = {"hostname": SCHEME}
+    implements = base.Transport.implements.extend(asynchronous=True, exchange_type=EXCHANGE_TYPES)
+    connection_errors: Any = (*base.Transport.connection_errors, *calls.TRANSIENT, SessionExpired)
+    recoverable_connection_errors = connection_errors
+    client: Any
+
+    def __init__(self, client: Any, **_: Any) -> None:
+        super().__init__(client)
+        # Our client chooses among all the URLs, and kombu can't parse one with several hosts.
+        client.cycle = None
+        _celery.allow_mingle()
+
+    def driver_version(self) -> str:
+        return jobboard.__version__
+
+    def as_uri(self, uri: str | None, include_password: bool = False, mask: str = "**") -> str:
+        text = uri if uri and "://" in uri else SCHEME + (uri or "")
+        return text if include_password else without_tokens(re.sub(r"(?<=://).*@", f"{mask}@", text))
+
+    def establish_connection(self) -> Link:
+        settings = Settings(self.client)
+        cluster = settings.client._cluster
+        timeout = min(self.client.connect_timeout or cluster.timeout, cluster.timeout)
+        # Any token may ask this.
+        settings.client._transport.run(calls.get(cluster.using(timeout=timeout), "/v1/whoami"))
+        return Link(self.client, settings)
+
+    def verify_connection(self, connection: Link) -> bool:
+        return connection.is_open
+
+    def close_connection(self, connection: Link) -> None:
+        connection.close()
+
+    def create_channel(self, connection: Link) -> Channel:
+        return Channel(connection)
+
+    def close_channel(self, channel: Channel) -> None:
+        channel.close()
+
+    def drain_events(self, connection: Link, timeout: float | None = None, **_: Any) -> None:
+        connection.drain(timeout)
+
+    def register_with_event_loop(self, connection: Link, loop: Any) -> None:
+        connection.attach(loop)
+
+    def unregister_from_event_loop(self, connection: Link, loop: Any) -> None:
+        connection.detach()
