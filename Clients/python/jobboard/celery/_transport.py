@@ -32,10 +32,9 @@ class Transport(base.Transport):
     implements = base.Transport.implements.extend(asynchronous=True, exchange_type=EXCHANGE_TYPES)
     connection_errors: Any = (*base.Transport.connection_errors, *calls.TRANSIENT, SessionExpired)
     recoverable_connection_errors = connection_errors
-    client: Any
 
     def __init__(self, client: Any, **_: Any) -> None:
-        super().__init__(client)
+        self.client: Any = client
         # Our client chooses among all the URLs, and kombu can't parse one with several hosts.
         client.cycle = None
         _celery.allow_mingle()
