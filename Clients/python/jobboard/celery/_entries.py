@@ -60,8 +60,12 @@ def post(entry: Any, channel: Any) -> tuple[str, NewJob]:
         raise InvalidArgument("its task overrides apply_async")
     if any(isinstance(value, BeatLazyFunc) for value in (*args, *kwargs.values())):
         raise InvalidArgument("its arguments are computed for each run")
-    own = {name: getattr(task, name, None) for name in _OF_TASK}
-    routed = app.amqp.router.route(own | entry.options, entry.task, args, kwargs, task)
+    own = {name: getattr(task, name, None) for name in (*_OF_TASK, "ignore_result")}
+    try:
+        routed = app.amqp.router.route(own | entry.options, entry.task, args, kwargs, task)
+    except Exception as error:
+        # Celery's own beat also goes on with the other entries.
+        raise InvalidArgument(f"it can't be routed: {error!r}") from None
     options = {name: value for name, value in routed.items() if value is not None and name not in _IGNORED}
     if others := options.keys() - _CARRIED:
         raise InvalidArgument(f"a schedule can't carry the option {min(others)}")

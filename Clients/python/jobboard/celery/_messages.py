@@ -18,6 +18,7 @@ from jobboard.celery import _celery
 from jobboard.celery._settings import Settings, job_name
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge
 from jobboard.models import Job
+from kombu.exceptions import EncodeError
 from kombu.message import Message
 from kombu.utils import json as kombu_json
 
@@ -92,10 +93,15 @@ class Outgoing:
         envelope = {"body": self.body, **self._content, "headers": self.headers, "properties": self.properties}
         if isinstance(self.body, bytes | bytearray | memoryview):
             envelope |= {"body": base64.b64encode(self.body).decode(), "body_encoding": "base64"}
+        elif not isinstance(self.body, str):
+            raise EncodeError(f"the body of {self} must be text or bytes, not {type(self.body).__name__}")
         with suppress(InvalidArgument, TooLarge):
             return values.encode(envelope, limit=values.JSON_BYTES)
         # kombu's JSON also takes headers such as times and UUIDs.
-        whole = kombu_json.dumps(envelope).encode()
+        try:
+            whole = kombu_json.dumps(envelope).encode()
+        except (TypeError, ValueError, RecursionError) as error:
+            raise EncodeError(f"the headers and options of {self} can't be encoded as JSON: {error}") from None
         if len(whole) > _MOST_BYTES:
             raise self._too_large(f"{len(whole)} bytes", _MOST_BYTES)
         packed = values.encode({_PACKED: base64.b64encode(zlib.compress(whole)).decode()})
@@ -152,6 +158,8 @@ def incoming(job: Job, queue: str, tag: str, channel: Any, settings: Settings) -
             # Headers become attributes of the task's request, and Celery copies them to a retry.
             headers |= {FENCE: job.fence} | ({} if job.group is None else {GROUP: job.group})
         content_type, encoding = envelope["content-type"], envelope["content-encoding"]
+        if not isinstance(body, str | bytes) or not all(isinstance(each, str | None) for each in (content_type, encoding)):
+            raise TypeError("body, content-type and content-encoding must be text")
     except (KeyError, TypeError, ValueError, AttributeError, ArithmeticError, RecursionError, zlib.error) as error:
         if isinstance(error, InvalidArgument):
             raise
@@ -175,6 +183,12 @@ def _call(job: Job, details: Mapping[str, Any], queue: str, settings: Settings) 
     """A job from a schedule or from another program: the task of its name."""
     args, kwargs = details.get("args", []), details.get("kwargs", {})
     headers = {"lang": "py", "task": job.name, "id": job.uuid, "root_id": job.uuid, "retries": 0, **details.get("headers", {})}
+    # Such mistakes would end each worker that gets the job.
+    if not isinstance(headers["task"], str) or not isinstance(headers["id"], str):
+        raise TypeError("the headers task and id must be text")
+    limits = headers.get("timelimit", [None, None])
+    if not isinstance(limits, list) or len(limits) != 2 or not all(isinstance(each, int | float | None) for each in limits):
+        raise TypeError("the header timelimit must be like [60, null], with the hard and the soft limit")
     headers |= {"argsrepr": repr(tuple(args))[:1024], "kwargsrepr": repr(kwargs)[:1024]}
     if (seconds := details.get("expires")) is not None:
         headers["expires"] = (job.created_on + timedelta(seconds=seconds)).isoformat()
