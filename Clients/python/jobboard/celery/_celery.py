@@ -24,6 +24,10 @@ def running_tags() -> set[str]:
             continue
 
 
+def is_stopping() -> bool:
+    return getattr(sys.modules.get("celery.worker.state"), "should_stop", None) is not None
+
+
 def _apps() -> list[Any]:
     # `current_app` is a blank one in threads other than the one that made the app.
     state = sys.modules.get("celery._state")

@@ -34,9 +34,10 @@ class Held:
 
 
 class Claims:
-    def __init__(self, settings: Settings, on_lost: Callable[[Job], object]) -> None:
+    def __init__(self, settings: Settings, lock: threading.RLock, on_lost: Callable[[Job], object]) -> None:
         self._settings, self._on_lost = settings, on_lost
-        self._changed = threading.Condition()
+        # The link's lock. With two, a finalizer that cancels a consumer could take them in the wrong order.
+        self._changed = threading.Condition(lock)
         #: Each session's claims, including those that a request may bring.
         self._loads: dict[Session, int] = {}
         #: They stay here until the cluster has answered.

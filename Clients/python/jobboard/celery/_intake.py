@@ -161,6 +161,13 @@ class Intake:
             self._claiming.discard(source)
             return 0
 
+    def _notice_losses(self, claimed: list[Held]) -> None:
+        """A job that was released can come back before a heartbeat reports it, and then both copies would run."""
+        if again := {held.job.uuid for held in claimed if held.job.claims > 1}:
+            for held in list(self.unacked.values()):
+                if held.job.uuid in again:
+                    self._link.on_lost(held.job)
+
     def _claim(self, source: _Source) -> None:
         addresses = {address.board: address for address in source[0]}
         while count := self._room(source):
@@ -176,6 +183,7 @@ class Intake:
                 continue
             if claimed:
                 with self._link.lock:
+                    self._notice_losses(claimed)
                     for held in claimed:
                         self._accept(held, addresses[held.job.board])
                     self._link.wake()

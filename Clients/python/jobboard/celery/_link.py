@@ -31,6 +31,9 @@ def _close_all() -> None:
     """Acknowledgements may still be on their way."""
     for link in list(_open):
         link.close()
+        if not link.is_inherited:
+            # One that has failed keeps the claims of running tasks.
+            link.claims.close()
 
 
 class _Bell:
@@ -42,6 +45,7 @@ class _Bell:
         self._reader.setblocking(False)
         hub.add_reader(self._reader, self._answer)
         # Before the loop looks at its pool, which would start a task whose claim was lost while the process was frozen.
+        # Only there, since the loop has then passed on the acknowledgements of the tasks that have ended.
         hub.on_tick.add(link.check)
 
     def ring(self) -> None:
@@ -67,8 +71,8 @@ class Link:
     def __init__(self, connection: Any, settings: Settings) -> None:
         #: kombu's connection, under the name that kombu expects.
         self.client = connection
-        self.settings, self.routes, self.claims = settings, Routes(settings), Claims(settings, self._on_lost)
         self.lock = threading.RLock()
+        self.settings, self.routes, self.claims = settings, Routes(settings), Claims(settings, self.lock, self.on_lost)
         self.channels: list[Channel] = []
         self._arrival = threading.Condition(self.lock)
         self._bell: _Bell | None = None
@@ -112,7 +116,7 @@ class Link:
             self._failure = self._failure or error
             self.wake()
 
-    def _on_lost(self, job: Job) -> None:
+    def on_lost(self, job: Job) -> None:
         """Celery drops the tasks that it has prefetched only when its connection fails."""
         tag = tag_of(job)
         with self.lock:
@@ -129,7 +133,7 @@ class Link:
             if any(held.is_lost for held in oldest):
                 for held in [each for channel in list(self.channels) for each in channel.intake.unacked.copy().values()]:
                     if held.is_lost:
-                        self._on_lost(held.job)
+                        self.on_lost(held.job)
         if self._failure is not None:
             self._give_up()
             raise self._failure
@@ -139,17 +143,16 @@ class Link:
 
     def _take(self, kinds: tuple[bool, ...]) -> tuple[Channel, Held, Consumer] | None:
         with self.lock:
-            for no_ack in kinds:
+            for no_ack in kinds if self._failure is None else ():
                 for channel in list(self.channels):
                     if taken := channel.intake.take(no_ack):
-                        # Channels take turns.
-                        self.channels.sort(key=lambda other: other is channel)
+                        # Channels take turns. Not `sort`, during which other threads would see an empty list.
+                        self.channels = [*(other for other in self.channels if other is not channel), channel]
                         return channel, *taken
         return None
 
     def deliver(self) -> bool:
         """Returns whether there was anything. Replies and events come one at a time, since their readers count the calls."""
-        self.check()
         end, taken = time.monotonic() + _TURN, self._take((True, False))
         if taken is None:
             return False
@@ -169,6 +172,7 @@ class Link:
         while True:
             if self._is_closed and self._failure is None:
                 raise Disconnected("the connection is closed")
+            self.check()
             if self.deliver():
                 return
             with self.lock:
@@ -189,7 +193,8 @@ class Link:
             for channel in channels:
                 self.routes.release(channel)
             was_running = True
-            while any(channel.intake.unacked for channel in channels) and was_running:
+            # In a warm shutdown, Celery acknowledges nothing until its last task has ended.
+            while any(channel.intake.unacked for channel in channels) and (was_running or _celery.is_stopping()):
                 was_running = any(_celery.running_tags() & channel.intake.unacked.copy().keys() for channel in channels)
                 # The acknowledgement comes just after a task's end.
                 time.sleep(1)
