@@ -42,7 +42,7 @@ class Claims:
         self._loads: dict[Session, int] = {}
         #: They stay here until the cluster has answered.
         self._endings: dict[Ending, Held] = {}
-        self._has_thread = self._is_closed = False
+        self._has_thread = self.is_closed = False
 
     @property
     def are_ending(self) -> bool:
@@ -58,8 +58,8 @@ class Claims:
 
     def _reserve(self, count: int) -> Session:
         with self._changed:
-            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self._is_closed)
-            if self._is_closed:
+            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self.is_closed)
+            if self.is_closed:
                 raise SessionExpired("the connection is closed")
             session = next((each for each, load in self._loads.items() if load + count <= _MOST_PER_SESSION), None)
             session = session or self._settings.client.session(ttl=self._settings.ttl, on_lost=self._on_lost)
@@ -80,7 +80,7 @@ class Claims:
 
     def end(self, held: Held, ending: Ending) -> None:
         with self._changed:
-            if not self._is_closed:
+            if not self.is_closed:
                 self._endings[ending] = held
                 self._changed.notify_all()
 
@@ -92,7 +92,7 @@ class Claims:
         """Sends what is left to send, and abandons all other claims."""
         self.flush()
         with self._changed:
-            self._is_closed = True
+            self.is_closed = True
             sessions, self._loads, unsent, self._endings = self._loads, {}, self._endings, {}
             self._changed.notify_all()
         for ending in unsent:
@@ -103,8 +103,8 @@ class Claims:
     def _run(self) -> None:
         while True:
             with self._changed:
-                self._changed.wait_for(lambda: self._endings or self._is_closed, _IDLE)
-                if self._is_closed or not (self._endings or any(self._loads.values())):
+                self._changed.wait_for(lambda: self._endings or self.is_closed, _IDLE)
+                if self.is_closed or not (self._endings or any(self._loads.values())):
                     sessions, self._loads, self._has_thread = self._loads, {}, False
                     break
                 batch = self._endings.copy()

@@ -170,12 +170,16 @@ class Intake:
 
     def _claim(self, source: _Source) -> None:
         addresses = {address.board: address for address in source[0]}
+        # A green pool takes commands on a connection of their own, which Celery doesn't open again if it alone fails.
+        is_for_commands = ".pidbox#" in (source[0][0].name or "")
         while count := self._room(source):
             try:
                 claimed = self._link.claims.claim(source[0], count, WAIT_SLICE)
             except Exception as error:
+                if self._link.claims.is_closed:
+                    return
                 # A new connection would give up the claims, which outlast a short outage.
-                if isinstance(error, (*TRANSIENT, SessionExpired)) and self._link.has_claims:
+                if isinstance(error, (*TRANSIENT, SessionExpired)) and (is_for_commands or self._link.has_claims):
                     log.warning("can't claim jobs: %s", error)
                 else:
                     self._link.fail(error)
