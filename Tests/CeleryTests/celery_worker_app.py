@@ -1,0 +1,51 @@
+"""The app of the tests with real processes. Its tasks note each start in the file `runs` of the current folder."""
+
+import json
+import os
+import time
+
+from celery import Celery
+from kombu import Queue
+from kombu.common import Broadcast
+
+
+def note(task, key):
+    request = task.request
+    run = {"key": key, "pid": os.getpid(), "fence": request.jobboard_fence, "time": time.time(), "id": request.id}
+    with open("runs", "a") as runs:
+        runs.write(json.dumps(run) + "\n")
+    return run
+
+
+def make_app(settings):
+    app = Celery("shop", set_as_current=False)
+    app.conf.update(broker_transport="jobboard.celery:Transport", task_queues=[Queue("celery"), Broadcast("everyone")])
+    app.conf.update(settings)
+
+    @app.task(name="mark", bind=True, shared=False)
+    def mark(self, key):
+        return note(self, key)
+
+    @app.task(name="hold", bind=True, shared=False, acks_late=True)
+    def hold(self, key):
+        note(self, key)
+        while not os.path.exists(f"{key}.go"):
+            time.sleep(0.05)
+
+    @app.task(name="slow", bind=True, shared=False)
+    def slow(self, key):
+        note(self, key)
+        time.sleep(0.2)
+
+    @app.task(name="second_try", bind=True, shared=False)
+    def second_try(self, key):
+        run = note(self, key)
+        if not self.request.retries:
+            raise self.retry(countdown=0.1)
+        return run
+
+    return app
+
+
+if "SHOP_SETTINGS" in os.environ:
+    app = make_app(json.loads(os.environ["SHOP_SETTINGS"]))
