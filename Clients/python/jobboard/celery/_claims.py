@@ -34,14 +34,15 @@ class Held:
 
 
 class Claims:
-    def __init__(self, settings: Settings, on_lost: Callable[[Job], object]) -> None:
+    def __init__(self, settings: Settings, lock: threading.RLock, on_lost: Callable[[Job], object]) -> None:
         self._settings, self._on_lost = settings, on_lost
-        self._changed = threading.Condition()
+        # The link's lock. With two, a finalizer that cancels a consumer could take them in the wrong order.
+        self._changed = threading.Condition(lock)
         #: Each session's claims, including those that a request may bring.
         self._loads: dict[Session, int] = {}
         #: They stay here until the cluster has answered.
         self._endings: dict[Ending, Held] = {}
-        self._has_thread = self._is_closed = False
+        self._has_thread = self.is_closed = False
 
     @property
     def are_ending(self) -> bool:
@@ -57,8 +58,8 @@ class Claims:
 
     def _reserve(self, count: int) -> Session:
         with self._changed:
-            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self._is_closed)
-            if self._is_closed:
+            self._changed.wait_for(lambda: len(self._endings) < _MOST_PER_SESSION or self.is_closed)
+            if self.is_closed:
                 raise SessionExpired("the connection is closed")
             session = next((each for each, load in self._loads.items() if load + count <= _MOST_PER_SESSION), None)
             session = session or self._settings.client.session(ttl=self._settings.ttl, on_lost=self._on_lost)
@@ -79,7 +80,7 @@ class Claims:
 
     def end(self, held: Held, ending: Ending) -> None:
         with self._changed:
-            if not self._is_closed:
+            if not self.is_closed:
                 self._endings[ending] = held
                 self._changed.notify_all()
 
@@ -91,7 +92,7 @@ class Claims:
         """Sends what is left to send, and abandons all other claims."""
         self.flush()
         with self._changed:
-            self._is_closed = True
+            self.is_closed = True
             sessions, self._loads, unsent, self._endings = self._loads, {}, self._endings, {}
             self._changed.notify_all()
         for ending in unsent:
@@ -102,8 +103,8 @@ class Claims:
     def _run(self) -> None:
         while True:
             with self._changed:
-                self._changed.wait_for(lambda: self._endings or self._is_closed, _IDLE)
-                if self._is_closed or not (self._endings or any(self._loads.values())):
+                self._changed.wait_for(lambda: self._endings or self.is_closed, _IDLE)
+                if self.is_closed or not (self._endings or any(self._loads.values())):
                     sessions, self._loads, self._has_thread = self._loads, {}, False
                     break
                 batch = self._endings.copy()

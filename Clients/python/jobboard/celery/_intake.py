@@ -161,14 +161,25 @@ class Intake:
             self._claiming.discard(source)
             return 0
 
+    def _notice_losses(self, claimed: list[Held]) -> None:
+        """A job that was released can come back before a heartbeat reports it, and then both copies would run."""
+        if again := {held.job.uuid for held in claimed if held.job.claims > 1}:
+            for held in list(self.unacked.values()):
+                if held.job.uuid in again:
+                    self._link.on_lost(held.job)
+
     def _claim(self, source: _Source) -> None:
         addresses = {address.board: address for address in source[0]}
+        # A green pool takes commands on a connection of their own, which Celery doesn't open again if it alone fails.
+        is_for_commands = ".pidbox#" in (source[0][0].name or "")
         while count := self._room(source):
             try:
                 claimed = self._link.claims.claim(source[0], count, WAIT_SLICE)
             except Exception as error:
+                if self._link.claims.is_closed:
+                    return
                 # A new connection would give up the claims, which outlast a short outage.
-                if isinstance(error, (*TRANSIENT, SessionExpired)) and self._link.has_claims:
+                if isinstance(error, (*TRANSIENT, SessionExpired)) and (is_for_commands or self._link.has_claims):
                     log.warning("can't claim jobs: %s", error)
                 else:
                     self._link.fail(error)
@@ -176,6 +187,7 @@ class Intake:
                 continue
             if claimed:
                 with self._link.lock:
+                    self._notice_losses(claimed)
                     for held in claimed:
                         self._accept(held, addresses[held.job.board])
                     self._link.wake()
