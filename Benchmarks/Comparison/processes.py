@@ -5,6 +5,7 @@ import signal
 import socket
 import subprocess
 import time
+from contextlib import suppress
 from pathlib import Path
 
 from nodes import Failure, wait_for
@@ -94,6 +95,16 @@ class Stage:
     def all_pids(self):
         return [pid for _, process in self.servers if process.poll() is None for pid in tree(process.pid)]
 
+    def end(self, name, signal_number):
+        """Ends one server before the others. SIGKILL also goes to its descendants, since it can't pass that on."""
+        process = dict(self.servers)[name]
+        pids = tree(process.pid)
+        for pid in pids if signal_number == signal.SIGKILL else pids[:1]:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal_number)
+        wait_for(lambda: process.poll() is not None and not any(map(is_alive, pids)), f"{name} does not end", 60)
+        self.servers.remove((name, process))
+
     def stop(self):
         pids = self.all_pids()
         for _, process in reversed(self.servers):
@@ -102,10 +113,8 @@ class Stage:
         self.wait_for_end(pids, 8)
         for pid in pids:
             if is_alive(pid):
-                try:
+                with suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
-                except ProcessLookupError:
-                    pass
         self.wait_for_end(pids, 8)
         for _, process in self.servers:
             process.wait()

@@ -8,7 +8,7 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import servers
 from Comparison import processes, tools
@@ -52,11 +52,13 @@ class Producer:
     title: str
     server: str
     library: str
+    variables: dict[str, str] = field(default_factory=dict)
 
     def run(self, stage: processes.Stage) -> tuple[float, ...]:
         """The figures for eight threads, then for one. A process of its own can import another version of a library."""
         command = [sys.executable, __file__, self.library]
-        return tuple(json.loads(tools.run(command, f"posting with {self.title}", env=servers.environment(self.server, stage))))
+        variables = servers.environment(self.server, stage) | self.variables
+        return tuple(json.loads(tools.run(command, f"posting with {self.title}", env=variables)))
 
 
 ALL = [

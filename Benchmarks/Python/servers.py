@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from functools import partial
 
 from Comparison import processes, tools
 from Comparison.systems import jobboard, redis, zookeeper
@@ -16,8 +18,9 @@ REDIS_PORT = redis.PORT + 1
 ZOOKEEPER_HOSTS = ",".join(f"127.0.0.1:{zookeeper.PORT + node}" for node in (1, 2, 3))
 
 
-def install() -> None:
-    tools.install([*redis.Redis.packages, *zookeeper.ZooKeeper.packages], print)
+def install(kinds: Iterable[str]) -> None:
+    packages = {"redis": redis.Redis.packages, "zookeeper": zookeeper.ZooKeeper.packages, "rabbitmq": ("rabbitmq-server",)}
+    tools.install([package for kind in kinds for package in packages.get(kind, ())], partial(print, file=sys.stderr))
 
 
 def start(kind: str, stage: processes.Stage) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import jobboard
 import redis
@@ -71,11 +71,12 @@ class Worker:
     jobs: int
     command: list[str]
     prefetch: int = 0
+    variables: dict[str, str] = field(default_factory=dict)
 
     def run(self, stage: processes.Stage) -> servers.Figures:
         server_pids = stage.all_pids()
         left = self.fill(self.jobs)
-        variables = servers.environment(self.server, stage) | {"dramatiq_queue_prefetch": str(self.prefetch)}
+        variables = servers.environment(self.server, stage) | {"dramatiq_queue_prefetch": str(self.prefetch)} | self.variables
         worker = stage.spawn("worker", [sys.executable, *self.command], env=variables)
 
         def until(share: float) -> None:
@@ -92,13 +93,13 @@ class Worker:
 
 _OURS = ["-m", "jobboard", "tasks_jobboard"]
 _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads", "8"]
-_CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
+CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
 ALL = [
     Worker("jobboard, 8 threads (default)", "jobboard", _fill_jobboard, 20_000, _OURS),
     Worker("jobboard 0.2.0, 8 threads (default)", "released", _fill_jobboard, 8000, _OURS),
     Worker("jobboard, 8 isolated processes", "jobboard", lambda count: _fill_jobboard(count, "alone"), 10_000, _OURS),
-    Worker("Celery, 8 prefork processes", "redis", _fill_celery, 3000, _CELERY),
+    Worker("Celery, 8 prefork processes", "redis", _fill_celery, 3000, CELERY),
     Worker("jobboard, 8 threads, --prefetch 0", "jobboard", _fill_jobboard, 8000, [*_OURS, "--prefetch", "0"]),
     Worker("jobboard, 8 threads, 64 claimed", "jobboard", _fill_jobboard, 30_000, [*_OURS, "--prefetch", "56"]),
     Worker("dramatiq, 8 threads, 16 fetched (default)", "redis", _fill_dramatiq, 8000, _DRAMATIQ),

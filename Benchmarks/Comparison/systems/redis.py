@@ -25,16 +25,20 @@ class Redis(System):
 
     def start(self, stage):
         for node in range(1, self.nodes + 1):
-            command = [
-                "redis-server", "--port", str(PORT + node), "--bind", "127.0.0.1", "--dir", str(stage.data_folder(f"d{node}")),
-                "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--daemonize", "no",
-                "--repl-diskless-sync-delay", "0",
-            ]
-            if node > 1:
-                command += ["--replicaof", "127.0.0.1", str(PORT + 1)]
-            stage.spawn(f"r{node}", command)
-            stage.wait_for_port(PORT + node)
+            self.start_node(stage, node)
         wait_for(lambda: self.replicas() == self.nodes - 1, "the replicas of Redis don't connect")
+
+    @staticmethod
+    def start_node(stage, node):
+        command = [
+            "redis-server", "--port", str(PORT + node), "--bind", "127.0.0.1", "--dir", str(stage.data_folder(f"d{node}")),
+            "--appendonly", "yes", "--appendfsync", "always", "--save", "", "--daemonize", "no",
+            "--repl-diskless-sync-delay", "0",
+        ]
+        if node > 1:
+            command += ["--replicaof", "127.0.0.1", str(PORT + 1)]
+        stage.spawn(f"r{node}", command)
+        stage.wait_for_port(PORT + node)
 
     @staticmethod
     def replicas():
