@@ -64,7 +64,7 @@ def post(entry: Any, channel: Any) -> tuple[str, NewJob]:
     try:
         routed = app.amqp.router.route(own | entry.options, entry.task, args, kwargs, task)
     except Exception as error:
-        # Celery's own beat also goes on with the other entries.
+        # Celery's own beat also continues with the other entries.
         raise InvalidArgument(f"it can't be routed: {error!r}") from None
     options = {name: value for name, value in routed.items() if value is not None and name not in _IGNORED}
     if others := options.keys() - _CARRIED:
