@@ -1,0 +1,36 @@
+"""kombu's suite and a part of Celery's, on three nodes. `Scripts/check-python celery` runs all, and compares with Redis."""
+
+import outside_suites
+import pytest
+
+pytestmark = pytest.mark.long
+
+# One for each thing that Celery asks of a broker. Celery 5.4 has them too, and none allows a reply only a second.
+PART = {
+    "test_tasks.py::test_class_based_tasks": "class_based_task_retried",
+    "test_tasks.py::test_tasks": "basic_task multithread_producer expired eta revoked revoked_by_headers_simple_canvas "
+    "task_retried_once_with_expires task_retried_priority task_retried_headers unicode_task properties",
+    "test_canvas.py::test_chain": "complex_chain parent_ids chain_error_handler_with_eta",
+    "test_canvas.py::test_group": "nested_group",
+    "test_canvas.py::test_chord": "priority_chain",
+    "test_canvas.py::test_stamping_mechanism": "stamping_workflow",
+}
+
+
+def check(package, arguments):
+    outcomes = outside_suites.run(package, "jobboard", arguments)
+    problems = [
+        f"{test} {outcome}\n{detail}"
+        for test, (outcome, detail) in outcomes.items()
+        if outcome != "passed" and not outside_suites.explanation(test, "jobboard")
+    ]
+    assert not problems, "\n".join(problems)
+    return outcomes
+
+
+def test_kombus_suite():
+    assert len(check("kombu", outside_suites.KOMBU)) >= 38
+
+
+def test_a_part_of_celerys_suite():
+    check("celery", [f"t/integration/{place}::test_{name}" for place, names in PART.items() for name in names.split()])
