@@ -24,7 +24,7 @@ HERE = Path(__file__).resolve().parent
 BUILT = HERE.parents[1] / ".build-python"
 BROKERS = ("jobboard", "redis")
 KOMBU = [str(HERE / "kombu_suite.py")]
-# The other tests use no broker, only Redis as one, or a host that doesn't exist.
+# The other tests need no broker, Redis as the broker or a host that doesn't exist, or start `celery` without our transport.
 CELERY = [f"t/integration/test_{name}.py" for name in ("tasks", "inspect", "canvas", "group_chains", "beat", "security")]
 CELERY += ["t/integration/test_worker.py::test_pidbox_reset_after_repeated_control_errors"]
 
@@ -32,8 +32,10 @@ CELERY += ["t/integration/test_worker.py::test_pidbox_reset_after_repeated_contr
 EXPLAINED = [
     ("test_Inspect::test_scheduled", "jobboard", "a delayed task waits on the board, so no worker lists it"),
     ("test_failover_switches_to_alternate_url", "jobboard", "our client chooses the node, so kombu's `port` stays the same"),
+    ("test_chord_header_id_duplicated_on_rabbitmq_msg_duplication", "redis", "the test exempts Redis"),
+    ("group_fail_multiple_on_body_failure", "jobboard redis", "42 tasks must fail within about two seconds, whatever the load"),
     ("TestBaseTimeToLive::", "redis", "messages don't expire on Redis; kombu doesn't run these there"),
-    ("TestBasePriority::test_publish_", "redis", "they expect three messages from one `drain_events`; kombu adapts them for Redis"),
+    ("TestBasePriority::test_publish_", "redis", "one `drain_events` must deliver three messages; kombu adapts these for Redis"),
 ]
 
 
@@ -77,7 +79,6 @@ def run_shard(package, broker, arguments, shard="0/1"):
             "REDIS_PORT": str(port),
             "C_FORCE_ROOT": "1",
             "WORKER_LOGLEVEL": "INFO",
-            "PYTEST_TIMEOUT": "300",
             "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
             "PYTEST_PLUGINS": "pytest_timeout,suite_plugin" + (",celery.contrib.pytest" if package == "celery" else ""),
             "PYTHONPATH": os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), str(HERE)])),

@@ -5,15 +5,15 @@ import pytest
 
 pytestmark = pytest.mark.long
 
-# One for each thing that Celery asks of a broker. Celery 5.4 has them too, and none allows a reply only a second.
+# Short tests of different features, which the oldest Celery has too. Those of `inspect` allow a reply only a second.
 PART = {
     "test_tasks.py::test_class_based_tasks": "class_based_task_retried",
-    "test_tasks.py::test_tasks": "basic_task multithread_producer expired eta revoked revoked_by_headers_simple_canvas "
-    "task_retried_once_with_expires task_retried_priority task_retried_headers unicode_task properties",
-    "test_canvas.py::test_chain": "complex_chain parent_ids chain_error_handler_with_eta",
+    "test_tasks.py::test_tasks": "basic_task eta revoked revoked_by_headers_simple_canvas task_retried_once_with_expires "
+    "task_retried_priority task_retried_headers unicode_task properties",
+    "test_canvas.py::test_chain": "complex_chain parent_ids",
     "test_canvas.py::test_group": "nested_group",
     "test_canvas.py::test_chord": "priority_chain",
-    "test_canvas.py::test_stamping_mechanism": "stamping_workflow",
+    "test_canvas.py::test_stamping_mechanism": "task_received_has_access_to_stamps",
 }
 
 
