@@ -84,9 +84,13 @@ def test_an_interval_fires_without_beat(broker, beat):
     assert (message.headers["task"], message.payload[:2]) == ("add", [[1], {"b": 2}])
 
 
+def parsed(minute, hour, day, month, weekday):
+    return crontab(minute, hour, weekday, day, month)
+
+
 @pytest.mark.parametrize("zone", [None, "Europe/Berlin", "America/St_Johns", "Australia/Lord_Howe"])
 def test_crontabs_fire_when_celery_would(broker, beat, zone):
-    crontabs = {str(number): crontab.from_string(text) for number, text in enumerate(CRONTABS)}
+    crontabs = {str(number): parsed(*text.split()) for number, text in enumerate(CRONTABS)}
     app = broker.app(timezone=zone)
     beat(app, **{name: entry(when) for name, when in crontabs.items()})
     schedules = stored(broker)
@@ -132,8 +136,9 @@ def test_a_run_is_like_the_task_that_beat_would_send(broker, beat):
     scheduler.apply_async(scheduler.Entry(name="full", app=app, **fields), advance=False)
     ours, theirs = broker.consume().wait(2)
     assert (ours.payload, ours.properties["priority"]) == (theirs.payload, 6)
-    for name in ("task", "timelimit", "ignore_result", "shadow", "tenant", "celery_beat_task", "jobboard_group"):
+    for name in ("task", "timelimit", "ignore_result", "shadow", "tenant", "jobboard_group"):
         assert ours.headers.get(name) == theirs.headers[name], name
+    assert ours.headers["celery_beat_task"] is True
     assert datetime.fromisoformat(ours.headers["expires"]) == broker.jobs()[0].created_on + timedelta(seconds=60)
 
 

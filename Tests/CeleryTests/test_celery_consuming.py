@@ -67,8 +67,9 @@ def test_a_forked_child_does_not_end_its_parents_claims(broker):
     if not (child := os.fork()):
         try:
             inbox.consumer.cancel()
+            link = inbox.channel.connection
             inbox.connection.release()
-            os._exit(0)
+            os._exit(link.claims.is_closed)
         finally:
             os._exit(1)
     assert os.waitpid(child, 0)[1] == 0

@@ -3,11 +3,13 @@
 from base64 import b64decode
 from uuid import uuid4
 
+import kombu
 import pytest
 from celery.app.task import Context
 from jobboard import errors
 from jobboard._nodes import wait_for
 from jobboard.celery import Unroutable
+from jobboard.testing import LocalCluster
 from kombu import Exchange, Queue, binding
 from kombu.common import Broadcast
 from kombu.pidbox import Mailbox
@@ -167,3 +169,26 @@ def test_a_worker_needs_no_admin_and_says_what_an_admin_should_do(secure_broker,
     secure_broker.publish("waiting", routing_key="other")
     with pytest.raises(errors.Forbidden, match="admin"):
         inbox.channel.queue_purge("other")
+
+
+def test_a_lasting_queue_with_a_uuid_in_its_name_has_its_own_board(broker):
+    queue = kombu.Queue(f"tenant.{uuid4()}", expires=86_400, message_ttl=3600)
+    broker.app().send_task("add", queue=queue, countdown=600)
+    (job,) = broker.jobs(queue.name)
+    assert job.not_before is not None and job.expires_on is None
+
+
+def test_the_key_prefix_of_redis_keeps_apps_apart_and_a_typo_is_named(broker, caplog):
+    connection = broker.connect(prefix=None, global_keyprefix=f"{broker.prefix}shop:", prefx="a")
+    connection.Producer().publish("x", routing_key="celery")
+    assert broker.boards() == {"shop.celery"}
+    assert "did you mean 'prefix'?" in caplog.text
+
+
+@pytest.mark.long
+def test_connecting_needs_a_quorum():
+    with LocalCluster(3) as cluster:
+        for node in (1, 2):
+            cluster.kill(node)
+        with pytest.raises(kombu.exceptions.OperationalError):
+            kombu.Connection(cluster.urls[2].replace("http", "jobboard"), connect_timeout=1).ensure_connection(max_retries=0)

@@ -1,6 +1,7 @@
 """Real workers and beats on a healthy cluster."""
 
 import time
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from importlib.util import find_spec
 
@@ -104,6 +105,16 @@ class TestTwoWorkersWithOneName:
             task.get(PATIENCE)
         assert not shop.runs(task)
 
+    def test_threads_that_follow_each_other_get_their_results(self, shop):
+        for _ in range(3):
+            with ThreadPoolExecutor(1) as thread:
+                assert thread.submit(lambda: shop.send("mark").get(PATIENCE)).result()["fence"] > 0
+
+    def test_a_task_that_celery_cannot_read_ends_no_worker(self, shop):
+        job = shop.board.post("mark", {"args": ["x"], "expires": 600, "headers": {"stamped_headers": 1, "stamps": 1}})
+        assert shop.board.wait(job, PATIENCE).state == "TRASHED"
+        assert len(ask(shop, "ping", 2)) == 2
+
     def test_a_queue_is_added_and_cancelled(self, shop):
         task = shop.send("mark", queue="extra")
         ask(shop, "add_consumer", 2, queue="extra")
@@ -165,5 +176,5 @@ def test_an_entry_fires_once_with_two_beats_and_with_none(shop):
     shop.board.delete_schedule(schedule.schedule)
     # Each run is a job of the one schedule, whose uuid is the task's id.
     jobs = [shop.board.get(run["id"]) for run in shop.runs("tick")]
-    assert len({job.uuid for job in jobs}) == len(jobs)
+    assert len({(job.schedule, job.scheduled_for) for job in jobs}) == len(jobs)
     assert not any("Sending due task" in beat.log for beat in beats)

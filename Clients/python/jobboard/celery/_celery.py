@@ -14,14 +14,18 @@ def allow_mingle() -> None:
 
 def running_tags() -> set[str]:
     """The delivery tags of the tasks that this worker is running. The pool "threads" can't drop its prefetched ones either."""
-    which = "reserved_requests" if "celery.concurrency.thread" in sys.modules else "active_requests"
-    requests = getattr(sys.modules.get("celery.worker.state"), which, ())
+    names = ["active_requests", *(["reserved_requests"] if "celery.concurrency.thread" in sys.modules else [])]
+    state = sys.modules.get("celery.worker.state")
     while True:
         try:
-            return {request.message.delivery_tag for request in requests}
+            return {request.message.delivery_tag for name in names for request in getattr(state, name, ())}
         except RuntimeError:
             # Another thread has changed the set.
             continue
+
+
+def is_worker() -> bool:
+    return "celery.apps.worker" in sys.modules
 
 
 def is_stopping() -> bool:

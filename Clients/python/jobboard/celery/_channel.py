@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
+from jobboard.celery import _celery
 from jobboard.celery._claims import Held
 from jobboard.celery._intake import Consumer, Intake, tag_of
 from jobboard.celery._messages import Outgoing, incoming
@@ -166,8 +167,16 @@ class Channel(StdChannel):
         return None
 
     def deliver(self, held: Held, consumer: Consumer) -> None:
-        if (message := self._message(held, consumer.queue, consumer.no_ack)) is not None and consumer.callback:
+        if (message := self._message(held, consumer.queue, consumer.no_ack)) is None or consumer.callback is None:
+            return
+        try:
             consumer.callback(message)
+        except (TypeError, ValueError, AttributeError, LookupError) as error:
+            # A malformed task would end one worker after the other.
+            if not _celery.is_worker() or "task" not in message.headers:
+                raise
+            log.exception("moving %r to the trash, since Celery can't read it", held.job)
+            self.intake.settle(message.delivery_tag, partial(Trash, reason=f"Celery can't read it: {error!r}"))
 
     def _message(self, held: Held, queue: str, no_ack: bool) -> Any:
         tag = tag_of(held.job)

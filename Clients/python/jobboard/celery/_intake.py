@@ -9,8 +9,9 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
-from jobboard._core.calls import TRANSIENT, WAIT_SLICE, log
+from jobboard._core.calls import DENIED, TRANSIENT, WAIT_SLICE, log
 from jobboard._core.endings import Abandon, Ending
+from jobboard.celery import _celery
 from jobboard.celery._claims import MOST_PER_CLAIM, Held
 from jobboard.celery._messages import Address
 from jobboard.errors import SessionExpired
@@ -154,12 +155,23 @@ class Intake:
         no_ack = source[1]
         with self._link.lock:
             while source in (self._wanted or ()):
+                if self._link.is_deserted:
+                    self._suspend()
+                    break
                 limit = MOST_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
                 if (room := limit - len(self._waiting[no_ack])) > 0:
                     return min(room, MOST_PER_CLAIM)
-                self._has_room.wait()
+                self._has_room.wait(WAIT_SLICE)
             self._claiming.discard(source)
             return 0
+
+    def _suspend(self) -> None:
+        """Until the connection is drained again."""
+        self._wanted = None
+        for waiting in self._waiting.values():
+            while waiting:
+                held, _ = waiting.popleft()
+                self._link.claims.end(held, Abandon(held.job))
 
     def _notice_losses(self, claimed: list[Held]) -> None:
         """A job that was released can come back before a heartbeat reports it, and then both copies would run."""
@@ -179,7 +191,9 @@ class Intake:
                 if self._link.claims.is_closed:
                     return
                 # A new connection would give up the claims, which outlast a short outage.
-                if isinstance(error, (*TRANSIENT, SessionExpired)) and (is_for_commands or self._link.has_claims):
+                may_wait = isinstance(error, (*TRANSIENT, SessionExpired)) and (is_for_commands or self._link.has_claims)
+                # One forbidden queue, or a token that is being replaced, must not end all workers.
+                if may_wait or (isinstance(error, DENIED) and _celery.is_worker()):
                     log.warning("can't claim jobs: %s", error)
                 else:
                     self._link.fail(error)

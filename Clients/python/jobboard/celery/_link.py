@@ -77,6 +77,7 @@ class Link:
         self._arrival = threading.Condition(self.lock)
         self._bell: _Bell | None = None
         self._failure: Exception | None = None
+        self._drainer: threading.Thread | None = None
         self._pid, self._is_closed = os.getpid(), False
         _open.add(self)
 
@@ -91,6 +92,15 @@ class Link:
     @property
     def has_claims(self) -> bool:
         return self.claims.are_ending or any(channel.intake.unacked for channel in list(self.channels))
+
+    @property
+    def is_deserted(self) -> bool:
+        """Celery leaves an ended thread's consumer of `rpc://` results open, and a later thread gets the same queue."""
+        try:
+            return self._bell is None and self._drainer is not None and not self._drainer.is_alive()
+        except RuntimeError:
+            # From Python 3.13 on, an ended thread that `threading` didn't start says it this way.
+            return True
 
     def attach(self, hub: Any) -> None:
         with self.lock:
@@ -169,6 +179,7 @@ class Link:
 
     def drain(self, timeout: float | None) -> None:
         end = None if timeout is None else time.monotonic() + timeout
+        self._drainer = threading.current_thread()
         while True:
             if self._is_closed and self._failure is None:
                 raise Disconnected("the connection is closed")

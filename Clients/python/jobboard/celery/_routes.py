@@ -16,7 +16,7 @@ from jobboard.celery import _celery
 from jobboard.celery._bindings import Binding, Bindings
 from jobboard.celery._messages import Address, Outgoing, Unroutable
 from jobboard.celery._settings import Settings, job_name
-from jobboard.errors import Forbidden, InvalidArgument, NotFound, Paused, QuotaExceeded, ReadOnly
+from jobboard.errors import Forbidden, InvalidArgument, NotFound, Paused, QuotaExceeded, ReadOnly, TooLarge
 from kombu.exceptions import OperationalError
 
 EXCHANGE_TYPES = frozenset(("direct", "topic", "fanout"))
@@ -51,15 +51,17 @@ class Routes:
     def declare_queue(self, queue: str, is_temporary: bool, arguments: Mapping[str, Any]) -> bool:
         """Returns whether the queue is a lasting one."""
         is_generated = _GENERATED.fullmatch(queue) is not None
-        if not (is_temporary or (is_generated and arguments.get("x-expires") and not _REPLY_TO.fullmatch(queue))):
+        is_control = queue.endswith(".pidbox")
+        # Commands and events are for one process, even if their queues are configured as durable.
+        if not (is_temporary or is_control or (is_generated and queue.startswith("celeryev."))):
             self._addresses[queue] = Address(self._settings.queue_board(queue))
             return True
         self._temporary.add(queue)
         if is_generated and queue not in self._addresses:
-            is_control = queue.endswith(".pidbox")
             # Workers with one name, at the same time or one after the other, must not get each other's commands.
             name = f"{queue}#{values.new_uuid()[:8]}" if is_control and not _CONTROL_REPLY_QUEUE.fullmatch(queue) else queue
-            self._addresses[queue] = self._signal(name, _BRIEF if is_control or "x-message-ttl" in arguments else _LONG)
+            lifetime = _BRIEF if is_control else max(_BRIEF, arguments.get("x-message-ttl", 1000 * _LONG) / 1000)
+            self._addresses[queue] = self._signal(name, lifetime)
         return False
 
     def _signal(self, name: str, lifetime: float) -> Address:
@@ -132,18 +134,26 @@ class Routes:
     def publish(self, message: Outgoing, uuid: str, is_mandatory: bool) -> None:
         if not message.exchange and not message.routing_key:
             raise Unroutable(f"can't send {message}: it has neither an exchange nor a routing key")
+        try:
+            self._post_copies(message, uuid, is_mandatory)
+        except (ReadOnly, Paused, QuotaExceeded, TooLarge) as error:
+            if message.exchange.endswith(".pidbox") and str(message.body).startswith('{"method": "hello"'):
+                # It would keep the worker from starting.
+                log.warning("can't exchange revoked tasks with the other workers: %s", error)
+            elif isinstance(error, TooLarge):
+                raise
+            else:
+                # Programs expect kombu's error from a broker.
+                raise OperationalError(f"can't send {message}: {error}") from error
+
+    def _post_copies(self, message: Outgoing, uuid: str, is_mandatory: bool) -> None:
         by_board: dict[str, list[Any]] = {}
         for address in self._destinations(message, is_mandatory):
             copy = str(uuid5(UUID(uuid), f"{address.board} {address.name}")) if message.exchange else uuid
             by_board.setdefault(address.board, []).append(message.job(copy, address, self._settings))
             self._limit_trash(address)
         for board, jobs in by_board.items():
-            try:
-                _post(self._settings.client.using(board=board), jobs)
-            except (ReadOnly, Paused, QuotaExceeded) as error:
-                # A starting worker greets the others, and must not fail for it. Programs expect kombu's error from a broker.
-                if not (message.exchange.endswith(".pidbox") and str(message.body).startswith('{"method": "hello"')):
-                    raise OperationalError(f"can't send {message}: {error}") from error
+            _post(self._settings.client.using(board=board), jobs)
 
     def _limit_trash(self, address: Address) -> None:
         """Expired messages would stay in the trash forever."""

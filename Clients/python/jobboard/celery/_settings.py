@@ -6,10 +6,13 @@ import hashlib
 import os
 import re
 from collections.abc import Mapping
+from difflib import get_close_matches
+from functools import lru_cache
 from typing import Any
 from weakref import WeakValueDictionary
 
 from jobboard._client import Client
+from jobboard._core.calls import log
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.sessions import checked_ttl
 from jobboard.errors import InvalidArgument
@@ -18,6 +21,7 @@ SCHEME = "jobboard://"
 _NOT_OF_BOARD = re.compile(r"[^A-Za-z0-9._-]")
 _NOT_OF_NAME = re.compile(r"[\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]")
 _OURS = re.compile(r"kombu\.(signals$|bindings\.)|\.\.?$")
+_OPTIONS = ("ttl", "timeout", "tls_ca", "token_file", "prefix", "priority_order")
 _LEVELS = ("VERY_LOW", "LOW", "NORMAL", "HIGH", "VERY_HIGH")
 
 #: Connections with equal settings share a client, and with it sockets and requests.
@@ -51,8 +55,16 @@ def _addresses(connection: Any) -> list[str]:
                 raise InvalidArgument(f"each broker URL must start with {SCHEME}, not {scheme}://")
             if re.search(r"/\d+/*$", rest):
                 raise InvalidArgument("a broker URL has no database number; keep apps apart with the transport option prefix")
+            if "?" in rest or re.match(r"[^\[@/:]*:\d*[^\d/][^@]*$", rest):
+                raise InvalidArgument(f"write a broker URL like {SCHEME}host:7301, and options in broker_transport_options")
             found += filter(None, [rest.rstrip("/")])
     return found
+
+
+@lru_cache
+def _warn_of_typo(option: str) -> None:
+    if close := get_close_matches(str(option).lower(), _OPTIONS, 1, 0.8):
+        log.warning("the transport option %r is ignored; did you mean %r?", option, close[0])
 
 
 class Settings:
@@ -61,7 +73,9 @@ class Settings:
     def __init__(self, connection: Any) -> None:
         options = connection.transport_options
         self.ttl = checked_ttl(options.get("ttl", 30))
-        self.prefix: str = options.get("prefix") or ""
+        self.prefix: str = options.get("prefix") or _NOT_OF_BOARD.sub(".", options.get("global_keyprefix") or "")
+        for name in options.keys() - _OPTIONS:
+            _warn_of_typo(name)
         if not isinstance(self.prefix, str) or _NOT_OF_BOARD.search(self.prefix) or len(self.prefix) > 64:
             raise InvalidArgument(f"prefix must have up to 64 ASCII letters, digits, '.', '_' and '-'; got {self.prefix!r}")
         order = str(options.get("priority_order", "amqp")).strip().lower()

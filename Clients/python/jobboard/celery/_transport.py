@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import re
+from contextlib import suppress
 from typing import Any, ClassVar
 
 import jobboard
@@ -11,7 +12,7 @@ from jobboard.celery._channel import Channel
 from jobboard.celery._link import Link
 from jobboard.celery._routes import EXCHANGE_TYPES
 from jobboard.celery._settings import SCHEME, Settings
-from jobboard.errors import SessionExpired
+from jobboard.errors import Forbidden, SessionExpired
 from kombu.transport import base
 
 
@@ -22,7 +23,7 @@ class Transport(base.Transport):
     `timeout`: how long a request keeps trying. Default: 10 s.
     `tls_ca`: a PEM file with the only authorities to trust. Default: JOBBOARD_TLS_CA, or the system's.
     `token_file`: a file with the access token. Default: JOBBOARD_TOKEN_FILE.
-    `prefix`: starts the name of each board, which keeps apps on one cluster apart.
+    `prefix`: is put in front of each board's name, which keeps apps on one cluster apart.
     `priority_order`: "amqp" if priority 9 runs first, or "redis" if 0 does. Default: "amqp".
     """
 
@@ -48,10 +49,10 @@ class Transport(base.Transport):
 
     def establish_connection(self) -> Link:
         settings = Settings(self.client)
-        cluster = settings.client._cluster
-        timeout = min(self.client.connect_timeout or cluster.timeout, cluster.timeout)
-        # Any token may ask this.
-        settings.client._transport.run(calls.get(cluster.using(timeout=timeout), "/v1/whoami"))
+        timeout = settings.client._cluster.timeout
+        # It needs a quorum. kombu repeats some publishes forever as long as it can reconnect.
+        with suppress(Forbidden):
+            settings.client.using(board=settings.signals, timeout=min(self.client.connect_timeout or timeout, timeout)).count()
         return Link(self.client, settings)
 
     def verify_connection(self, connection: Link) -> bool:
