@@ -86,6 +86,8 @@ def _broker(test_board, monkeypatch):
     for name in ("BROKER_URL", "BROKER_READ_URL", "BROKER_WRITE_URL", "RESULT_BACKEND"):
         monkeypatch.delenv(f"CELERY_{name}", raising=False)
     with ExitStack() as stack:
+        # Before the test board restores the same variables.
+        stack.callback(monkeypatch.undo)
         stack.callback(kombu.pools.reset)
         broker = Broker(test_board, stack)
         stack.callback(broker.delete_schedules)
