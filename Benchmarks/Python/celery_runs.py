@@ -40,6 +40,8 @@ class Failover:
     lost: int
     #: Tasks that ran more than once.
     doubled: int
+    #: How often the worker crashed and was started again.
+    restarts: int
 
 
 class Trial:
@@ -48,6 +50,7 @@ class Trial:
     def __init__(self, broker: Broker, stage: processes.Stage) -> None:
         self._broker, self._stage, self._runs = broker, stage, stage.folder / "runs"
         self._runs.touch()
+        self._restarts = 0
         broker.start(stage)
 
     def _variables(self) -> dict[str, str]:
@@ -56,9 +59,20 @@ class Trial:
     def _count(self) -> int:
         return self._runs.stat().st_size // array("q").itemsize
 
+    def _start_worker(self) -> None:
+        self._stage.spawn("worker", [sys.executable, *workers.CELERY], env=os.environ | self._variables())
+
+    def _restart_worker(self) -> None:
+        """As a supervisor would, since a fail-over can crash it."""
+        if (worker := dict(self._stage.servers).get("worker")) is not None and worker.poll() is not None:
+            self._stage.servers.remove(("worker", worker))
+            self._restarts += 1
+            self._start_worker()
+
     def _wait_for(self, condition: Callable[[], object], problem: str) -> None:
         def look() -> object:
             time.sleep(0.2)
+            self._restart_worker()
             self._stage.check()
             return condition()
 
@@ -87,9 +101,8 @@ class Trial:
     def failover(self) -> Failover:
         stage, leader = self._stage, self._broker.prepare_failover(self._stage)
         self._runs.write_bytes(b"")
-        environment = os.environ | self._variables()
-        stage.spawn("worker", [sys.executable, *workers.CELERY], env=environment)
-        stage.spawn("publisher", [sys.executable, __file__, "load"], env=environment)
+        self._start_worker()
+        stage.spawn("publisher", [sys.executable, __file__, "load"], env=os.environ | self._variables())
         self._wait_for(lambda: self._count() >= BEFORE, "the load did not start")
         stage.end(leader, signal.SIGKILL)
         outcomes = stage.folder / "outcomes"
@@ -103,7 +116,7 @@ class Trial:
         calls = [line.split() for line in outcomes.read_text().splitlines()]
         published = {int(number) for outcome, number in calls if outcome == "published"}
         doubled = sum(times > 1 for times in runs.values())
-        return Failover(len(published), len(calls) - len(published), len(published - runs.keys()), doubled)
+        return Failover(len(published), len(calls) - len(published), len(published - runs.keys()), doubled, self._restarts)
 
 
 def _fill(count: int) -> None:

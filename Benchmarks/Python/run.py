@@ -58,7 +58,8 @@ def print_failovers(runs: dict[str, list[celery_runs.Failover]]) -> None:
     """Sums, since a median would hide a loss in one round."""
     if not runs:
         return
-    print("\n| fail-overs of | kills | tasks published | calls that raised | lost | doubled |\n|---|" + "---:|" * 5)
+    print("\n| fail-overs of | kills | tasks published | calls that raised | lost | doubled | worker crashes |")
+    print("|---|" + "---:|" * 6)
     for title, failovers in runs.items():
         sums = (f"{sum(column):,}" for column in zip(*map(astuple, failovers), strict=True))
         print(f"| {title} | {len(failovers)} | {' | '.join(sums)} |")
@@ -66,7 +67,7 @@ def print_failovers(runs: dict[str, list[celery_runs.Failover]]) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="Benchmarks/compare-python", description=__doc__)
-    parser.add_argument("--rounds", type=int, default=3, help="about 6 minutes each (default: 3)")
+    parser.add_argument("--rounds", type=int, default=3, help="about 7 minutes each (default: 3)")
     parser.add_argument("--only", default="", metavar="REGEX", help="only candidates whose title matches this")
     parser.add_argument("--tables", nargs="+", choices=TABLES, default=TABLES, help="only these tables")
     options = parser.parse_args()
