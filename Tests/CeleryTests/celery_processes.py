@@ -9,8 +9,12 @@ from contextlib import suppress
 from pathlib import Path
 from uuid import uuid4
 
+import celery
 from celery_worker_app import make_app
 from jobboard._nodes import PATIENCE, inherited_environment, wait_for
+
+#: Before 5.7, the prefork pool forgets its tasks when it reconnects, and other pools run prefetched ones at shutdown.
+IS_OLD = celery.VERSION < (5, 7)
 
 
 class Process:

@@ -98,7 +98,8 @@ def test_crontabs_fire_when_celery_would(broker, beat, zone):
         each = schedules[name][1]
         times = broker.board().schedule_times(60, cron=each.cron, tz=each.tz).times
         for last, following in pairwise(times):
-            start, delta, _ = when.remaining_delta(last)
+            when.nowfun = lambda now=last: now.astimezone(app.timezone)
+            start, delta, _ = when.remaining_delta(when.nowfun())
             # The two differ in an hour that the clocks skip or repeat.
             if (start - 2 * HOUR).utcoffset() == (start + 2 * HOUR).utcoffset():
                 assert (start + delta).astimezone(timezone.utc) == following, when

@@ -7,7 +7,7 @@ from importlib.util import find_spec
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from celery_processes import Shop
+from celery_processes import IS_OLD, Shop
 from jobboard._nodes import PATIENCE, free_port, wait_for
 from jobboard.testing import LocalCluster
 
@@ -54,6 +54,7 @@ class TestAShortTtl:
         worker.popen.send_signal(signal.SIGCONT)
         assert shop.counts(running, *prefetched) == [2, 1, 1, 1]
 
+    @pytest.mark.skipif(IS_OLD, reason="this Celery forgets the task")
     def test_a_running_task_keeps_its_claim_when_a_prefetched_one_is_taken_away(self, shop):
         worker = shop.live_worker()
         running = shop.started(shop.send("hold"))
@@ -90,6 +91,18 @@ class TestAShortTtl:
         assert shop.app.control.ping(limit=1, timeout=PATIENCE)
 
 
+@pytest.mark.skipif(not IS_OLD, reason="this Celery forgets no task")
+def test_a_task_that_celery_forgets_in_a_reconnection_runs_again(cluster, tmp_path):
+    with Shop(cluster, tmp_path, ttl=4) as shop:
+        worker = shop.worker().ready()
+        running = shop.started(shop.send("hold"))
+        shop.board.cancel(shop.job(*shop.prefetch(worker, 1)))
+        worker.wait_for_log(RECONNECTING)
+        shop.let_go(running)
+        assert shop.counts(running) == [2]
+
+
+@pytest.mark.skipif(IS_OLD, reason="this Celery forgets the task")
 def test_a_task_from_before_a_reconnection_is_acknowledged_in_a_warm_shutdown(cluster, tmp_path):
     # No heartbeat comes in time to tell the worker of the release.
     with Shop(cluster, tmp_path, ttl=86_400) as shop:

@@ -7,7 +7,7 @@ from importlib.util import find_spec
 
 import pytest
 from celery.exceptions import TaskRevokedError
-from celery_processes import Shop
+from celery_processes import IS_OLD, Shop
 from celery_worker_app import make_app
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
@@ -74,7 +74,8 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
     assert shop.job(running).state == "COMPLETE"
     # A green pool has already been given the next task.
     outcomes = [(shop.job(task).state, len(shop.runs(task))) for task in prefetched]
-    assert set(outcomes) <= {("UNCLAIMED", 0), ("COMPLETE", 1)} and outcomes[-1] == ("UNCLAIMED", 0)
+    assert set(outcomes) <= {("UNCLAIMED", 0), ("COMPLETE", 1)}
+    assert outcomes[-1] == ("UNCLAIMED", 0) or (IS_OLD and pool in ("threads", "gevent", "eventlet"))
     assert not list(shop.board.using(board=f"{shop.prefix}kombu.bindings.celery.pidbox").entities())
 
 

@@ -24,6 +24,12 @@ def running_tags() -> set[str]:
             continue
 
 
+def surviving_tags() -> set[str]:
+    """Those of `running_tags` that it will acknowledge after a reconnection. Before 5.7, the prefork pool forgets its tasks."""
+    forgets = "celery.concurrency.asynpool" in sys.modules and sys.modules["celery"].VERSION < (5, 7)
+    return set() if forgets else running_tags()
+
+
 def is_worker() -> bool:
     return "celery.apps.worker" in sys.modules
 

@@ -173,7 +173,7 @@ class Channel(StdChannel):
             consumer.callback(message)
         except (TypeError, ValueError, AttributeError, LookupError) as error:
             # A malformed task would end one worker after the other.
-            if not _celery.is_worker() or "task" not in message.headers:
+            if not _celery.is_worker() or message.headers.get("task") is None:
                 raise
             log.exception("moving %r to the trash, since Celery can't read it", held.job)
             self.intake.settle(message.delivery_tag, partial(Trash, reason=f"Celery can't read it: {error!r}"))

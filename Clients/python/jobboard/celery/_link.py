@@ -196,7 +196,7 @@ class Link:
         """Tasks that are running keep their claims while the worker reconnects, so they don't run twice."""
         if not self._shut():
             return
-        running, channels = _celery.running_tags(), list(self.channels)
+        running, channels = _celery.surviving_tags(), list(self.channels)
         for channel in channels:
             channel.shut(keep=running)
 

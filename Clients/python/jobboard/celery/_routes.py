@@ -115,7 +115,7 @@ class Routes:
         exchange, key = message.exchange, message.routing_key
         if not exchange:
             # A worker sends the results of `rpc://` without declaring their queue.
-            is_result = message.task is None and "correlation_id" in message.properties and _REPLY_TO.fullmatch(key)
+            is_result = message.task is None and message.properties.get("correlation_id") and _REPLY_TO.fullmatch(key)
             return {self._signal(key, _LONG) if is_result and key not in self._addresses else self.address(key)}
         if _CONTROL_REPLIES.fullmatch(exchange):
             return {self._signal(f"{key}.{exchange}", _BRIEF)}
