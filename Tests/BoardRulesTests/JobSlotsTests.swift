@@ -24,7 +24,7 @@ import Testing
         for step in 1...200_000 {
             let adds = random.below(10) < (step / 40_000 % 2 == 0 ? 8 : 2)
             let key = keys[random.below(keys.count)]
-            if adds, model[key] == nil { model[key] = slots.insert(key.record) }
+            if adds, model[key] == nil { model[key] = slots.insert(key.record, name: "n", details: []) }
             if !adds, let slot = model.removeValue(forKey: key) { slots.remove(slot) }
             guard step % 20_000 == 0 else { continue }
             #expect(keys.allSatisfy { slots.find($0.id, on: $0.board) == model[$0] })
@@ -41,7 +41,7 @@ import Testing
     }
 
     @Test func `what a node holds by the million stays small`() {
-        #expect(MemoryLayout<JobRecord>.stride == 112)
+        #expect(MemoryLayout<JobRecord>.stride == 104)
         #expect(MemoryLayout<JobEvent>.stride == 112)
         #expect(MemoryLayout<OrderedJob>.stride == 12)
     }
@@ -55,9 +55,9 @@ import Testing
     @Test func `a copy keeps what it had`() {
         let keys = (0..<5000).map { Key(board: 7, id: JobID(high: 1, low: $0)) }
         var slots = JobSlots()
-        let first = slots.insert(keys[0].record)
+        let first = slots.insert(keys[0].record, name: "n", details: [])
         let copy = slots
-        for key in keys.dropFirst() { _ = slots.insert(key.record) }
+        for key in keys.dropFirst() { _ = slots.insert(key.record, name: "n", details: []) }
         slots.remove(first)
         #expect(keys.filter { copy.find($0.id, on: 7) != nil } == [keys[0]])
         #expect(keys.filter { slots.find($0.id, on: 7) == nil } == [keys[0]])

@@ -266,7 +266,7 @@ package struct BoardMachine: Sendable {
         events.append(
             JobEvent(
                 position: lastPosition, kind: kind, time: now, board: boardName(of: slot), job: slots[slot].id,
-                name: slots[slot].name, owner: owner, fence: fence, failure: failure,
+                name: slots.name(of: slot), owner: owner, fence: fence, failure: failure,
                 previous: previous == 0 ? nil : previous))
     }
 }

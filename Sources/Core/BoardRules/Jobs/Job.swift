@@ -169,10 +169,11 @@ extension Job {
 
     /// The maximum size of the job in an answer, in bytes.
     package var answerBytes: Int {
-        var bytes = Self.fieldBytes + board.utf8.count + name.utf8.count + details.count + (owner?.utf8.count ?? 0)
-        if let rare { bytes += rare.values.byteCount }
-        return bytes
+        Self.answerBytes(texts: board.utf8.count + name.utf8.count + details.count + (owner?.utf8.count ?? 0), rare: rare)
     }
+
+    /// `texts`: the bytes of its board, name, details and owner.
+    package static func answerBytes(texts: Int, rare: RareFields?) -> Int { fieldBytes + texts + (rare?.values.byteCount ?? 0) }
 }
 
 extension NewJob {

@@ -1,26 +1,14 @@
 /// A job on the board, in the trash, or complete and remembered, with the machine's own data about it.
 ///
-/// It takes 112 bytes, since a board can hold millions. A `Job` is made from it when an answer needs one.
+/// It takes 104 bytes, since a board can hold millions, and is cheap to copy: its only reference, `rare`, is nil for most jobs.
+/// `JobSlots` has its texts and details, and makes a `Job` when an answer needs one.
 struct JobRecord: Sendable {
-    /// The current claim, or the one that consumed the job. Stored apart, since the jobs of a long backlog have none.
-    final class Claim: Sendable {
-        let owner: String
-        let fence: UInt64
-        /// Has no meaning once the job is complete.
-        let end: ClaimEnd?
-
-        init(owner: String, fence: UInt64, end: ClaimEnd?) {
-            self.owner = owner
-            self.fence = fence
-            self.end = end
-        }
-    }
-
     private struct Marks: OptionSet {
         let rawValue: UInt8
         static var isReady: Marks { Marks(rawValue: 1) }
         static var expiryArmed: Marks { Marks(rawValue: 2) }
         static var keyIsFree: Marks { Marks(rawValue: 4) }
+        static var isOwnedBySession: Marks { Marks(rawValue: 8) }
 
         subscript(mark: Marks) -> Bool {
             get { contains(mark) }
@@ -30,10 +18,9 @@ struct JobRecord: Sendable {
 
     // Ordered by size, so that there is no padding.
     let id: JobID
-    let name: String
-    var details: [UInt8]
     var rare: RareFields?
-    private var claim: Claim?
+    /// Of the current claim, or of the one that consumed the job: its fence, and its session or the end of its lease.
+    private var (storedFence, storedEnd) = (0 as UInt64, 0 as UInt64)
     let position: UInt64
     let createdOn: JobTimestamp
     var lastModified: JobTimestamp
@@ -41,6 +28,8 @@ struct JobRecord: Sendable {
     let content: UInt64
     /// The position of the job's last event, from which its history is followed; 0 before the first one.
     var lastEvent: UInt64 = 0
+    /// Numbers in the `SharedTexts`; negative for none.
+    var (nameNumber, ownerNumber) = (-1 as Int32, -1 as Int32)
     private(set) var claimCount: UInt32 = 0
     var failureCount: UInt32 = 0
     let board: Int32
@@ -50,18 +39,18 @@ struct JobRecord: Sendable {
 
     /// A job that is posted now.
     init(_ new: NewJob, rare: RareFields?, content: UInt64, board: Int32, position: UInt64, at now: JobTimestamp) {
-        (id, name, details, priority) = (new.id, new.name, new.details, new.priority)
+        (id, priority) = (new.id, new.priority)
         (self.rare, self.content, self.board, self.position) = (rare, content, board, position)
         (createdOn, lastModified) = (now, now)
     }
 
     /// A job from a snapshot. Precondition: it has both an owner and a fence, or neither.
     init(_ job: Job, content: UInt64, board: Int32, lastEvent: UInt64) {
-        (id, name, details, priority, rare) = (job.id, job.name, job.details, job.priority, job.rare)
+        (id, priority, rare, storedFence) = (job.id, job.priority, job.rare, job.fence ?? 0)
         (position, createdOn, lastModified) = (job.position, job.createdOn, job.lastModified)
         (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
         (state, claimCount, failureCount) = (job.state, job.claimCount, job.failureCount)
-        if let owner = job.owner, let fence = job.fence { claim = Claim(owner: owner, fence: fence, end: job.claimEnd) }
+        if let end = job.claimEnd { setClaimEnd(end) }
     }
 
     /// The content of an empty slot. No job has position 0.
@@ -70,7 +59,7 @@ struct JobRecord: Sendable {
         at: JobTimestamp(milliseconds: 0))
 
     @inline(__always)
-    func job(on board: String) -> Job {
+    func job(on board: String, name: String, owner: String?, details: [UInt8]) -> Job {
         var job = Job(
             id: id, board: board, name: name, details: details, priority: priority, createdOn: createdOn, position: position,
             state: state, lastModified: lastModified, owner: owner, fence: fence, claims: claimCount, failures: failureCount,
@@ -107,25 +96,36 @@ struct JobRecord: Sendable {
 
     // MARK: The claim
 
-    var owner: String? { claim?.owner }
-    var fence: UInt64? { claim?.fence }
-    var claimEnd: ClaimEnd? { state == .claimed ? claim?.end : nil }
+    var hasOwner: Bool { ownerNumber >= 0 }
+    var fence: UInt64? { hasOwner ? storedFence : nil }
+
+    var claimEnd: ClaimEnd? {
+        guard state == .claimed, hasOwner else { return nil }
+        return marks[.isOwnedBySession]
+            ? .session(storedEnd) : .lease(until: JobTimestamp(milliseconds: Int64(bitPattern: storedEnd)))
+    }
+
     var leaseUntil: JobTimestamp? { if case .lease(let moment) = claimEnd { moment } else { nil } }
     var session: UInt64? { if case .session(let number) = claimEnd { number } else { nil } }
 
-    mutating func claim(by who: String, fence: UInt64, until end: ClaimEnd, at now: JobTimestamp) {
-        (state, lastModified) = (.claimed, now)
-        claim = Claim(owner: who, fence: fence, end: end)
+    mutating func claim(by owner: Int32, fence: UInt64, until end: ClaimEnd, at now: JobTimestamp) {
+        (state, lastModified, ownerNumber, storedFence) = (.claimed, now, owner, fence)
+        setClaimEnd(end)
         if claimCount < .max { claimCount += 1 }
     }
 
-    mutating func extendLease(until end: JobTimestamp) {
-        claim = claim.map { Claim(owner: $0.owner, fence: $0.fence, end: .lease(until: end)) }
+    mutating func extendLease(until end: JobTimestamp) { setClaimEnd(.lease(until: end)) }
+
+    private mutating func setClaimEnd(_ end: ClaimEnd) {
+        switch end {
+        case .lease(let moment): (storedEnd, marks[.isOwnedBySession]) = (UInt64(bitPattern: moment.milliseconds), false)
+        case .session(let number): (storedEnd, marks[.isOwnedBySession]) = (number, true)
+        }
     }
 
     /// Ends the claim, if there is one.
     mutating func release(to state: JobState, at now: JobTimestamp) {
-        (self.state, lastModified, claim) = (state, now, nil)
+        (self.state, lastModified, ownerNumber) = (state, now, -1)
     }
 
     /// Ends the claim by which the job was consumed. Owner and fence stay, so that a repeated consume is recognised.
@@ -160,7 +160,5 @@ extension JobRecord {
         if case .time? = rare?.values.keyEnd { false } else { true }
     }
 
-    /// The accounted size of the job.
-    var cost: Int { StateCost.job + name.utf8.count + details.count + (owner?.utf8.count ?? 0) + rareCost }
     var rareCost: Int { rare.map { StateCost.rareFields + $0.values.textBytes } ?? 0 }
 }

@@ -6,7 +6,7 @@ extension BoardMachine {
     // MARK: Queues
 
     func queueKey(of slot: Int32, in group: Int32) -> GroupQueue.Key {
-        let name = HashedText(slots[slot].name, hash: groups.nameHash(ofJob: slot))
+        let name = HashedText(slots.name(of: slot), hash: groups.nameHash(ofJob: slot))
         return GroupQueue.Key(hashedName: name, group: group, priority: slots[slot].priority)
     }
 
@@ -111,13 +111,13 @@ extension BoardMachine {
         if groups[index].isFIFO {
             guard let slot = groups[index].unclaimed?.first(.normal)?.slot, slots[slot].isReady, slots[slot].priority == priority
             else { return nil }
-            return name.map { $0 == slots[slot].name } ?? !paused.contains(slots[slot].name) ? slot : nil
+            return name.map { $0 == slots.name(of: slot) } ?? !paused.contains(slots.name(of: slot)) ? slot : nil
         }
         if let name {
             let key = GroupQueue.Key(hashedName: HashedText(name), group: index, priority: priority)
             return groups.queue(key)?.jobs?.first(priority)?.slot
         }
-        return groups[index].heads?.first(priority) { paused.isEmpty || !paused.contains(slots[$0.slot].name) }?.slot
+        return groups[index].heads?.first(priority) { paused.isEmpty || !paused.contains(slots.name(of: $0.slot)) }?.slot
     }
 
     /// A group from which the claim can get a job. Without a name, it is the one whose turn it is.

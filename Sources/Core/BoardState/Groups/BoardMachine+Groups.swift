@@ -28,7 +28,7 @@ extension BoardMachine {
         let (board, position) = (slots[slot].board, slots[slot].position)
         if old == nil {
             let group = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
-            groups.assign(job: slot, named: slots[slot].name, to: group)
+            groups.assign(job: slot, named: slots.name(of: slot), to: group)
         }
         let index = groups.index(ofJob: slot)
         let entry = NamedEntry(position: position, slot: slot, priority: .normal)

@@ -98,7 +98,7 @@ extension BoardMachine {
         var candidates = jobs.filter { slots[$0].state == .unclaimed }
         if policy?.order == .fifo { candidates = candidates.min { slots[$0].position < slots[$1].position }.map { [$0] } ?? [] }
         let paused = boards[Int(group.board)].policy?.unclaimableNames ?? []
-        let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots[$0].name) }
+        let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots.name(of: $0)) }
         return Set(claimable.map { slots[$0].priority }).map { group.turn($0, index: index) }
     }
 

@@ -34,14 +34,14 @@ extension BoardMachine {
         var bytes = 0
         for slot in 0..<slots.capacity where slots[slot].position != 0 {
             let job = slots[slot]
-            bytes += job.cost
+            bytes += slots.cost(of: slot)
             positions.append(job.position)
             try require(job.position <= lastPosition, "\(job.id): bad position")
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
-            let hasOwner = isClaimed || (job.state == .complete && (job.owner != nil || format == .one))
-            try require((job.owner != nil) == hasOwner, "\(job.id): owner and state differ")
+            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || format == .one))
+            try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")
             try require(
@@ -148,7 +148,7 @@ extension BoardMachine {
         // The lanes were checked before, and hold no jobs of other boards.
         for priority in JobPriority.allCases {
             lanes[lane(board, priority)].ready.forEach { entry in
-                guard !paused.contains(slots[entry.slot].name) else { return }
+                guard !paused.contains(slots.name(of: entry.slot)) else { return }
                 let position = slots[entry.slot].position
                 if position > index.began || index.hasPassed(priority, position) { expected.insert(entry.slot) }
             }
@@ -163,7 +163,7 @@ extension BoardMachine {
             jobs.forEach { entry in
                 let job = slots[entry.slot]
                 isRight =
-                    isRight && (kind == .unpaused || job.name == name.text) && job.turn == entry.position
+                    isRight && (kind == .unpaused || slots.name(of: entry.slot) == name.text) && job.turn == entry.position
                     && job.priority == entry.priority
                 if let last, last >= entry { isRight = false }
                 last = entry

@@ -27,7 +27,7 @@ extension BoardMachine {
             try require(record.board == board && record.has(.isPinned) == isPinned, "\(record.id) is in the wrong memory")
             let time = record.lastModified.milliseconds
             try require(entry == slots.completedEntry(entry.slot) && time >= last, "the remembered jobs are out of order")
-            bytes += CompletedMemory.cost(record)
+            bytes += Int(slots.completedEntry(entry.slot).cost)
             last = time
         }
         try require(memory.bytes == bytes, "the bytes of the remembered jobs differ from a recount")

@@ -9,11 +9,11 @@ extension BoardMachine {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot)
             if !job.isReady, !job.isDependent || job.notBefore ?? now > now { explanation.reasons.append(delay(of: slot)) }
-            explanation.reasons += pauses(of: job.name, on: index) + groupReasons(of: slot)
+            explanation.reasons += pauses(of: slots.name(of: slot), on: index) + groupReasons(of: slot)
             (explanation.ahead, explanation.isAheadExact) = jobsAhead(of: slot, index)
         case .claimed:
             explanation.reasons = [
-                WaitReason(.claimed, until: job.leaseUntil, owner: job.owner, fence: job.fence, session: job.session)
+                WaitReason(.claimed, until: job.leaseUntil, owner: slots.owner(of: slot), fence: job.fence, session: job.session)
             ]
         case .complete: explanation.reasons = [WaitReason(.complete)]
         case .trashed: explanation.reasons = [WaitReason(.trashed, text: job.lastFailure)]
@@ -87,7 +87,7 @@ extension BoardMachine {
             let order = lanes[lane(board, priority)].ready
             var (location, found) = (order.start, nil as Int32?)
             while found == nil, left > 0, let ready = order.element(from: &location) {
-                let name = slots[ready.slot].name
+                let name = slots.name(of: ready.slot)
                 if want.name == nil ? !paused.contains(name) : name == want.name { found = ready.slot } else { left -= 1 }
                 location.moveOn()
             }

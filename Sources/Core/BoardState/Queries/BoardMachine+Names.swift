@@ -103,7 +103,7 @@ extension BoardMachine {
                 location.moveOn()
                 passed.position = entry.position
                 guard slots[entry.slot].isReady, slots[entry.slot].flow?.values.group == nil else { continue }
-                let name = slots[entry.slot].name
+                let name = slots.name(of: entry.slot)
                 // Text that is not ASCII is normalised to be hashed, which is slow for combining marks.
                 looked += name.utf8.count { $0 >= 0x80 } / 4
                 let named = namedEntry(entry.slot)

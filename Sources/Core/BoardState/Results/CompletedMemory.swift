@@ -31,17 +31,13 @@ struct CompletedMemory: Sendable {
         entries.remove(entry)
         bytes -= Int(entry.cost)
     }
-
-    /// The approximate memory for a remembered job, in bytes.
-    static func cost(_ job: JobRecord) -> Int {
-        256 + job.name.utf8.count + (job.owner?.utf8.count ?? 0) + (job.rare?.values.textBytes ?? 0)
-    }
 }
 
 extension JobSlots {
     /// The entry of a complete job, whose last event is its CONSUMED event.
     func completedEntry(_ slot: Int32) -> CompletedMemory.Entry {
-        CompletedMemory.Entry(
-            consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: CompletedMemory.cost(self[slot])))
+        // The approximate memory for a remembered job.
+        let texts = name(of: slot).utf8.count + (owner(of: slot)?.utf8.count ?? 0) + (self[slot].rare?.values.textBytes ?? 0)
+        return CompletedMemory.Entry(consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: 256 + texts))
     }
 }

@@ -4,7 +4,7 @@ extension BoardMachine {
     func claimable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
         let slot = try find(id, on: board)
         if slots[slot].isReady {
-            if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots[slot].name) {
+            if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
                 throw pausedError(slot, pause)
             }
             if slots[slot].flow != nil, let error = limitedError(slot) { throw error }
@@ -13,10 +13,10 @@ extension BoardMachine {
         let job = slots[slot]
         switch job.state {
         case .claimed:
-            let owner = job.owner ?? ""
+            let owner = slots.owner(of: slot)
             let end = job.leaseUntil.map { " until \($0)" } ?? ""
             throw JobboardError(
-                .unclaimable, "job \(id) is claimed by \(owner)\(end)", owner: job.owner, fence: job.fence,
+                .unclaimable, "job \(id) is claimed by \(owner ?? "")\(end)", owner: owner, fence: job.fence,
                 leaseUntil: job.leaseUntil)
         case .trashed: throw JobboardError(.unclaimable, "job \(id) is trashed", reason: .trashed)
         case .unclaimed where job.isDependent: throw JobboardError(.unclaimable, "job \(id) waits for other jobs", reason: .after)
@@ -49,11 +49,11 @@ extension BoardMachine {
         move(slot, from: .unclaimed, to: .claimed)
         lastFence += 1
         if let session {
-            slots[slot].claim(by: who, fence: lastFence, until: .session(owningSessions[session].number), at: now)
+            slots.claim(slot, by: who, fence: lastFence, until: .session(owningSessions[session].number), at: now)
             owningSessions.claimed(slot, fence: lastFence, by: session)
         } else {
             let until = leaseEnd(slot, leaseMilliseconds)
-            slots[slot].claim(by: who, fence: lastFence, until: .lease(until: until), at: now)
+            slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
         if slots[slot].flow != nil { beginRun(slot) }
@@ -86,7 +86,8 @@ extension BoardMachine {
             while claimed.count < limit, bytes < limits.claimBytes,
                 let slot = firstReady(want.name, board, priority)
             {
-                bytes += job(in: slot).answerBytes
+                bytes += Job.answerBytes(
+                    texts: boardName(of: slot).utf8.count + slots.textBytes(of: slot), rare: slots[slot].rare)
                 take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events)
                 claimed.append(slot)
             }

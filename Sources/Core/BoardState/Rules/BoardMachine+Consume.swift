@@ -7,7 +7,7 @@ extension BoardMachine {
     func consumedBefore(_ credential: ClaimCredential, _ followUps: [NewJob]) -> Job? {
         guard let fence = credential.fence, let board = boards.indexes[credential.board],
             let slot = slots.find(credential.job, on: board),
-            slots[slot].state == .complete, slots[slot].fence == fence, slots[slot].owner == credential.who,
+            slots[slot].state == .complete, slots[slot].fence == fence, slots.owner(of: slot) == credential.who,
             let posted = postedBefore(followUps, with: slot)
         else { return nil }
         return job(in: slot).consumed(with: posted)
@@ -55,12 +55,10 @@ extension BoardMachine {
         endClaim(slot, to: .complete)
         disarmExpiry(slot)
         freeKey(slot)
-        emit(.consumed, slot, owner: slots[slot].owner, fence: slots[slot].fence, into: &events)
+        emit(.consumed, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)
         let lane = lane(of: slot)
         lanes[lane].onBoard.remove(ordered(slot))
-        var details: [UInt8] = []
-        swap(&details, &slots[slot].details)
-        slots.bytes -= details.count
+        let details = slots.takeDetails(of: slot)
         if let result { changeRare(of: slot) { $0.result = result } }
         if !posted.isEmpty {
             let content = followUps.content(on: name)

@@ -6,7 +6,7 @@ extension BoardMachine {
     @inline(__always)
     func held(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
         let slot = try claimed(credential.job, on: credential.board)
-        let owner = slots[slot].owner ?? ""
+        let owner = slots.owner(of: slot) ?? ""
         guard owner == credential.who else {
             throw JobboardError(
                 .notOwner, "job \(credential.job) is claimed by \(owner), not by \(credential.who)", owner: owner,
@@ -44,7 +44,7 @@ extension BoardMachine {
         }
         slots[slot].lastModified = now
         if let progress { changeRare(of: slot) { $0.progress = progress } }
-        emit(.extended, slot, owner: slots[slot].owner, fence: slots[slot].fence, into: &events)
+        emit(.extended, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)
         return job(in: slot).withoutBody
     }
 
@@ -52,7 +52,7 @@ extension BoardMachine {
     /// failure without a delay causes a backoff, and one too many trashes the job. So does an expiry time that has passed
     /// meanwhile.
     mutating func abandon(_ slot: Int32, delayMilliseconds: UInt64?, failure: String?, events: inout [JobEvent]) -> Job {
-        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
+        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         var delay = delayMilliseconds
         if let failure {
             if slots[slot].failureCount < .max { slots[slot].failureCount += 1 }
@@ -97,7 +97,7 @@ extension BoardMachine {
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
     mutating func release(_ slot: Int32, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
         if toTrash { return trashClaimed(slot, because: reason, into: &events) }
-        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
+        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .unclaimed)
         becomeReadyOrWait(slot)
         emit(.abandoned, slot, owner: owner, fence: fence, failure: reason, into: &events)

@@ -4,7 +4,7 @@
 /// bytes, before it calls one.
 extension BoardMachine {
     @inline(__always)
-    func job(in slot: Int32) -> Job { slots[slot].job(on: boardName(of: slot)) }
+    func job(in slot: Int32) -> Job { slots.job(slot, on: boardName(of: slot)) }
 
     @inline(__always)
     func boardName(of slot: Int32) -> String { boards[Int(slots[slot].board)].name }
@@ -70,8 +70,8 @@ extension BoardMachine {
         lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].turn, slot: slot))
         guard boards[board].hasIndexes else { return }
         let (named, position) = (namedEntry(slot), slots[slot].position)
-        boards[board].names?.insert(named, of: slots[slot].name, postedAt: position)
-        boards[board].unpaused?.insert(named, of: slots[slot].name, postedAt: position)
+        boards[board].names?.insert(named, of: slots.name(of: slot), postedAt: position)
+        boards[board].unpaused?.insert(named, of: slots.name(of: slot), postedAt: position)
     }
 
     /// Makes the job unclaimable.
@@ -84,8 +84,8 @@ extension BoardMachine {
         lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].turn, slot: slot))
         guard boards[board].hasIndexes else { return }
         let (named, position) = (namedEntry(slot), slots[slot].position)
-        boards[board].names?.remove(named, of: slots[slot].name, postedAt: position)
-        boards[board].unpaused?.remove(named, of: slots[slot].name, postedAt: position)
+        boards[board].names?.remove(named, of: slots.name(of: slot), postedAt: position)
+        boards[board].unpaused?.remove(named, of: slots.name(of: slot), postedAt: position)
     }
 
     func namedEntry(_ slot: Int32) -> NamedEntry {
@@ -112,8 +112,8 @@ extension BoardMachine {
             guard slots[slot].progress != nil || slots[slot].lastProgress != nil else { return }
             changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, nil) }
         } else {
-            slots.bytes -= slots[slot].owner?.utf8.count ?? 0
-            slots[slot].release(to: state, at: now)
+            slots.bytes -= slots.owner(of: slot)?.utf8.count ?? 0
+            slots.release(slot, to: state, at: now)
             guard slots[slot].progress != nil else { return }
             changeRare(of: slot) { ($0.progress, $0.lastProgress) = (nil, $0.progress) }
         }
@@ -123,7 +123,7 @@ extension BoardMachine {
     /// claimable again after a backoff, as after a failure. Trashes the job if it has lost too many claims or if its expiry
     /// time has passed meanwhile.
     mutating func endLease(_ slot: Int32, into events: inout [JobEvent]) {
-        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
+        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
         let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims
         let pauseEnds = now.adding(milliseconds: Int64(backoffMilliseconds(slot, failures: lost)))
@@ -157,7 +157,7 @@ extension BoardMachine {
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Int32) {
         if slots[slot].flow != nil { leaveKin(slot) }
-        slots.bytes -= slots[slot].cost
+        slots.bytes -= slots.cost(of: slot)
         slots.remove(slot)
     }
 

@@ -90,8 +90,7 @@ extension BoardMachine {
     /// details.
     mutating func replace(_ slot: Int32, with new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
-        slots.bytes += new.details.count - slots[slot].details.count
-        slots[slot].details = new.details
+        slots.replaceDetails(of: slot, with: new.details)
         slots[slot].priority = new.priority
         if format >= .two {
             slots[slot].failureCount = 0

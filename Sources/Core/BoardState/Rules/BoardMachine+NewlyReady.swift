@@ -19,9 +19,9 @@ extension BoardMachine {
     package func readyJob(_ slot: Int32) -> ReadyJob? {
         guard slots[slot].isReady else { return nil }
         let job = slots[slot]
-        if let policy = boards[Int(slots[slot].board)].policy, policy.stopsClaims(of: job.name) { return nil }
+        if let policy = boards[Int(slots[slot].board)].policy, policy.stopsClaims(of: slots.name(of: slot)) { return nil }
         if let group = group(of: slot), !allows(slot, in: group) { return nil }
-        return ReadyJob(slot: slot, board: boardName(of: slot), name: job.name, priority: job.priority)
+        return ReadyJob(slot: slot, board: boardName(of: slot), name: slots.name(of: slot), priority: job.priority)
     }
 
     /// The names of the boards on which claims may find jobs that were ready before, since a pause has ended or changed. Each

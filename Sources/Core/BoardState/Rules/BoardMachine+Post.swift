@@ -239,8 +239,9 @@ extension BoardMachine {
         let content = new.content(on: boards[Int(board)].name)
         let position = lastPosition + 1
         let rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
-        let slot = slots.insert(JobRecord(new, rare: rare, content: content, board: board, position: position, at: now))
-        slots.bytes += slots[slot].cost
+        let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
+        let slot = slots.insert(record, name: new.name, details: new.details)
+        slots.bytes += slots.cost(of: slot)
         if let key = new.key { takeKey(key, for: slot) }
         lanes[lane(board, new.priority)].onBoard.insert(OrderedJob(position: position, slot: slot))
         move(slot, from: nil, to: .unclaimed)

@@ -43,7 +43,7 @@ extension BoardMachine {
     }
 
     mutating func trashClaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
-        let (owner, fence) = (slots[slot].owner, slots[slot].fence)
+        let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, owner: owner, fence: fence, failure: reason, into: &events)
@@ -53,7 +53,7 @@ extension BoardMachine {
     mutating func trashUnclaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) {
         if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
         move(slot, from: .unclaimed, to: .trashed)
-        slots[slot].release(to: .trashed, at: now)
+        slots.release(slot, to: .trashed, at: now)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, failure: reason, into: &events)
     }
@@ -90,7 +90,7 @@ extension BoardMachine {
     /// a new job, and no longer expires.
     mutating func restore(_ slot: Int32, into events: inout [JobEvent]) -> Job {
         move(slot, from: .trashed, to: .unclaimed)
-        slots[slot].release(to: .unclaimed, at: now)
+        slots.release(slot, to: .unclaimed, at: now)
         slots[slot].failureCount = 0
         if slots[slot].rare != nil {
             changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
@@ -148,9 +148,10 @@ extension BoardMachine {
     private func notTrashed(_ slot: Int32) -> JobboardError {
         let job = slots[slot]
         if job.state == .complete { return JobboardError(.notTrashed, "job \(job.id) is complete") }
-        let owner = job.owner.map { " and claimed by \($0)" } ?? ""
+        let owner = slots.owner(of: slot).map { " and claimed by \($0)" } ?? ""
         return JobboardError(
-            .notTrashed, "job \(job.id) is on the board\(owner), not in the trash", owner: job.owner, fence: job.fence,
+            .notTrashed, "job \(job.id) is on the board\(owner), not in the trash", owner: slots.owner(of: slot),
+            fence: job.fence,
             leaseUntil: job.leaseUntil)
     }
 }

@@ -233,9 +233,10 @@ package struct BoardRestorer: Sendable {
         try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
         try checkFlow(of: saved)
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
-        machine.slots.bytes += record.cost
+        let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details)
+        machine.slots.bytes += machine.slots.cost(of: slot)
         try requireWithinCount()
-        return machine.slots.insert(record)
+        return slot
     }
 
     /// Adds a session that owns claims. They must all be added before the jobs.
