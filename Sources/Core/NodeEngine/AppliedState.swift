@@ -154,7 +154,8 @@ package struct AppliedState: Sendable {
         let configuration = try Self.configuration(in: entry)
         begin(entry)
         if let configuration { configure(configuration) }
-        for offset in calls.indices { machine.replay(calls[offset], events: &events) }
+        let commands = calls.span
+        for offset in commands.indices { machine.replay(commands[offset], events: &events) }
         return end(entry)
     }
 }

@@ -48,6 +48,7 @@ extension Engine {
         // The fast path: an outcome is an answer and needs no further decision, unless it is a claim's.
         if !Self.haveClaims(writes) {
             state.begin(entry)
+            let writes = writes.span
             for offset in writes.indices {
                 effects.append(.reply(writes[offset].client, carryOut(writes[offset].call)))
             }
@@ -78,6 +79,7 @@ extension Engine {
     }
 
     private static func haveClaims(_ writes: [Write]) -> Bool {
+        let writes = writes.span
         for offset in writes.indices {
             if case .claimNext = writes[offset].call.command { return true }
         }

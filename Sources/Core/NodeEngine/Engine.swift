@@ -57,7 +57,8 @@ package struct Engine: Sendable {
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
         headroom.disk = replica.clusterHeadroom
         headroom.memory.refresh(used: state.machine.accountedBytes, limit: replica.clusterMemory)
-        for input in inputs { take(input) }
+        let inputs = inputs.span
+        for offset in inputs.indices { take(inputs[offset]) }
         removeAbandonedParked()
         expireParked()
         buildNameIndexes()

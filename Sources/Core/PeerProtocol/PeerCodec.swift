@@ -26,11 +26,12 @@ package enum PeerCodec {
 
     /// Appends the whole TCP frame. The caller must keep the entries' size within `Framing.maximumPeerFrame`.
     package static func append(_ frame: PeerFrame, to output: inout [UInt8]) {
-        var writer = ByteWriter()
-        let offset = writer.beginFrame()
-        appendBody(frame, to: &writer)
-        writer.endFrame(offset)
-        writer.append(to: &output)
+        ByteWriter.onStack { writer in
+            let offset = writer.beginFrame()
+            appendBody(frame, to: &writer)
+            writer.endFrame(offset)
+            writer.append(to: &output)
+        }
     }
 
     /// The body alone, for a datagram.

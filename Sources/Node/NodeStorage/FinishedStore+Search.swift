@@ -122,6 +122,7 @@ extension FinishedStore {
 extension JournalIndex {
     fileprivate mutating func add(_ jobs: [FinishedJob], end: UInt64) {
         var runs: Set<UInt32> = []
+        let jobs = jobs.span
         for offset in jobs.indices {
             insert(jobs[offset].job.id.journalHash, at: jobs[offset].consumed)
             guard let run = jobs[offset].job.flow?.values.part?.runHash, runs.insert(run).inserted else { continue }

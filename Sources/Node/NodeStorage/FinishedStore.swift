@@ -74,7 +74,7 @@ package final class FinishedStore {
             let limit = min(jobs.count, start + Self.blockJobs - pending.count)
             var (end, bytes) = (start, pendingBytes)
             repeat {
-                bytes += jobs[end].job.answerBytes
+                bytes += jobs.span[end].job.answerBytes
                 end += 1
             } while end < limit && bytes < mostBytes
             pending.append(contentsOf: jobs[start..<end])
@@ -110,6 +110,7 @@ package final class FinishedStore {
     private static func payload(of jobs: [FinishedJob]) -> [UInt8] {
         var writer = ByteWriter()
         writer.u8(format)
+        let jobs = jobs.span
         for offset in jobs.indices { writer.finished(jobs[offset]) }
         return writer.bytes
     }

@@ -2,56 +2,56 @@
 ///
 /// `Docs/Design/Commands.md` lists the places to touch for a new one.
 ///
-/// Stored by reference, since a command is passed on about ten times between a client's frame and the rules. So a new command,
-/// however large, costs the others nothing.
-package indirect enum Command: Sendable, Equatable {
+/// The three commands of every job are stored in place, which saves an allocation on each node. The others are `indirect`, so
+/// that a new one, however large, costs those nothing.
+package enum Command: Sendable, Equatable {
     /// Opens a session. It expires when it gets no command for `ttlMilliseconds` of log time. If a session with this key exists,
     /// that one is returned.
-    case openSession(SessionKey, ttlMilliseconds: UInt32)
+    indirect case openSession(SessionKey, ttlMilliseconds: UInt32)
     case closeSession
     /// Posts all jobs or none.
     case post(board: String, jobs: [NewJob])
     /// `session`: owns the claim, which then has no lease.
     case claim(board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil)
-    case claimNext(ClaimNext)
+    indirect case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
     /// `checkpoint`: JSON text that stays with the job; empty to remove it.
-    case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
-    case abandon(ClaimCredential, delayMilliseconds: UInt64?, failure: String?)
+    indirect case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
+    indirect case abandon(ClaimCredential, delayMilliseconds: UInt64?, failure: String?)
     case consume(ClaimCredential, result: [UInt8]?, followUps: [NewJob])
     /// Moves a job to the trash: an unclaimed one, or one that the caller has claimed.
-    case trash(ClaimCredential, reason: String?)
+    indirect case trash(ClaimCredential, reason: String?)
     /// Puts a job from the trash back on the board.
-    case restore(board: String, job: JobID)
+    indirect case restore(board: String, job: JobID)
     /// Deletes a trashed or complete job.
-    case purge(board: String, job: JobID)
+    indirect case purge(board: String, job: JobID)
     /// Changes an unclaimed job.
-    case set(board: String, job: JobID, JobChanges)
+    indirect case set(board: String, job: JobID, JobChanges)
     /// Takes the claim of a job away from its owner. For operators.
-    case release(board: String, job: JobID, reason: String, toTrash: Bool)
+    indirect case release(board: String, job: JobID, reason: String, toTrash: Bool)
     /// Stops posts or claims on a board, or those of one name.
-    case pause(PauseRequest)
+    indirect case pause(PauseRequest)
     /// Lets them go on. `name`: that of the pause; nil for the pause of the whole board.
-    case resume(board: String, name: String?, BoardFlow)
+    indirect case resume(board: String, name: String?, BoardFlow)
     /// Changes the settings of a board, which is created if it does not exist. What is nil stays as it is, or becomes the
     /// default again if `resets` is true.
-    case configure(board: String, BoardSettings, resets: Bool)
+    indirect case configure(board: String, BoardSettings, resets: Bool)
     /// Begins to change all jobs that match a filter.
-    case startBulk(BulkRequest)
+    indirect case startBulk(BulkRequest)
     /// Ends a bulk operation; what it has changed stays changed.
     case cancelBulk(UInt64)
     /// The next part of a bulk operation, with the most jobs that it changes. Only a leader proposes it.
     case stepBulk(UInt64, changes: UInt32)
     /// Opens a session that can own claims and entities. If one with this key exists, that one is returned.
-    case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32)
+    indirect case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32)
     /// Ends such a session and gives its claims back.
-    case closeOwningSession(SessionKey)
-    case register(NewEntity, SessionKey)
+    indirect case closeOwningSession(SessionKey)
+    indirect case register(NewEntity, SessionKey)
     /// Ends the owning session with this number, since it was silent for too long. Only a leader proposes it.
     case expireSession(UInt64)
-    case flow(board: String, FlowCommand)
+    indirect case flow(board: String, FlowCommand)
     /// Posts the runs of a schedule that are due. Only a leader proposes it.
-    case stepSchedule(ScheduleStep)
+    indirect case stepSchedule(ScheduleStep)
 }
 
 extension Command {

@@ -133,11 +133,13 @@ extension Engine {
     }
 
     /// Names the positions of a post's complete dependencies, since the board may forget those before the entry is applied.
-    func resolveCompleteParents(of command: inout Command, _ facts: CommandFacts) {
+    ///
+    /// `mutating`, or its caller would copy the engine's 5 KiB for each write.
+    mutating func resolveCompleteParents(of command: inout Command, _ facts: CommandFacts) {
         guard facts.newJobs.indices.contains(where: { facts.newJobs[$0].flow?.values.after.isEmpty == false }),
             state.machine.storesFinished, let board = facts.board
         else { return }
-        let jobs = facts.newJobs.lazy.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
+        let jobs = facts.newJobs.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
         command.resolve(with: jobs.filter { $0.state == .complete }.map { FinishedJob($0, consumed: 0) })
     }
 }

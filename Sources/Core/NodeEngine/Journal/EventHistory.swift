@@ -49,6 +49,7 @@ package struct EventHistory: Sendable {
 
     package mutating func append(_ new: [JobEvent]) {
         var rest = new[...]
+        let new = new.span
         while !rest.isEmpty {
             let used = Int((nextPosition - firstPosition) % Self.pageEvents)
             if used == 0 {
@@ -122,12 +123,15 @@ package typealias EventPage = ContiguousArray<JobEvent>
 
 extension EventPage {
     /// The approximate size in a frame.
-    package var byteCount: Int { indices.reduce(0) { $0 + self[$1].byteCount } }
+    package var byteCount: Int {
+        var bytes = 0
+        let events = span
+        for offset in events.indices { bytes += events[offset].byteCount }
+        return bytes
+    }
 }
 
 extension JobEvent {
     /// The approximate size in a frame.
-    package var byteCount: Int {
-        80 + board.utf8.count + (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (failure?.utf8.count ?? 0)
-    }
+    package var byteCount: Int { 80 + board.utf8.count + textBytes }
 }

@@ -14,7 +14,12 @@ package struct FinishedPage: Sendable {
     package var positions: Range<UInt64>
     package var jobs: [FinishedJob]
 
-    package var byteCount: Int { jobs.indices.reduce(64) { $0 + jobs[$1].job.answerBytes } }
+    package var byteCount: Int {
+        var bytes = 64
+        let jobs = jobs.span
+        for offset in jobs.indices { bytes += jobs[offset].job.answerBytes }
+        return bytes
+    }
 }
 
 /// Asks for events or jobs that are no longer in memory. An answer is limited in bytes and in the number of blocks read.

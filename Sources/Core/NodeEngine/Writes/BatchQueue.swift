@@ -8,6 +8,8 @@ struct BatchQueue: Sendable {
     private(set) var byteCount = 0
     /// Batches begun since the node started.
     private(set) var begun: UInt64 = 0
+    /// Of the last batch that was proposed, since the next one is likely to be similar.
+    private var lastSize = (writes: 0, bytes: 0)
 
     var isEmpty: Bool { batches.isEmpty }
     var hasFull: Bool { batches.count > 1 }
@@ -15,16 +17,19 @@ struct BatchQueue: Sendable {
 
     /// Adds a command; false if the queue would then exceed `limit` bytes.
     mutating func add(_ write: Write, growth: UInt64, limit: Int, isFull: (Batch) -> Bool) -> Bool {
-        var command = ByteWriter()
-        CommandCodec.append(write.call, to: &command)
-        guard hasCapacity(for: command.count, limit: limit) else { return false }
-        if batches.isEmpty || isFull(batches[batches.count - 1]) {
-            batches.append(Batch())
-            begun += 1
+        var isAdded = false
+        ByteWriter.onStack { command in
+            CommandCodec.append(write.call, to: &command)
+            guard hasCapacity(for: command.count, limit: limit) else { return }
+            if batches.isEmpty || isFull(batches[batches.count - 1]) {
+                batches.append(Batch(expecting: lastSize))
+                begun += 1
+            }
+            batches[batches.count - 1].add(write, command, growth: growth)
+            byteCount += command.count
+            isAdded = true
         }
-        batches[batches.count - 1].add(write, command, growth: growth)
-        byteCount += command.count
-        return true
+        return isAdded
     }
 
     func hasCapacity(for bytes: Int, limit: Int) -> Bool { byteCount + bytes <= limit }
@@ -32,6 +37,7 @@ struct BatchQueue: Sendable {
     mutating func popFirst() -> Batch? {
         guard let first = batches.popFirst() else { return nil }
         byteCount -= first.byteCount
+        lastSize = (first.writes.count, min(first.byteCount, 64 << 10))
         return first
     }
 
@@ -59,6 +65,14 @@ struct Batch: Sendable {
         claimedJobs += write.call.command.mostJobs
         writes.append(write)
         self.growth += growth
+    }
+}
+
+extension Batch {
+    fileprivate init(expecting size: (writes: Int, bytes: Int)) {
+        self.init()
+        writes.reserveCapacity(size.writes)
+        payload.reserveCapacity(size.bytes)
     }
 }
 

@@ -4,13 +4,28 @@
 ///
 /// It owns its memory, since an array would check for each field whether it is shared. All writes go through `room(for:)`.
 package struct ByteWriter: ~Copyable {
-    private var memory = UnsafeMutableRawBufferPointer.allocate(byteCount: 512, alignment: 8)
+    private var memory: UnsafeMutableRawBufferPointer
+    /// False while it is on the stack.
+    private var ownsMemory: Bool
     /// The number of bytes written so far.
     package private(set) var count = 0
 
-    package init() {}
+    package init() { self.init(.allocate(byteCount: 512, alignment: 8), isOwned: true) }
 
-    deinit { memory.deallocate() }
+    private init(_ memory: UnsafeMutableRawBufferPointer, isOwned: Bool) {
+        self.memory = memory
+        ownsMemory = isOwned
+    }
+
+    /// Lends a writer that allocates nothing for up to 1 KiB. `body` must not move it elsewhere.
+    package static func onStack(_ body: (inout ByteWriter) -> Void) {
+        withUnsafeTemporaryAllocation(byteCount: 1024, alignment: 8) { memory in
+            var writer = ByteWriter(memory, isOwned: false)
+            body(&writer)
+        }
+    }
+
+    deinit { if ownsMemory { memory.deallocate() } }
 
     /// A copy of the bytes written so far.
     package var bytes: [UInt8] { Array(written) }
@@ -30,8 +45,8 @@ package struct ByteWriter: ~Copyable {
     private mutating func grow(by size: Int) {
         let larger = UnsafeMutableRawBufferPointer.allocate(byteCount: 2 * memory.count + size, alignment: 8)
         larger.copyMemory(from: written)
-        memory.deallocate()
-        memory = larger
+        if ownsMemory { memory.deallocate() }
+        (memory, ownsMemory) = (larger, true)
     }
 
     @inline(__always)
@@ -58,7 +73,13 @@ package struct ByteWriter: ~Copyable {
     package mutating func u64(_ value: UInt64) { store(value.littleEndian) }
 
     /// Seven bits per byte, the lowest first. The top bit is set if more bytes follow (LEB128, as in DWARF 5, section 7.6).
+    @inline(__always)
     package mutating func varint(_ value: UInt64) {
+        if value < 0x80 { store(UInt8(truncatingIfNeeded: value)) } else { longVarint(value) }
+    }
+
+    @inline(never)
+    private mutating func longVarint(_ value: UInt64) {
         let target = UnsafeMutableRawBufferPointer(start: room(for: 10), count: 10)
         var (rest, last) = (value, 0)
         while rest > 0x7f {

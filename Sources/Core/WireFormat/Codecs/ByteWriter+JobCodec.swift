@@ -70,13 +70,13 @@ extension ByteWriter {
 
     mutating func newJobs(_ jobs: [NewJob]) {
         varint(UInt64(jobs.count))
+        let jobs = jobs.span
         for offset in jobs.indices { newJob(jobs[offset]) }
     }
 
     /// `withBoard`: false if the reader knows the board.
     package mutating func job(_ job: Job, withBoard: Bool = true) {
-        let rare = job.rare?.values
-        varint(jobFlags(job, rare))
+        varint(jobFlags(job))
         u8(job.state.rawValue)
         u8(job.priority.rawValue)
         jobID(job.id)
@@ -92,7 +92,10 @@ extension ByteWriter {
         if let value = job.fence { varint(value) }
         if let value = job.leaseUntil { timestamp(value) }
         if let value = job.session { varint(value) }
-        guard let rare else { return }
+        if let rare = job.rare { rareFields(rare.values) }
+    }
+
+    private mutating func rareFields(_ rare: RareFields.Values) {
         if let value = rare.book { book(value) }
         if let value = rare.key { string(value) }
         if let value = rare.notBefore { timestamp(value) }
@@ -123,11 +126,11 @@ extension ByteWriter {
     /// The session that owns the claim stands in the place of the lease, though its bit is a later one.
     fileprivate static let sessionFlag: UInt64 = 20
 
-    private func jobFlags(_ job: Job, _ rare: RareFields.Values?) -> UInt64 {
+    private func jobFlags(_ job: Job) -> UInt64 {
         let flags =
             flag(job.owner != nil, 0) | flag(job.fence != nil, 1) | flag(job.leaseUntil != nil, 2) | flag(job.isPartial, 11)
             | flag(job.session != nil, Self.sessionFlag) | flag(job.isGone, 21)
-        guard let rare else { return flags }
+        guard let rare = job.rare?.values else { return flags }
         return flags | flag(rare.book != nil, 3) | flag(rare.key != nil, 4) | flag(rare.notBefore != nil, 5)
             | flag(rare.expiresOn != nil, 6) | flag(rare.leaseMilliseconds != nil, 7) | flag(rare.maxFailures != nil, 8)
             | flag(rare.lastFailure != nil, 9) | flag(rare.result != nil, 10)

@@ -34,7 +34,13 @@ extension ClientCodec {
 
     /// Appends a request's whole frame.
     package static func append(_ request: Request, number: UInt64, for caller: Caller? = nil, to output: inout [UInt8]) {
-        var writer = ByteWriter()
+        ByteWriter.onStack { writer in
+            appendFrame(request, number: number, for: caller, to: &writer)
+            writer.append(to: &output)
+        }
+    }
+
+    private static func appendFrame(_ request: Request, number: UInt64, for caller: Caller?, to writer: inout ByteWriter) {
         let frame = writer.beginFrame()
         writer.u8(tag(request).rawValue)
         writer.varint(number)
@@ -77,7 +83,6 @@ extension ClientCodec {
             writer.varint(other)
         }
         writer.endFrame(frame)
-        writer.append(to: &output)
     }
 
     /// Reads a request's body. Throws an error that `isNewer` for a request of a newer client, which can be answered under its

@@ -40,7 +40,13 @@ extension ClientCodec {
 
     /// Appends a response's whole frame.
     package static func append(_ response: Response, number: UInt64, to output: inout [UInt8]) {
-        var writer = ByteWriter()
+        ByteWriter.onStack { writer in
+            appendFrame(response, number: number, to: &writer)
+            writer.append(to: &output)
+        }
+    }
+
+    private static func appendFrame(_ response: Response, number: UInt64, to writer: inout ByteWriter) {
         let frame = writer.beginFrame()
         writer.u8(tag(response).rawValue)
         writer.varint(number)
@@ -89,7 +95,6 @@ extension ClientCodec {
         case .otherTerm(let term): writer.varint(term)
         }
         writer.endFrame(frame)
-        writer.append(to: &output)
     }
 
     /// Reads a response's body, and skips what a newer node adds at the end of the response, of a job or of an event. Throws an
@@ -233,8 +238,14 @@ extension ClientCodec {
         }
     }
 
+    private static let oneNew = [false]
+
     private static func decodePosted(_ reader: inout ByteReader) throws(WireError) -> Outcome {
         let count = try reader.count(minimumSize: 1 + ByteReader.smallestJob, maximum: AnswerBounds.jobs)
+        if count == 1 {
+            let duplicates = try reader.bool() ? [true] : oneNew
+            return .posted([try reader.answeredJob()], duplicates: duplicates)
+        }
         var jobs: [Job] = []
         var duplicates: [Bool] = []
         jobs.reserveCapacity(count)

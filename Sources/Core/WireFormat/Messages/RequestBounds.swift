@@ -72,12 +72,17 @@ extension Request {
         if facts.newJobs.count > RequestBounds.newJobs {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
-        if max(facts.tags.count, facts.newJobs.indices.reduce(0) { max($0, facts.newJobs[$1].tags.count) })
-            > RequestBounds.tags
-        {
+        var (tags, dependencies) = (facts.tags.count, 0)
+        let newJobs = facts.newJobs
+        let jobs = newJobs.span
+        for offset in jobs.indices where jobs[offset].options != nil {
+            tags = max(tags, jobs[offset].tags.count)
+            dependencies = max(dependencies, jobs[offset].flow?.values.after.count ?? 0)
+        }
+        if tags > RequestBounds.tags {
             return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")
         }
-        if facts.newJobs.contains(where: { $0.flow?.values.after.count ?? 0 > RequestBounds.dependencies }) {
+        if dependencies > RequestBounds.dependencies {
             return JobboardError(.invalidArgument, "after: at most \(BoardLimits().dependencies) jobs; use after_group for more")
         }
         if case .flow(_, .setGroup(_, let policy, _)) = call.command, policy.rates.count > RequestBounds.rates {

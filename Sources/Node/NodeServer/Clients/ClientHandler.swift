@@ -27,7 +27,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     private var handshakeTimer: Scheduled<Void>?
     private var output: [UInt8] = []
     private var unsent = UnsentBytes()
-    private var requests = OpenRequests()
+    private var requests: OpenRequests
     private var pause = ReadPause()
     private var isTaking = false
     /// `output` has answers that no turn of the engine will flush.
@@ -40,6 +40,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
         self.node = node
         self.accepted = accepted
         self.budgets = budgets
+        requests = OpenRequests(limit: budgets[.requestsPerConnection])
     }
 
     func channelActive(context: ChannelHandlerContext) {
@@ -86,7 +87,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     }
 
     /// Reading is paused until the client has read answers, its requests are answered, or its turn has come.
-    private var isHeld: Bool { unsent.isBlocking || pause.waitsForTurn || accepted.requests >= budgets[.requestsPerConnection] }
+    private var isHeld: Bool { unsent.isBlocking || pause.waitsForTurn || accepted.requests >= requests.limit }
 
     private func takeFrames() {
         guard !isTaking else { return }

@@ -9,6 +9,10 @@ struct OpenRequests {
     private var reads: Set<UInt64> = []
     /// The number of all others. Each of them gets exactly one answer.
     private var writes = 0
+    /// Reading pauses at this count.
+    let limit: Int
+
+    init(limit: Int) { self.limit = limit }
 
     /// Those that the node should answer soon.
     var count: Int { writes + reads.count }
