@@ -31,4 +31,11 @@ package struct Actions<Waiter> {
     package var finished = false
 
     package init() {}
+
+    /// Keeps the memory of the lists.
+    mutating func reset() {
+        sends.removeAll(keepingCapacity: true)
+        completions.removeAll(keepingCapacity: true)
+        (closes, connect, finished) = ([], nil, false)
+    }
 }

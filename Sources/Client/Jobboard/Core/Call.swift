@@ -13,45 +13,40 @@ package final class Call<Waiter> {
         case onWire(since: Moment, wait: Int64)
     }
 
-    var work: Work
+    // `begin` sets all of these.
+    var work = Work.openSession(.prompt)
     /// With a key, the request can be made again in another session.
-    let key: IdempotencyKey?
+    private(set) var key: IdempotencyKey?
     /// For whom a gateway makes the call.
     var caller: Caller?
     /// Before this time, the cluster knows the key if the request had an effect; nil without a key.
-    let keyKeptUntil: Moment?
+    private(set) var keyKeptUntil: Moment?
     /// Receives the reply. Nil for the state machine's own calls, and for a claim whose caller has gone.
     var waiter: Waiter?
     /// Identifies the call when its caller cancels it; 0 if it can't be cancelled.
-    var ticket: UInt64
-    var deadline: Moment
+    var ticket: UInt64 = 0
+    var deadline = Moment.never
     /// Until this time, an empty answer makes the client ask again instead of ending the call. Only for requests that wait.
-    var waitUntil: Moment
+    var waitUntil = Moment.never
     /// Rises with each call. After a reconnect, calls are sent again in this order.
-    var order: UInt64
+    var order: UInt64 = 0
     var phase = Phase.queued
     var identity: SessionLane.Identity?
-    var lane: SessionLane.Name
+    var lane = SessionLane.Name.prompt
     /// An earlier copy may have taken effect, since its answer was lost.
     var uncertain = false
     /// The last node that was asked said that another part of the cluster has the board.
     var isElsewhere = false
     var addressed = AddressedTerm()
 
-    init(
-        work: Work, key: IdempotencyKey? = nil, waiter: Waiter?, ticket: UInt64, deadline: Moment, waitUntil: Moment,
-        order: UInt64,
-        lane: SessionLane.Name, keyKeptUntil: Moment? = nil
+    /// Makes this a new call.
+    func begin(
+        _ work: Work, key: IdempotencyKey?, keptUntil: Moment?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
+        waitUntil: Moment, order: UInt64
     ) {
-        self.work = work
-        self.key = key
-        self.keyKeptUntil = keyKeptUntil
-        self.waiter = waiter
-        self.ticket = ticket
-        self.deadline = deadline
-        self.waitUntil = waitUntil
-        self.order = order
-        self.lane = lane
+        (self.work, self.key, keyKeptUntil, self.waiter, self.ticket) = (work, key, keptUntil, waiter, ticket)
+        (self.deadline, self.waitUntil, self.order, lane) = (deadline, waitUntil, order, work.wait > 0 ? .waiting : .prompt)
+        (caller, phase, identity, uncertain, isElsewhere, addressed) = (nil, .queued, nil, false, false, AddressedTerm())
     }
 
     var isOnWire: Bool {
@@ -154,9 +149,22 @@ package struct CallTable<Waiter> {
 
     private var slots: [Slot] = []
     private var free: [UInt32] = []
+    /// Calls that have ended, and those of them that can be used again.
+    private var (ended, spare) = ([Call<Waiter>](), [Call<Waiter>]())
     package private(set) var count = 0
 
     package init() {}
+
+    /// An object for a call to begin in.
+    mutating func blank() -> Call<Waiter> { spare.popLast() ?? Call() }
+
+    /// Drops the requests of the calls that have ended. Until then, the code that removed one can still read it.
+    mutating func recycle() {
+        while let call = ended.popLast() {
+            (call.work, call.caller, call.waiter) = (.openSession(.prompt), nil, nil)
+            spare.append(call)
+        }
+    }
 
     package mutating func insert(_ call: Call<Waiter>) -> UInt64 {
         count += 1
@@ -187,6 +195,7 @@ package struct CallTable<Waiter> {
         slots[index].call = nil
         slots[index].generation = slots[index].generation == .max ? 1 : slots[index].generation + 1
         free.append(UInt32(index))
+        ended.append(call)
         count -= 1
         return call
     }

@@ -39,6 +39,7 @@ extension ClientStateMachine {
     package mutating func unsendable(_ number: UInt64, _ error: JobboardError, actions: inout Actions<Waiter>) {
         guard calls.contains(number) else { return }
         finish(number, .failed(error), actions: &actions)
+        calls.recycle()
         if case .ready(_, let health) = state, promptOnWire == 0 { health.owesAnswer = false }
     }
 
@@ -47,6 +48,7 @@ extension ClientStateMachine {
         followMove(now: now, actions: &actions)
         sendQueued(now: now, actions: &actions)
         closeWhenDone(now: now, actions: &actions)
+        calls.recycle()
     }
 
     private mutating func sendQueued(now: Moment, actions: inout Actions<Waiter>) {
@@ -95,11 +97,11 @@ extension ClientStateMachine {
         let waitUntil = now.adding(work.wait)
         let deadline = timeout == .max ? .never : waitUntil.adding(timeout)
         earliestDeadline = min(earliestDeadline, deadline)
-        let number = calls.insert(
-            Call(
-                work: work, key: key, waiter: waiter, ticket: ticket, deadline: deadline, waitUntil: waitUntil, order: nextOrder,
-                lane: work.wait > 0 ? .waiting : .prompt,
-                keyKeptUntil: key == nil ? nil : now.adding(configuration.keyTime)))
+        let call = calls.blank()
+        call.begin(
+            work, key: key, keptUntil: key == nil ? nil : now.adding(configuration.keyTime), waiter: waiter, ticket: ticket,
+            deadline: deadline, waitUntil: waitUntil, order: nextOrder)
+        let number = calls.insert(call)
         nextOrder += 1
         queue.append(number)
         return number

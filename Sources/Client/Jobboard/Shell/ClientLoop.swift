@@ -1,6 +1,7 @@
 import BoardRules
 import Logging
 import NIOCore
+import Transport
 import WireFormat
 
 /// Carries out the actions of a client's state machine. Runs on one event loop.
@@ -14,15 +15,16 @@ final class ClientLoop: NodeConversation {
     private var channel: (any Channel)?
     /// The number of the connection that `channel` belongs to.
     private var channelConnection: UInt64 = 0
-    private var timer: Scheduled<Void>?
-    private var timerAt = Moment.never
+    private var timer: (task: Scheduled<Void>, due: Moment)?
     /// Actions that resulted from the current read; carried out when the read ends.
     private var gathered = Actions<Waiter>()
     /// The time of the first answer in the current read, so that the clock is read once for each read.
     private var readAt: Moment?
-    /// The bytes of one flush. A property, so that its memory is reused.
+    // These four are properties so that their memory is reused.
     private var frames: [UInt8] = []
+    private var output = ReusedBuffer()
     private var emptied: [Outbox.Item] = []
+    private var spare = Actions<Waiter>()
     private var closing: [CheckedContinuation<Void, Never>] = []
     private var closed = false
 
@@ -43,11 +45,10 @@ final class ClientLoop: NodeConversation {
     func drain(_ outbox: Outbox) {
         var items = outbox.takeAll(for: emptied)
         let now = self.now
-        var actions = Actions<Waiter>()
-        actions.sends.reserveCapacity(items.count)
+        var actions = takeSpare()
         var cancelled: Set<UInt64> = []
-        for item in items {
-            switch item {
+        for offset in items.indices {
+            switch items.span[offset] {
             case .call(let work, let key, let caller, let timeout, let ticket, let waiter):
                 machine.submit(
                     work, key: key, for: caller, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions)
@@ -96,7 +97,7 @@ final class ClientLoop: NodeConversation {
 
     func readEnded(on connection: UInt64) {
         readAt = nil
-        var actions = Actions<Waiter>()
+        var actions = takeSpare()
         swap(&actions, &gathered)
         machine.pump(now: now, actions: &actions)
         perform(actions)
@@ -122,7 +123,6 @@ final class ClientLoop: NodeConversation {
 
     private func wakeUp() {
         timer = nil
-        timerAt = .never
         var actions = Actions<Waiter>()
         machine.wakeUp(now: now, actions: &actions)
         perform(actions)
@@ -142,6 +142,14 @@ final class ClientLoop: NodeConversation {
         for completion in actions.completions { completion.waiter.resume(returning: completion.reply) }
         if actions.finished { finish() }
         armTimer()
+        actions.reset()
+        spare = actions
+    }
+
+    private func takeSpare() -> Actions<Waiter> {
+        var actions = Actions<Waiter>()
+        swap(&actions, &spare)
+        return actions
     }
 
     /// Encodes all requests into one buffer and flushes once.
@@ -162,7 +170,7 @@ final class ClientLoop: NodeConversation {
             machine.unsendable(send.number, error, actions: &actions)
         }
         guard !frames.isEmpty else { return }
-        channel.writeAndFlush(channel.allocator.buffer(bytes: frames), promise: nil)
+        channel.writeAndFlush(output.filled(size: frames.count) { $0.writeBytes(frames) }, promise: nil)
     }
 
     private func finish() {
@@ -174,10 +182,9 @@ final class ClientLoop: NodeConversation {
     /// Sets the timer, but only if something is due earlier than it: waking up too early is harmless.
     private func armTimer() {
         let due = machine.nextWakeup
-        guard due < timerAt else { return }
-        timer?.cancel()
-        timerAt = due
+        guard due < timer?.due ?? .never else { return }
+        timer?.task.cancel()
         let deadline = NIODeadline.uptimeNanoseconds(UInt64(max(0, due.nanoseconds)))
-        timer = connector.eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { self.wakeUp() }
+        timer = (connector.eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { self.wakeUp() }, due)
     }
 }

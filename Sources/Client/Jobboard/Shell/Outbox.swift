@@ -1,4 +1,3 @@
-import NIOConcurrencyHelpers
 import BoardRules
 import NIOCore
 import Synchronization
@@ -23,7 +22,7 @@ package final class Outbox: Sendable {
 
     /// The number of the latest call; identifies calls for cancellation.
     private let lastTicket = Atomic<UInt64>(0)
-    private let contents = NIOLockedValueBox(Contents())
+    private let contents = Mutex(Contents())
     private let wake: @Sendable (Outbox) -> Void
 
     /// - Parameter wake: schedules a call of `takeAll` on the event loop.
@@ -32,7 +31,7 @@ package final class Outbox: Sendable {
     }
 
     func file(_ item: Item) {
-        let first = contents.withLockedValue { contents in
+        let first = contents.withLock { contents in
             contents.items.append(item)
             defer { contents.scheduled = true }
             return !contents.scheduled
@@ -60,7 +59,7 @@ package final class Outbox: Sendable {
 
     /// All items so far, in order. The array `emptied` collects the next ones, so that its memory is reused.
     package func takeAll(for emptied: [Item]) -> [Item] {
-        contents.withLockedValue { contents in
+        contents.withLock { contents in
             contents.scheduled = false
             var items = emptied
             swap(&items, &contents.items)
