@@ -36,12 +36,18 @@ package final class Members: Sendable {
 
     /// The highest value that a quorum has reached. `peer`: the value of the member at this offset.
     ///
-    /// Sorts all values on each call: a scan that relied on an order maintained elsewhere once committed without a quorum
-    /// (openraft#1802).
+    /// Compares all values on each call: a scan that relied on an order maintained elsewhere once committed without a quorum
+    /// (openraft#1802). Counting, unlike sorting, allocates nothing.
     func quorumValue(own: UInt64, peer: (Int) -> UInt64) -> UInt64 {
+        func value(_ offset: Int) -> UInt64 { all[offset] == id ? own : peer(offset) }
         var lowest = UInt64.max
         for voters in voterSets {
-            lowest = min(lowest, voters.map { all[$0] == id ? own : peer($0) }.sorted(by: >)[voters.count / 2])
+            var reached: UInt64 = 0
+            for voter in voters {
+                let wanted = value(voter)
+                if wanted > reached, voters.count(where: { value($0) >= wanted }) > voters.count / 2 { reached = wanted }
+            }
+            lowest = min(lowest, reached)
         }
         return lowest
     }

@@ -159,9 +159,10 @@ extension Replica {
 
     private mutating func send(to peer: NodeID, _ slot: Int, _ outputs: inout [ReplicaOutput]) {
         guard case .leader(var leadership) = role else { return }
-        // Drop the copy in `role`, so that `leadership` is changed in place and not copied.
+        // Drop the other references, so that `leadership` and `follower` are changed in place and not copied.
         role = .follower
-        var follower = leadership.followers[slot]
+        var follower = Progress(next: 1, now: 0)
+        swap(&follower, &leadership.followers[slot])
         while true {
             guard follower.next > log.base.index else {
                 offerSnapshot(to: peer, &follower, &outputs)
@@ -264,10 +265,12 @@ extension Replica {
 
     mutating func receive(_ reply: AppendEntriesReply, from: NodeID, _ outputs: inout [ReplicaOutput]) {
         guard case (var leadership, let slot)? = follower(from, term: reply.term, &outputs) else { return }
+        // As in `send`.
+        role = .follower
         if case .durable = reply.result { leadership.followers[slot].lastContact = now.monotonic }
         switch reply.result {
         case .durable(let index):
-            guard acknowledge(index, &leadership.followers[slot], from, &outputs) else { return }
+            guard acknowledge(index, &leadership.followers[slot], from, &outputs) else { return role = .leader(leadership) }
             switch leadership.followers[slot].mode {
             case .probing, .installing: leadership.followers[slot].mode = .streaming
             case .streaming, .loading: break
