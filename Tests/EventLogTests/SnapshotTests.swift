@@ -43,6 +43,23 @@ import Testing
         #expect(try store(disk).indexes() == [last.index])
     }
 
+    @Test func `large chunks, which another thread verifies, come in order up to a damaged one`() throws {
+        let store = SnapshotStore(on: disk, cluster: tag, chunkBytes: SnapshotContents.usualChunkBytes)
+        let bytes = contents(4 * SnapshotContents.usualChunkBytes + 10)
+        let writer = try store.write(upTo: last)
+        try writer.add(bytes)
+        _ = try writer.finish()
+        let file = try store.open(last.index)
+        var read: [UInt8] = []
+        try file.forEachChunk { read += $0 }
+        #expect(read == bytes)
+
+        disk.flipBit(0, ofByte: file.storedByteCount * 5 / 8, in: FileNames.snapshot(last.index))
+        read = []
+        #expect(code { try file.forEachChunk { read += $0 } } == .damaged)
+        #expect(read == Array(bytes.prefix(2 * SnapshotContents.usualChunkBytes)))
+    }
+
     @Test func `the name does not hang on the pieces`() throws {
         let bytes = contents(2000)
         #expect(try write(bytes, pieces: 3, on: disk) == write(bytes, pieces: 1999, on: SimulatedDisk()))

@@ -233,7 +233,7 @@ package final class SnapshotService {
 
     private func state(in file: SnapshotFile) throws -> AppliedState {
         var decoder = decoder(pageBytes: nil)
-        for number in file.contents.chunks.indices { try decoder.take(try file.chunk(number)) }
+        try file.forEachChunk { try decoder.take($0) }
         let state = try decoder.finish()
         guard state.index == file.contents.last.index else {
             throw EventLogError(.damaged, "the snapshot up to \(file.contents.last.index) holds the state at \(state.index)")

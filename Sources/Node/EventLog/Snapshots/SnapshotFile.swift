@@ -46,17 +46,38 @@ package final class SnapshotFile {
         try verified(number).stored
     }
 
+    /// Passes each chunk, before compression, in order. A large one is verified on another thread while `body` works on the one
+    /// before it. Throws `damaged` if one is corrupt.
+    package func forEachChunk(_ body: ([UInt8]) throws -> Void) throws {
+        var ahead: ChunkVerification?
+        for number in contents.chunks.indices {
+            let raw = try ahead.map { try intact($0.wait(), number) } ?? chunk(number)
+            let next = contents.chunks.dropFirst(number + 1).first
+            ahead = nil
+            // One that can't be read is read again in its turn, so that errors come in order.
+            if let next, next.length >= 128 << 10, let bytes = try? stored(number + 1) {
+                ahead = ChunkVerification(bytes, of: next)
+            }
+            try body(raw)
+        }
+    }
+
     private func verified(_ number: Int) throws(EventLogError) -> (stored: [UInt8], raw: [UInt8]) {
-        let stored: [UInt8]
+        let stored = try stored(number)
+        return (stored, try intact(stored.withUnsafeBytes { SnapshotChunk.raw($0, contents.chunks[number]) }, number))
+    }
+
+    private func stored(_ number: Int) throws(EventLogError) -> [UInt8] {
         do {
-            stored = try disk.read(file, at: offsets[number], count: Int(offsets[number + 1] - offsets[number]))
+            return try disk.read(file, at: offsets[number], count: Int(offsets[number + 1] - offsets[number]))
         } catch {
             throw Self.readError(error, name)
         }
-        guard let raw = stored.withUnsafeBytes({ SnapshotChunk.raw($0, contents.chunks[number]) }) else {
-            throw EventLogError(.damaged, "\(name): chunk \(number) at offset \(offsets[number]) is damaged")
-        }
-        return (stored, raw)
+    }
+
+    private func intact(_ raw: [UInt8]?, _ number: Int) throws(EventLogError) -> [UInt8] {
+        guard let raw else { throw EventLogError(.damaged, "\(name): chunk \(number) at offset \(offsets[number]) is damaged") }
+        return raw
     }
 
     /// Treats unreadable data like corrupt data: both must be replaced by a peer's copy.
