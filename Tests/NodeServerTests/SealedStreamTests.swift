@@ -14,7 +14,7 @@ import WireFormat
     private static func sealer(stream: UInt8 = 0) -> RecordSealer { RecordSealer(keys(.dialer, stream: stream).sending) }
 
     private static func seal(_ frames: [UInt8], with sealer: inout RecordSealer) -> [UInt8] {
-        Array(sealer.seal(frames, ByteBufferAllocator()).readableBytesView)
+        Array(sealer.seal(frames).readableBytesView)
     }
 
     /// The records that the receiver accepts from these bytes when it reads them in pieces of this size, and the error that

@@ -59,9 +59,12 @@ package final class PosixDisk: Disk {
 
     package var isInPlace: Bool {
         var found = stat()
-        guard isSame(folder, &found, Self.retrying { stat(path, &found) }) else { return false }
+        guard isSame(folder, &found, path.withCString { path in Self.retrying { stat(path, &found) } }) else { return false }
         guard let superblock = names.first(where: { $0.value == FileNames.superblock })?.key else { return true }
-        let result = Self.retrying { fstatat(folder, FileNames.superblock, &found, AT_SYMLINK_NOFOLLOW) }
+        // Passing a `String` to C would copy it to the heap, after each sync.
+        let result = FileNames.superblock.withCString { name in
+            Self.retrying { fstatat(folder, name, &found, AT_SYMLINK_NOFOLLOW) }
+        }
         return isSame(superblock, &found, result)
     }
 

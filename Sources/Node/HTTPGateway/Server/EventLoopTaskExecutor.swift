@@ -1,5 +1,5 @@
-import NIOConcurrencyHelpers
 package import NIOCore
+import Synchronization
 
 /// Runs tasks on an event loop. A task that runs on its client's loop needs no change of threads for a call, and requests that
 /// several such tasks make in one tick of the loop are sent together.
@@ -7,7 +7,7 @@ package import NIOCore
 /// Jobs are gathered, since a closure and an entry in the loop's queue for each would cost more than most jobs do.
 package final class EventLoopTaskExecutor: TaskExecutor {
     let loop: any EventLoop
-    private let jobs = NIOLockedValueBox<[UnownedJob]>([])
+    private let jobs = Mutex<[UnownedJob]>([])
 
     package init(_ loop: any EventLoop) {
         self.loop = loop
@@ -15,7 +15,7 @@ package final class EventLoopTaskExecutor: TaskExecutor {
 
     package func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
-        let isFirst = jobs.withLockedValue { jobs in
+        let isFirst = jobs.withLock { jobs in
             jobs.append(job)
             return jobs.count == 1
         }
@@ -25,7 +25,7 @@ package final class EventLoopTaskExecutor: TaskExecutor {
     private func run() {
         var gathered: [UnownedJob] = []
         gathered.reserveCapacity(64)
-        jobs.withLockedValue { swap(&$0, &gathered) }
+        jobs.withLock { swap(&$0, &gathered) }
         for job in gathered { job.runSynchronously(on: asUnownedTaskExecutor()) }
     }
 }

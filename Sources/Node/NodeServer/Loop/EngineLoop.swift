@@ -11,7 +11,7 @@ import WireFormat
 /// processes them all, and each connection is flushed once.
 ///
 /// `@unchecked`: used on `loop` only, which the entry points check.
-final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
+final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandler, @unchecked Sendable {
     let loop: any EventLoop
     let logger: Logger
     let strangers: StrangerLog
@@ -25,7 +25,7 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     private var storage: StorageWorkers
     private var clientTurns: ClientTurns<ClientHandler<EngineLoop>>
     private var phase: Phase = []
-    private var ticks: Ticks?
+    private var ticks = Ticks()
     /// Fulfilled when the node may stop: another node leads, or the leadership transfer has failed.
     private var leadershipTransferred: EventLoopPromise<Void>?
 
@@ -43,7 +43,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     }
 
     private struct Ticks {
-        var timer: RepeatedTask
+        var timer: NIOScheduledCallback?
+        var isCancelled = false
         var count: UInt64 = 0
     }
 
@@ -70,16 +71,19 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     func start(observer: (any EventObserver)? = nil) {
         loop.preconditionInEventLoop()
         if let observer { turns.observe(with: observer) }
-        let timer = loop.scheduleRepeatedTask(initialDelay: .milliseconds(1), delay: .milliseconds(10)) { [weak self] _ in
-            self?.tick()
-        }
-        ticks = Ticks(timer: timer)
+        ticks.timer = try? loop.scheduleCallback(in: .milliseconds(1), handler: self)
+    }
+
+    /// A repeated task would make several futures for each tick.
+    func handleScheduledCallback(eventLoop: some EventLoop) {
+        tick()
+        if !ticks.isCancelled { ticks.timer = try? loop.scheduleCallback(in: .milliseconds(10), handler: self) }
     }
 
     private func tick() {
         receive(.tick)
-        ticks?.count += 1
-        let count = ticks?.count ?? 0
+        ticks.count += 1
+        let count = ticks.count
         if count % 20 == 0 {
             storage.disk.addChecks()
             storage.journal?.flush()
@@ -107,7 +111,9 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
     func stop() {
         loop.preconditionInEventLoop()
         phase.insert(.isStopped)
-        ticks?.timer.cancel()
+        ticks.isCancelled = true
+        ticks.timer?.cancel()
+        ticks.timer = nil
         connections.stopListening()
         clients.closeAll()
         peers.stop()
@@ -296,7 +302,8 @@ final class EngineLoop: PeerListener, ClientListener, @unchecked Sendable {
         if turns.hasDeferredWork { scheduleDeferred() }
     }
 
-    private func carryOut(_ effects: [EngineEffect]) {
+    private func carryOut(_ all: [EngineEffect]) {
+        let effects = all.span
         for offset in effects.indices {
             guard case .halt(let reason) = effects[offset] else { continue }
             // Neither send nor write anything of this turn: it was computed from an invalid state.

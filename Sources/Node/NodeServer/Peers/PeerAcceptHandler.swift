@@ -186,7 +186,7 @@ final class PeerAcceptHandler: ChannelInboundHandler {
         case .healthy:
             state = .open(peer, sealer, watch)
         case .ping:
-            let ping = sealer.seal([], channel.channel.allocator)
+            let ping = sealer.seal([])
             state = .open(peer, sealer, watch)
             channel.writeAndFlush(wrapOutboundOut(ping), promise: nil)
         case .dead(let inRecord):

@@ -25,6 +25,7 @@ final class PeerDialHandler: ChannelInboundHandler {
     private let node: any PeerListener
     private var secured: Secured?
     private var input = StreamInput()
+    private var output = ReusedBuffer()
     private var state: State
     private var handshakeTimer: Scheduled<Void>?
     private var channel: ChannelHandlerContext?
@@ -129,7 +130,7 @@ final class PeerDialHandler: ChannelInboundHandler {
     func send(_ frames: [UInt8]) -> EventLoopFuture<Void>? {
         guard let channel, case .open(var sealer, var watch) = state else { return nil }
         watch.sent(at: PeerContext.now())
-        let records = sealer.seal(frames, channel.channel.allocator)
+        let records = sealer.seal(frames, into: &output)
         state = .open(sealer, watch)
         return channel.writeAndFlush(wrapOutboundOut(records))
     }

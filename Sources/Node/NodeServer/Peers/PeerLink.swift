@@ -153,9 +153,8 @@ final class PeerLink {
             node.logger.warning("peer is not reading", metadata: [LogKey.peer: "\(peer)"])
             return stream.close()
         }
-        let bound = NIOLoopBound(self, eventLoop: node.loop)
         if let sending = stream.send(output) {
-            sending.whenComplete { _ in bound.value.unsent -= count }
+            sending.assumeIsolated().whenComplete { _ in self.unsent -= count }
         } else {
             unsent -= count
         }

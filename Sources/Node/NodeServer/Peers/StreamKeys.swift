@@ -1,6 +1,4 @@
 import Crypto
-import FoundationEssentials
-import Glibc
 import NIOCore
 import NodeEngine
 import Transport
@@ -17,50 +15,6 @@ struct StreamKeys: Sendable, Equatable {
     }
 }
 
-/// The authentication code of a record: AES-256-GMAC (NIST SP 800-38D, GCM without a message to encrypt) under the key of one
-/// direction of one stream. The nonce is the record's number in that direction, so no nonce repeats under a key. A record that
-/// was altered, left out, repeated, reordered or copied from another stream is detected.
-///
-/// GMAC costs a fraction of HMAC-SHA-256. So block bodies are covered too, although their digests already protect them: an
-/// exception would save too little.
-private struct RecordCode {
-    static let byteCount = 16
-
-    private let key: SymmetricKey
-    private var offset: UInt64 = 0
-
-    init(_ key: SymmetricKey) {
-        self.key = key
-    }
-
-    private mutating func nonce() throws -> AES.GCM.Nonce {
-        defer { offset += 1 }
-        return try withUnsafeTemporaryAllocation(byteCount: 12, alignment: 8) { bytes in
-            bytes.storeBytes(of: offset.littleEndian, as: UInt64.self)
-            bytes.storeBytes(of: 0, toByteOffset: 8, as: UInt32.self)
-            return try AES.GCM.Nonce(data: UnsafeRawBufferPointer(bytes))
-        }
-    }
-
-    /// The code of the next record.
-    mutating func next(over bytes: UnsafeRawBufferPointer) -> Data {
-        do {
-            return try AES.GCM.seal(Data(), using: key, nonce: nonce(), authenticating: bytes).tag
-        } catch {
-            fatalError("a key and a nonce of the right length are always taken: \(error)")
-        }
-    }
-
-    /// Whether this is the code of the next record; compares in constant time.
-    mutating func isNext(_ code: UnsafeRawBufferPointer, over bytes: UnsafeRawBufferPointer) -> Bool {
-        // `AES.GCM.open` would take twice as long, to build its box.
-        let expected = next(over: bytes).withUnsafeBytes { $0.loadUnaligned(as: SIMD2<UInt64>.self) }
-        guard code.count == Self.byteCount else { return false }
-        let difference = expected ^ code.loadUnaligned(as: SIMD2<UInt64>.self)
-        return difference.x | difference.y == 0
-    }
-}
-
 /// Packs frames into records: the length of the content (u32), the content, and a code over both. A record holds up to
 /// `Framing.maximumRecord` bytes and may end in the middle of a frame. An empty record is a ping.
 struct RecordSealer {
@@ -71,10 +25,20 @@ struct RecordSealer {
     }
 
     /// The records for these frames; a ping when there are none.
-    mutating func seal(_ frames: [UInt8], _ allocator: ByteBufferAllocator) -> ByteBuffer {
+    mutating func seal(_ frames: [UInt8], into output: inout ReusedBuffer) -> ByteBuffer {
         let count = max(1, (frames.count + Framing.maximumRecord - 1) / Framing.maximumRecord)
-        var buffer = allocator.buffer(
-            capacity: frames.count + count * (Framing.prefixLength + RecordCode.byteCount))
+        return output.filled(size: frames.count + count * (Framing.prefixLength + RecordCode.byteCount)) { buffer in
+            append(frames, as: count, &buffer)
+        }
+    }
+
+    /// The same for a rare write.
+    mutating func seal(_ frames: [UInt8]) -> ByteBuffer {
+        var output = ReusedBuffer()
+        return seal(frames, into: &output)
+    }
+
+    private mutating func append(_ frames: [UInt8], as count: Int, _ buffer: inout ByteBuffer) {
         frames.withUnsafeBytes { frames in
             for record in 0..<count {
                 let start = record * Framing.maximumRecord
@@ -82,7 +46,6 @@ struct RecordSealer {
                     UnsafeRawBufferPointer(rebasing: frames[start..<min(start + Framing.maximumRecord, frames.count)]), &buffer)
             }
         }
-        return buffer
     }
 
     private mutating func append(_ content: UnsafeRawBufferPointer, _ buffer: inout ByteBuffer) {
@@ -92,7 +55,7 @@ struct RecordSealer {
         let code = buffer.withUnsafeReadableBytes {
             self.code.next(over: UnsafeRawBufferPointer(rebasing: $0[(start - buffer.readerIndex)...]))
         }
-        buffer.writeBytes(code)
+        withUnsafeBytes(of: code) { _ = buffer.writeBytes($0) }
     }
 }
 

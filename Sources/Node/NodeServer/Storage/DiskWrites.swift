@@ -26,18 +26,17 @@ struct DiskWrites {
 
     /// The first `count` writes are durable now; they began at `start`. Returns the number of the last one, if there is any.
     mutating func finish(_ count: Int, since start: UInt64, now: UInt64) -> UInt64? {
-        let writes = waiting.prefix(count)
-        waiting.removeFirst(count)
-        guard let last = writes.last else { return nil }
+        guard count > 0 else { return nil }
+        defer { waiting.removeFirst(count) }
         average = lastAt == 0 ? now - start : (15 * average + now - start) / 16
         if now - start > 20_000_000 { slowUntil = now + 1_000_000_000 }
         lastAt = now
         times.add(nanoseconds: now - start)
-        for write in writes {
+        for write in waiting.prefix(count) {
             if let from = write.truncateFrom { lastIndex = from - 1 }
             if let base = write.reset { lastIndex = base.index }
             if let entry = write.entries.last { lastIndex = entry.index }
         }
-        return last.number
+        return waiting[count - 1].number
     }
 }
