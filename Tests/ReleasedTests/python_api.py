@@ -96,6 +96,9 @@ class _StandIn(ModuleType):
     def __getitem__(self, _):
         return self
 
+    def __setitem__(self, *_):
+        pass
+
     def __iter__(self):
         return iter(())
 
