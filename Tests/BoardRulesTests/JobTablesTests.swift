@@ -56,7 +56,7 @@ import Testing
     }
 
     @Test func `each spelling of a text keeps its bytes`() {
-        // Equal texts of equal length. With so many orders of the marks, some have the same place in the cache.
+        // Equal texts of equal length. With this many orders of the marks, some have the same place in the cache.
         var random = SeededRandom(seed: 1)
         let marks = ["\u{334}", "\u{327}", "\u{31b}", "\u{323}", "\u{307}", "\u{315}", "\u{345}"]
         let texts = (0..<2000).map { _ in "q" + marks.map { ($0, random.next()) }.sorted { $0.1 < $1.1 }.map(\.0).joined() }

@@ -78,8 +78,8 @@ struct DeclarationTests {
 
     /// Requirements of protocols of SwiftNIO and the standard library.
     private static let calledByLibraries: Set<Substring> = [
-        "cancelQueries", "channelReadComplete", "didTerminate", "enqueue", "handlerRemoved", "initiateAAAAQuery",
-        "initiateAQuery", "userInboundEventTriggered",
+        "cancelQueries", "channelReadComplete", "didTerminate", "enqueue", "handleScheduledCallback",
+        "handlerRemoved", "initiateAAAAQuery", "initiateAQuery", "userInboundEventTriggered",
     ]
 
     private static let modifiers: Set<Substring> = [
