@@ -69,6 +69,8 @@ class Outgoing:
         self.properties = {**message["properties"], "delivery_info": {"exchange": exchange, "routing_key": routing_key}}
         self._content = {key: message[key] for key in ("content-type", "content-encoding")}
         self._fields = _task_fields(self.headers, self.body)
+        #: Encoded once, however many queues get a copy.
+        self._details: bytes | None = None
         self.task: str | None = None if self._fields is None else str(self._fields["task"])
         self._group = self.properties.pop(GROUP, message["headers"].get(GROUP))
         if self._group is None and self.task is not None:
@@ -87,9 +89,10 @@ class Outgoing:
         if address.name is None:
             options["group"] = group_name(self._group)
             options["not_before"] = None if self._fields is None else _first_time(self._fields)
-        return _Post(uuid, address.name or job_name(self.task or "kombu.message"), self._details(), **options)
+        self._details = self._details or self._encoded()
+        return _Post(uuid, address.name or job_name(self.task or "kombu.message"), self._details, **options)
 
-    def _details(self) -> bytes:
+    def _encoded(self) -> bytes:
         envelope = {"body": self.body, **self._content, "headers": self.headers, "properties": self.properties}
         if isinstance(self.body, bytes | bytearray | memoryview):
             envelope |= {"body": base64.b64encode(self.body).decode(), "body_encoding": "base64"}
