@@ -4,12 +4,13 @@ import Testing
 @testable import HTTPGateway
 
 @Suite struct EventTailTests {
-    private func events(_ positions: ClosedRange<UInt64>) -> ArraySlice<JobEvent> {
-        positions.map {
+    private func events(_ positions: ClosedRange<UInt64>) -> Slice<EventPage> {
+        let events = positions.map {
             JobEvent(
                 position: $0, kind: $0 % 2 == 0 ? .posted : .claimed, time: JobTimestamp(milliseconds: 0),
                 board: $0 % 10 < 7 ? "a" : "b", job: nil, name: nil)
-        }[...]
+        }
+        return EventPage(events)[...]
     }
 
     @Test func `without readers events are counted but not kept`() {
@@ -19,7 +20,7 @@ import Testing
         guard case .tooOld = tail.events(after: 9999, limit: 10) else { return #expect(Bool(false), "the event was kept") }
         tail.add(events(10_001...10_010))
         guard case .events(let found) = tail.events(after: 10_000, limit: 100) else { return #expect(Bool(false), "not kept") }
-        #expect(found[...] == events(10_001...10_010))
+        #expect(found.elementsEqual(events(10_001...10_010)))
         let lines = tail.counts.lines.map { "\($0.board) \($0.kind.name) \($0.count)" }
         #expect(lines == ["a POSTED 4004", "a CLAIMED 3003", "a TRASHED 0", "b POSTED 1001", "b CLAIMED 2002", "b TRASHED 0"])
     }

@@ -10,7 +10,7 @@ import Testing
         let heard = Mutex((beginnings: [UInt64](), positions: [UInt64]()))
 
         func begin(after position: UInt64) { heard.withLock { $0.beginnings.append(position) } }
-        func add(_ events: ArraySlice<JobEvent>) { heard.withLock { $0.positions += events.map(\.position) } }
+        func add(_ events: Slice<EventPage>) { heard.withLock { $0.positions += events.map(\.position) } }
     }
 
     @Test func `each event is passed once, and a gap is announced`() {

@@ -80,7 +80,7 @@ package struct AppliedState: Sendable {
     /// Completes the entry and returns its events.
     package mutating func end(_ entry: Entry) -> [JobEvent] {
         index = entry.index
-        history.append(events)
+        history.append(lending: &events)
         return events
     }
 
@@ -124,7 +124,7 @@ package struct AppliedState: Sendable {
     /// The jobs that were consumed since the last page; nil if they are fewer, or if nothing has happened.
     mutating func takeFinished(atLeast count: Int) -> FinishedPage? {
         guard machine.finished?.count ?? -1 >= count, machine.storesFinished, unstored <= machine.lastPosition else { return nil }
-        let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished ?? [])
+        let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished.take() ?? [])
         beginStoring()
         machine.finished?.reserveCapacity(page.jobs.count)
         return page
@@ -150,12 +150,11 @@ package struct AppliedState: Sendable {
 
     /// Applies an entry whose outcomes are not needed.
     package mutating func replay(_ entry: Entry, blockDecoder: BlockDecoder) throws(ApplyError) -> [JobEvent] {
-        let calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
+        var calls = try Self.commands(in: entry, blockDecoder: blockDecoder)
         let configuration = try Self.configuration(in: entry)
         begin(entry)
         if let configuration { configure(configuration) }
-        let commands = calls.span
-        for offset in commands.indices { machine.replay(commands[offset], events: &events) }
+        calls.lendEach { machine.replay($0, events: &events) }
         return end(entry)
     }
 }

@@ -23,8 +23,8 @@ extension Engine {
         let proposal = leader.writes.committed(entry)
         let format = state.machine.format
         let events: [JobEvent]
-        if let proposal {
-            events = apply(entry, proposal)
+        if var proposal = consume proposal {
+            events = apply(entry, &proposal)
         } else {
             do {
                 events = try state.replay(entry, blockDecoder: blockDecoder)
@@ -42,22 +42,19 @@ extension Engine {
     }
 
     /// Applies an entry that this node proposed, and sends the outcomes to its clients.
-    private mutating func apply(_ entry: Entry, _ proposal: Proposal) -> [JobEvent] {
-        let writes = proposal.writes
+    private mutating func apply(_ entry: Entry, _ proposal: inout Proposal) -> [JobEvent] {
+        var writes = exchange(&proposal.writes, with: [])
         headroom.memory.settled(proposal.growth)
         // The fast path: an outcome is an answer and needs no further decision, unless it is a claim's.
         if !Self.haveClaims(writes) {
             state.begin(entry)
-            let writes = writes.span
-            for offset in writes.indices {
-                effects.append(.reply(writes[offset].client, carryOut(writes[offset].call)))
-            }
+            writes.lendEach { effects.append(.reply($0.client, carryOut($0.call))) }
             return state.end(entry)
         }
         var responses: [Response] = []
         responses.reserveCapacity(writes.count)
         state.begin(entry)
-        for offset in writes.indices { responses.append(carryOut(writes[offset].call)) }
+        writes.lendEach { responses.append(carryOut($0.call)) }
         let events = state.end(entry)
         for write in writes { leader.claims.applied(write) }
         for (write, response) in zip(writes, responses) {

@@ -52,13 +52,19 @@ package struct Engine: Sendable {
 
     /// Runs one turn.
     package mutating func step(_ inputs: [EngineInput], at moment: Moment, into buffer: inout [EngineEffect]) {
+        var inputs = inputs
+        step(taking: &inputs, at: moment, into: &buffer)
+    }
+
+    /// The same without a copy of each input. Empties the array.
+    package mutating func step(taking inputs: inout [EngineInput], at moment: Moment, into buffer: inout [EngineEffect]) {
         swap(&effects, &buffer)
         defer { swap(&effects, &buffer) }
         turn.begin(at: moment, acceptsWrites: replica.acceptsWrites, settings)
         headroom.disk = replica.clusterHeadroom
         headroom.memory.refresh(used: state.machine.accountedBytes, limit: replica.clusterMemory)
-        let inputs = inputs.span
-        for offset in inputs.indices { take(inputs[offset]) }
+        for offset in inputs.indices { take(exchange(&inputs[offset], with: .tick)) }
+        inputs.removeAll(keepingCapacity: true)
         removeAbandonedParked()
         expireParked()
         buildNameIndexes()
@@ -87,7 +93,7 @@ package struct Engine: Sendable {
             || state.machine.hasUnbuiltNames
     }
 
-    private mutating func take(_ input: EngineInput) {
+    private mutating func take(_ input: consuming EngineInput) {
         switch input {
         case .tick: tick()
         case .connectionOpened(let connection): connections.opened(connection)
@@ -133,7 +139,7 @@ package struct Engine: Sendable {
         }
     }
 
-    private mutating func take(_ request: Request, from client: ClientReference) {
+    private mutating func take(_ request: consuming Request, from client: ClientReference) {
         switch request {
         case .session(let local, let token, let ttl, let resumed):
             present(local, token, ttlMilliseconds: ttl, resumed: resumed, client)

@@ -1,6 +1,7 @@
 import BoardState
 import EventLog
 import NodeEngine
+import Primitives
 
 /// Finds finished jobs. The index of a file has an entry for each job's id, and for each run of parts in each block.
 extension FinishedStore {
@@ -9,7 +10,7 @@ extension FinishedStore {
     /// The most indexes that one question makes again. The client repeats it if there are more.
     private static let mostRebuilds = 2
 
-    func addToIndex(_ jobs: [FinishedJob], through block: JournalBlock) {
+    func addToIndex(_ jobs: inout [FinishedJob], through block: JournalBlock) {
         guard let file = files.file(before: files.next) else { return }
         if latest?.first != file.first {
             // The file before it is complete. If its index is not, or can't be written, it is made when it is needed.
@@ -18,7 +19,7 @@ extension FinishedStore {
             // The disk takes files again.
             unindexed = []
         }
-        if latest?.next == block.first { latest?.add(jobs, end: block.end) }
+        if latest?.next == block.first { latest?.add(&jobs, end: block.end) }
     }
 
     func answer(_ query: FinishedQuery) -> JournalAnswer {
@@ -109,8 +110,8 @@ extension FinishedStore {
         var index = begun ?? JournalIndex(first: file.first)
         if index.first != file.first { index = JournalIndex(first: file.first) }
         while index.next < file.end {
-            if let block = try block(at: index.next) {
-                index.add(block.jobs, end: block.positions.upperBound)
+            if var block = try block(at: index.next) {
+                index.add(&block.jobs, end: block.positions.upperBound)
             } else {
                 index.skip(to: files.positionAfterBlock(with: index.next))
             }
@@ -120,13 +121,12 @@ extension FinishedStore {
 }
 
 extension JournalIndex {
-    fileprivate mutating func add(_ jobs: [FinishedJob], end: UInt64) {
+    fileprivate mutating func add(_ jobs: inout [FinishedJob], end: UInt64) {
         var runs: Set<UInt32> = []
-        let jobs = jobs.span
-        for offset in jobs.indices {
-            insert(jobs[offset].job.id.journalHash, at: jobs[offset].consumed)
-            guard let run = jobs[offset].job.flow?.values.part?.runHash, runs.insert(run).inserted else { continue }
-            insert(run, at: jobs[offset].consumed)
+        jobs.lendEach { finished in
+            insert(finished.job.id.journalHash, at: finished.consumed)
+            guard let run = finished.job.flow?.values.part?.runHash, runs.insert(run).inserted else { return }
+            insert(run, at: finished.consumed)
         }
         skip(to: end)
     }

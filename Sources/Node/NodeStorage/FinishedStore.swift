@@ -1,6 +1,7 @@
 import BoardRules
 import EventLog
 package import NodeEngine
+import Primitives
 import WireFormat
 
 /// A node's finished jobs, in files like those of its event journal. See `Docs/Design/Results.md`.
@@ -74,7 +75,7 @@ package final class FinishedStore {
             let limit = min(jobs.count, start + Self.blockJobs - pending.count)
             var (end, bytes) = (start, pendingBytes)
             repeat {
-                bytes += jobs.span[end].job.answerBytes
+                bytes += page.sizes[end]
                 end += 1
             } while end < limit && bytes < mostBytes
             pending.append(contentsOf: jobs[start..<end])
@@ -89,7 +90,7 @@ package final class FinishedStore {
     /// restart.
     package func flush(isThorough: Bool = false) {
         guard !pending.isEmpty || isThorough && !positions.isEmpty && positions.lowerBound == files.next else { return }
-        let payload = Self.payload(of: pending)
+        let payload = Self.payload(of: &pending)
         let time = pending.first.map { UInt64(max(0, $0.job.lastModified.milliseconds)) } ?? newestTime
         newestTime = min(time, JournalOptions.latestTime)
         let block = JournalBlock(
@@ -97,7 +98,7 @@ package final class FinishedStore {
         do throws(EventLogError) {
             if !pending.isEmpty || newestTime > 0 {
                 try files.append(block)
-                addToIndex(pending, through: block)
+                addToIndex(&pending, through: block)
             }
         } catch {
             // A shortage leaves a gap, but the files that were written are still good.
@@ -107,11 +108,10 @@ package final class FinishedStore {
         (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)
     }
 
-    private static func payload(of jobs: [FinishedJob]) -> [UInt8] {
+    private static func payload(of jobs: inout [FinishedJob]) -> [UInt8] {
         var writer = ByteWriter()
         writer.u8(format)
-        let jobs = jobs.span
-        for offset in jobs.indices { writer.finished(jobs[offset]) }
+        jobs.lendEach { writer.finished($0) }
         return writer.bytes
     }
 

@@ -16,7 +16,7 @@ extension JournalService {
             if let latest, latest.next == file.first { try? journal.write(latest) }
             latest = JournalIndex(first: file.first)
         }
-        for offset in page.indices { latest?.add(page[offset]) }
+        latest?.add(page)
     }
 
     func last(of job: JobID, on board: String, before position: UInt64) throws(EventLogError) -> JournalAnswer {
@@ -75,8 +75,14 @@ extension JournalService {
 }
 
 extension JournalIndex {
-    fileprivate mutating func add(_ event: JobEvent) {
-        add(event.position, ended: event.kind == .consumed || event.kind == .purged ? event.job?.journalHash : nil)
+    fileprivate mutating func add(_ event: JobEvent) { add(event.position, event.kind, event.job) }
+
+    fileprivate mutating func add(_ page: EventPage) {
+        for offset in page.indices { add(page.position(at: offset), page.kind(at: offset), page.job(at: offset)) }
+    }
+
+    private mutating func add(_ position: UInt64, _ kind: JobEvent.Kind, _ job: JobID?) {
+        add(position, ended: kind == .consumed || kind == .purged ? job?.journalHash : nil)
     }
 }
 

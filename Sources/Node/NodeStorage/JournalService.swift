@@ -1,4 +1,4 @@
-import BoardRules
+package import BoardRules
 package import EventLog
 package import NodeEngine
 import WireFormat
@@ -17,7 +17,7 @@ package final class JournalService: EventRecorder {
     /// Nil if the node stores no finished jobs.
     package let finished: FinishedStore?
     /// Pages that can't be written while descriptors or memory are short.
-    private var waiting: [(page: EventPage, bytes: Int)] = []
+    private var waiting: [EventPage] = []
     private var waitingBytes = 0
     private let mostWaitingBytes: Int
     /// The events of the last block that was read.
@@ -73,14 +73,13 @@ package final class JournalService: EventRecorder {
             failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
             events = []
         }
-        let bytes = page.byteCount
-        waiting.append((page, bytes))
-        waitingBytes += bytes
-        while let page = waiting.first?.page {
+        waiting.append(page)
+        waitingBytes += page.byteCount
+        while let page = waiting.first {
             do throws(EventLogError) {
                 try journal.append(Self.block(of: page))
                 addToIndex(page)
-                waitingBytes -= waiting.removeFirst().bytes
+                waitingBytes -= waiting.removeFirst().byteCount
             } catch {
                 if error.code == .transient, waitingBytes <= mostWaitingBytes { return }
                 (waiting, waitingBytes) = ([], 0)
@@ -92,8 +91,7 @@ package final class JournalService: EventRecorder {
 
     private static func block(of page: EventPage) -> JournalBlock {
         var writer = ByteWriter()
-        let events = page.span
-        for offset in events.indices { writer.event(events[offset]) }
+        for offset in page.indices { writer.event(page[offset]) }
         let time = min(UInt64(max(0, page[0].time.milliseconds)), JournalOptions.latestTime)
         return JournalBlock(first: page[0].position, count: UInt32(page.count), time: time, payload: writer.bytes)
     }

@@ -30,11 +30,10 @@ package enum JournalMaker {
     private static let hash: UInt32 = 0x21e1_6859
 
     private static func page(_ position: UInt64, _ kind: JobEvent.Kind, _ previous: UInt64?) -> EventPage {
-        [
-            JobEvent(
-                position: position, kind: kind, time: JobTimestamp(milliseconds: 5), board: "b", job: job, name: "n",
-                previous: previous)
-        ]
+        let time = JobTimestamp(milliseconds: 5)
+        return EventPage([
+            JobEvent(position: position, kind: kind, time: time, board: "b", job: job, name: "n", previous: previous)
+        ])
     }
 
     private static func write(_ pages: [EventPage]) -> [(name: String, bytes: [UInt8])] {

@@ -1,6 +1,7 @@
 import BoardRules
 import Logging
 import NIOCore
+import Primitives
 import Transport
 import WireFormat
 
@@ -48,7 +49,7 @@ final class ClientLoop: NodeConversation {
         var actions = takeSpare()
         var cancelled: Set<UInt64> = []
         for offset in items.indices {
-            switch items.span[offset] {
+            switch exchange(&items[offset], with: .cancel(ticket: 0)) {
             case .call(let work, let key, let caller, let timeout, let ticket, let waiter):
                 machine.submit(
                     work, key: key, for: caller, timeout: timeout, ticket: ticket, waiter: waiter, now: now, actions: &actions)
@@ -139,7 +140,7 @@ final class ClientLoop: NodeConversation {
             logger.debug("connecting", metadata: ["jobboard.node": "\(connect.node)"])
             connector.connect(to: connect.node, as: connect.connection, unreachable: connect.unreachable, owner: self)
         }
-        for completion in actions.completions { completion.waiter.resume(returning: completion.reply) }
+        actions.completions.lendEach { $0.waiter.resume(returning: $0.reply) }
         if actions.finished { finish() }
         armTimer()
         actions.reset()
@@ -156,21 +157,23 @@ final class ClientLoop: NodeConversation {
     private func send(_ actions: inout Actions<Waiter>) {
         guard !actions.sends.isEmpty, let channel else { return }
         frames.removeAll(keepingCapacity: true)
-        for send in actions.sends {
-            if let refusal = send.request.refusal {
-                machine.unsendable(send.number, refusal, actions: &actions)
-                continue
-            }
-            let start = frames.count
-            ClientCodec.append(send.request, number: send.number, for: send.caller, to: &frames)
-            guard frames.count - start - Framing.prefixLength > Framing.maximumClientFrame else { continue }
-            frames.removeSubrange(start...)
-            let error = JobboardError(
-                .tooLarge, "the request exceeds the maximum frame size of \(Framing.maximumClientFrame) bytes")
-            machine.unsendable(send.number, error, actions: &actions)
+        var sends = exchange(&actions.sends, with: [])
+        sends.lendEach { send in
+            if let refusal = encode(send) { machine.unsendable(send.number, refusal, actions: &actions) }
         }
+        actions.sends = sends
         guard !frames.isEmpty else { return }
         channel.writeAndFlush(output.filled(size: frames.count) { $0.writeBytes(frames) }, promise: nil)
+    }
+
+    /// Adds a request to `frames`, or returns why it can't be sent.
+    private func encode(_ send: Actions<Waiter>.Send) -> JobboardError? {
+        if let refusal = send.request.refusal { return refusal }
+        let start = frames.count
+        ClientCodec.append(send.request, number: send.number, for: send.caller, to: &frames)
+        guard frames.count - start - Framing.prefixLength > Framing.maximumClientFrame else { return nil }
+        frames.removeSubrange(start...)
+        return JobboardError(.tooLarge, "the request exceeds the maximum frame size of \(Framing.maximumClientFrame) bytes")
     }
 
     private func finish() {

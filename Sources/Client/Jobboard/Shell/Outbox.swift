@@ -30,6 +30,7 @@ package final class Outbox: Sendable {
         self.wake = wake
     }
 
+    @inline(__always)
     func file(_ item: Item) {
         let first = contents.withLock { contents in
             contents.items.append(item)

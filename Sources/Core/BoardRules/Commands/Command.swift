@@ -142,7 +142,9 @@ package struct SessionCommand: Sendable, Equatable {
     /// The client has received the answers to all lower sequence numbers, so they can be forgotten.
     package var acknowledgedBelow: UInt64
     /// Recognises the request in other sessions, too. Has no meaning for commands that open or close a session.
-    package var key: IdempotencyKey?
+    ///
+    /// Not `IdempotencyKey?`, which would start as nil: the initializer would then copy the whole command.
+    package var key: Optional<IdempotencyKey>
     package var command: Command
 
     package init(

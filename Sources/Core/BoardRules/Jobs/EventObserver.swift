@@ -2,5 +2,5 @@
 package protocol EventObserver: Sendable {
     /// The next event follows this position. Called before the first event, and after a gap.
     func begin(after position: UInt64)
-    func add(_ events: ArraySlice<JobEvent>)
+    func add(_ events: Slice<EventPage>)
 }

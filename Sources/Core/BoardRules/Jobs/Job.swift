@@ -2,6 +2,8 @@
 ///
 /// Fields that most jobs leave empty are stored together behind one reference, so that copying a job is cheap.
 public struct Job: Sendable, Equatable {
+    // `Optional<T>` is spelled out since a `T?` would start as nil, and the initializer would then copy the whole job.
+
     /// The job's UUID.
     public let id: JobID
     /// The board it was posted to.
@@ -30,17 +32,17 @@ public struct Job: Sendable, Equatable {
     /// When the job last changed.
     public package(set) var lastModified: JobTimestamp
     /// The worker that has claimed the job or, if it is complete, that consumed it; otherwise nil.
-    public package(set) var owner: String?
+    public package(set) var owner: Optional<String>
     /// The fence of that claim.
-    public package(set) var fence: UInt64?
+    public package(set) var fence: Optional<UInt64>
     /// What ends the current claim unless its owner does; nil if unclaimed.
-    package var claimEnd: ClaimEnd?
+    package var claimEnd: Optional<ClaimEnd>
     /// The number of times the job was claimed.
     package var claimCount: UInt32
     /// The number of times the job was abandoned with a failure.
     package var failureCount: UInt32
     /// The fields that most jobs leave empty.
-    package var rare: RareFields?
+    package var rare: Optional<RareFields>
 
     package init(
         id: JobID, board: String, name: String, details: [UInt8], priority: JobPriority, createdOn: JobTimestamp,

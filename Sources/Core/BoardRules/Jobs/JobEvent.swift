@@ -20,8 +20,8 @@ public struct JobEvent: Sendable, Equatable {
         }
     }
 
-    // Each node keeps a hundred thousand events. So the fields are ordered by size, and optional numbers are stored without the
-    // padding that an `Optional` would add.
+    // Events are copied often. So the fields are ordered by size, and optional numbers are stored without the padding that an
+    // `Optional` would add.
 
     /// The event's number. It rises with each event, and may have gaps. Positions are comparable within a board.
     public let position: UInt64
@@ -60,6 +60,9 @@ public struct JobEvent: Sendable, Equatable {
         }
     }
 
+    /// It has a failure, a flow or a bulk operation.
+    var isUnusual: Bool { rare != nil }
+
     package init(
         position: UInt64, kind: Kind, time: JobTimestamp, board: String, job: JobID?, name: String?, owner: String? = nil,
         fence: UInt64? = nil, failure: String? = nil, flow: BoardFlow? = nil, previous: UInt64? = nil,
@@ -97,6 +100,9 @@ extension JobEvent {
 
     /// The length of the texts that its job, its owner and its failure give it, in bytes.
     package var textBytes: Int { (name?.utf8.count ?? 0) + (owner?.utf8.count ?? 0) + (failure?.utf8.count ?? 0) }
+
+    /// The approximate size in a frame.
+    package var byteCount: Int { 80 + board.utf8.count + textBytes }
 
     /// Where a watch continues. Only the node that is asked reads its text, and refuses it with `invalid_argument` if no event
     /// had it.

@@ -14,9 +14,9 @@ extension BoardMachine {
 
     mutating func keepOnDisk(_ job: Job, details: [UInt8], _ slot: Int32) {
         guard storesFinished, boards[Int(slots[slot].board)].policy?.settings.keepsNoCompleteJobs != true else { return }
-        var stored = FinishedJob(job, consumed: slots[slot].lastEvent)
-        stored.job.details = details
-        finished?.append(stored)
+        let end = finished?.count ?? 0
+        finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
+        finished?[end].job.details = details
     }
 
     /// Why a job from a node's disk must not be served at this time; nil if it may.

@@ -12,8 +12,10 @@ package struct EventHistory: Sendable {
     /// The same in bytes, since the texts of failures can be long.
     private static let capacityInBytes = 64 << 20
 
-    /// All pages but the last are full. The first one can begin with events that are no longer available.
-    private var pages: Deque<ContiguousArray<JobEvent>> = []
+    /// The first one can begin with events that are no longer available.
+    private var full: Deque<EventPage> = []
+    /// The page after them.
+    private var open = EventPage()
     /// The position of the first event of the first page.
     private var firstPosition: UInt64
     private let capacity: Int
@@ -43,38 +45,46 @@ package struct EventHistory: Sendable {
 
     /// The event at a position from `oldestInMemory` on.
     package subscript(position: UInt64) -> JobEvent {
-        let offset = position - firstPosition
-        return pages[Int(offset / Self.pageEvents)][Int(offset % Self.pageEvents)]
+        let (page, offset) = place(of: position)
+        return page[offset]
+    }
+
+    private func place(of position: UInt64) -> (page: EventPage, offset: Int) {
+        let (number, offset) = (position - firstPosition).quotientAndRemainder(dividingBy: Self.pageEvents)
+        return (number == full.count ? open : full[Int(number)], Int(offset))
     }
 
     package mutating func append(_ new: [JobEvent]) {
-        var rest = new[...]
-        let new = new.span
-        while !rest.isEmpty {
-            let used = Int((nextPosition - firstPosition) % Self.pageEvents)
-            if used == 0 {
-                pages.append([])
-                pages[pages.count - 1].reserveCapacity(Int(Self.pageEvents))
-            }
-            let part = rest.prefix(Int(Self.pageEvents) - used)
-            for offset in part.indices {
-                invariant(new[offset].position == nextPosition, "event \(new[offset].position) came in place of \(nextPosition)")
-                bytes += new[offset].byteCount
-                nextPosition += 1
-            }
-            pages[pages.count - 1] += part
-            rest = rest.dropFirst(part.count)
+        var new = new
+        append(lending: &new)
+    }
+
+    /// The same without a copy of each event.
+    mutating func append(lending new: inout [JobEvent]) {
+        new.lendEach { event in
+            invariant(event.position == nextPosition, "event \(event.position) came in place of \(nextPosition)")
+            bytes += open.append(event)
+            nextPosition += 1
+            guard (nextPosition - firstPosition) % Self.pageEvents == 0 else { return }
+            full.append(open)
+            open = EventPage(expecting: Int(Self.pageEvents))
         }
         forgetOldest()
     }
 
+    private var isOverfull: Bool { count > capacity || bytes > Self.capacityInBytes }
+
     private mutating func forgetOldest() {
-        while count > capacity || bytes > Self.capacityInBytes {
-            bytes -= self[oldest].byteCount
-            oldest += 1
+        while isOverfull {
+            let (page, first) = place(of: oldest)
+            for offset in first..<page.count {
+                guard isOverfull else { break }
+                bytes -= page.byteCount(at: offset)
+                oldest += 1
+            }
         }
         while oldestInMemory - firstPosition >= Self.pageEvents {
-            pages.removeFirst()
+            full.removeFirst()
             firstPosition += Self.pageEvents
         }
     }
@@ -97,17 +107,16 @@ package struct EventHistory: Sendable {
     /// The next events for the journal: the rest of a full page. Nil if there is none.
     mutating func takePage() -> EventPage? {
         guard let position = unrecorded, position < nextPosition else { return nil }
-        let (number, skipped) = (position - firstPosition).quotientAndRemainder(dividingBy: Self.pageEvents)
-        let page = pages[Int(number)]
+        let (page, skipped) = place(of: position)
         guard page.count == Self.pageEvents else { return nil }
-        unrecorded = position + Self.pageEvents - skipped
-        return skipped == 0 ? page : EventPage(page[Int(skipped)...])
+        unrecorded = position + UInt64(page.count - skipped)
+        return skipped == 0 ? page : EventPage(page[skipped...])
     }
 
     /// The events from an available position to the end of its page, without a copy.
-    package func run(from position: UInt64) -> ArraySlice<JobEvent> {
-        let (page, skipped) = (position - firstPosition).quotientAndRemainder(dividingBy: Self.pageEvents)
-        return pages[Int(page)][Int(skipped)...]
+    package func run(from position: UInt64) -> Slice<EventPage> {
+        let (page, skipped) = place(of: position)
+        return page[skipped...]
     }
 
     /// The events from `position` on; nil if some of them are no longer available.
@@ -116,22 +125,4 @@ package struct EventHistory: Sendable {
         guard position < nextPosition else { return [] }
         return (position..<nextPosition).map { self[$0] }
     }
-}
-
-/// Consecutive events.
-package typealias EventPage = ContiguousArray<JobEvent>
-
-extension EventPage {
-    /// The approximate size in a frame.
-    package var byteCount: Int {
-        var bytes = 0
-        let events = span
-        for offset in events.indices { bytes += events[offset].byteCount }
-        return bytes
-    }
-}
-
-extension JobEvent {
-    /// The approximate size in a frame.
-    package var byteCount: Int { 80 + board.utf8.count + textBytes }
 }

@@ -1,3 +1,5 @@
+package import BoardRules
+
 /// The event journal of a node, as recovery uses it while it replays the log.
 package protocol EventRecorder: AnyObject {
     /// The position after its last event; 0 if it has none.

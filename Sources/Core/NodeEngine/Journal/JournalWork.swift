@@ -1,4 +1,5 @@
 package import BoardState
+import Primitives
 
 /// What the engine asks of the node's event journal, in order.
 package enum JournalWork: Sendable {
@@ -11,15 +12,19 @@ package enum JournalWork: Sendable {
 
 /// The jobs that were consumed at some consecutive positions.
 package struct FinishedPage: Sendable {
-    package var positions: Range<UInt64>
-    package var jobs: [FinishedJob]
+    package let positions: Range<UInt64>
+    package let jobs: [FinishedJob]
+    /// The `answerBytes` of each job.
+    package let sizes: [Int]
 
-    package var byteCount: Int {
-        var bytes = 64
-        let jobs = jobs.span
-        for offset in jobs.indices { bytes += jobs[offset].job.answerBytes }
-        return bytes
+    init(positions: Range<UInt64>, jobs: consuming [FinishedJob]) {
+        var sizes: [Int] = []
+        sizes.reserveCapacity(jobs.count)
+        jobs.lendEach { sizes.append($0.job.answerBytes) }
+        (self.positions, self.jobs, self.sizes) = (positions, jobs, sizes)
     }
+
+    package var byteCount: Int { sizes.reduce(64, +) }
 }
 
 /// Asks for events or jobs that are no longer in memory. An answer is limited in bytes and in the number of blocks read.

@@ -64,7 +64,7 @@ final class EventTail: EventObserver {
         guard status.role != .repairing else { return }
         begin(after: status.position)
         var events = client.near.watchAllBoards(from: status.position + 1).makeAsyncIterator()
-        while let event = try await events.next() { add([event]) }
+        while let event = try await events.next() { add(EventPage([event])[...]) }
     }
 
     /// What was kept stays when the events go on where it ends.
@@ -76,8 +76,9 @@ final class EventTail: EventObserver {
         }
     }
 
-    func add(_ events: ArraySlice<JobEvent>) {
-        guard let last = events.last?.position else { return }
+    func add(_ events: Swift.Slice<EventPage>) {
+        guard !events.isEmpty else { return }
+        let last = events.base.position(at: events.endIndex - 1)
         state.withLockedValue { state in
             state.counts.add(events)
             state.last = last

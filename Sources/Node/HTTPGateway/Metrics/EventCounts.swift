@@ -14,21 +14,20 @@ struct EventCounts: Sendable {
     private var counts: [String: Row] = [:]
 
     /// Looks up a board once for each run of its events.
-    mutating func add(_ events: ArraySlice<JobEvent>) {
-        var rest = events
-        while let board = rest.first?.board {
+    mutating func add(_ events: Slice<EventPage>) {
+        var rest = events.startIndex..<events.endIndex
+        while !rest.isEmpty {
+            let board = events.base.board(at: rest.lowerBound)
             let isNamed = counts.count < Self.boards || counts[board] != nil
-            Self.count(&rest, of: board, in: &counts[isNamed ? board : Self.others, default: Self.empty])
+            Self.count(&rest, in: events.base, of: board, into: &counts[isNamed ? board : Self.others, default: Self.empty])
         }
     }
 
-    private static func count(_ events: inout ArraySlice<JobEvent>, of board: String, in row: inout Row) {
-        var index = events.startIndex
-        while index < events.endIndex, events[index].board == board {
-            row[Int(events[index].kind.rawValue)] += 1
-            index += 1
+    private static func count(_ offsets: inout Range<Int>, in page: EventPage, of board: String, into row: inout Row) {
+        while let offset = offsets.first, page.board(at: offset) == board {
+            row[Int(page.kind(at: offset).rawValue)] += 1
+            offsets = offsets.dropFirst()
         }
-        events = events[index...]
     }
 
     /// Of all boards.

@@ -296,41 +296,43 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         phase.insert(.isInTurn)
         defer { phase.remove(.isInTurn) }
         var effects = turns.run(at: Self.now())
-        carryOut(effects)
+        carryOut(&effects)
         turns.reuse(&effects)
         finishLeadershipTransfer()
         if turns.hasDeferredWork { scheduleDeferred() }
     }
 
-    private func carryOut(_ all: [EngineEffect]) {
-        let effects = all.span
-        for offset in effects.indices {
-            guard case .halt(let reason) = effects[offset] else { continue }
+    private func carryOut(_ effects: inout [EngineEffect]) {
+        var halt: String?
+        effects.lendEach { if case .halt(let reason) = $0, halt == nil { halt = reason } }
+        if let halt {
             // Neither send nor write anything of this turn: it was computed from an invalid state.
             phase.insert(.isStopped)
-            return ended(.broken(NodeError(halt: reason, of: turns.engine.replica.id, isAlone: peers.links.isEmpty)))
+            return ended(.broken(NodeError(halt: halt, of: turns.engine.replica.id, isAlone: peers.links.isEmpty)))
         }
-        for offset in effects.indices {
-            switch effects[offset] {
+        // The peers come first, so that they work while the answers are encoded.
+        effects.lendEach { effect in
+            if case .send(let peer, let frame, let channel) = effect { peers.send(frame, to: peer, via: channel) }
+            if case .transfer(let peer, let transfer) = effect { peers.send(transfer, to: peer) }
+        }
+        peers.flush()
+        effects.lendEach { effect in
+            switch effect {
             case .reply(let client, .status(let status)): clients.reply(client, .status(completed(status)))
             case .reply(let client, let response): clients.reply(client, response)
-            case .send(let peer, let frame, let channel): peers.send(frame, to: peer, via: channel)
-            case .transfer(let peer, let transfer): peers.send(transfer, to: peer)
             case .notice(let notice):
                 if case .members = notice { peers.follow(turns.engine.state) }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
                 .repair, .combine, .release, .meet, .backup, .raiseFolder:
-                storage.carryOut(effects[offset])
-            case .halt: fatalError("handled above")
+                storage.carryOut(effect)
+            case .send, .transfer, .halt: break
             }
         }
-        // The disk comes last, since it may sync on this thread.
-        peers.flush()
         turns.passEvents()
         clients.flush()
-        // A sync on this thread leads to the next turn without a look at the sockets. So writes that follow from each other, such
-        // as the steps of a bulk operation on a single node, must go through the disk's thread.
+        // The disk comes last, since it may sync on this thread. That leads to the next turn without a look at the sockets, so
+        // writes that follow from each other, such as the steps of a bulk operation on a single node, go to the disk's thread.
         if storage.hasWork { storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) }
     }
 

@@ -32,11 +32,10 @@ struct EngineTurns: ~Copyable {
     mutating func run(at moment: Moment) -> [EngineEffect] {
         var effects: [EngineEffect] = []
         swap(&effects, &self.effects)
-        engine.step(inputs, at: moment, into: &effects)
+        engine.step(taking: &inputs, at: moment, into: &effects)
         hasDeferredWork = engine.hasDeferredWork
         commits.turned(
             isLeader: engine.replica.isLeader, last: engine.replica.log.lastIndex, commit: engine.replica.commit)
-        inputs.removeAll(keepingCapacity: true)
         return effects
     }
 
