@@ -175,7 +175,7 @@ package.targets += [
     tests(
         "JobboardTests", values + ["Jobboard", "JobboardTesting", "Transport", logging, lifecycle, metrics, testMetrics] + nio),
     tests("HTTPGatewayTests", node + ["HTTPGateway", "NodeServer", crypto, logging, lifecycle, http1] + nio),
-    tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", logging, embedded] + nio),
+    tests("NodeServerTests", node + ["DiskSimulation", "NodeServer", "Transport", crypto, logging, embedded] + nio),
     tests("TransportTLSTests", ["CertificateIssuing", "Transport", "TransportTLS", "WireFormat", embedded] + nio),
     tests("CommandSupportTests", node + ["CommandSupport", "DiskSimulation", logging]),
     tests(

@@ -20,7 +20,7 @@ enum JournalReading {
         let position = max(1, journal.next)
         let event = JobEvent(
             position: position, kind: .purged, time: JobTimestamp(milliseconds: 7), board: "b", job: JournalMaker.job, name: "n")
-        journal.write([event])
+        journal.write(EventPage([event]))
         hold(journal.next == position + 1 && last(in: journal) == event, "an event that was written is not found")
         disk.kill()
         let again = open(disk)

@@ -1,4 +1,4 @@
-/// Consecutive events, stored as plain rows, so that keeping, measuring and dropping them touches no reference counts.
+/// Consecutive events, stored as plain rows, so that most are kept, measured and dropped without reference counting.
 package struct EventPage: Sendable, RandomAccessCollection {
     package typealias Indices = Range<Int>
 
@@ -84,7 +84,7 @@ package struct EventPage: Sendable, RandomAccessCollection {
 
     private func text(_ number: UInt16) -> String? { number == Self.absent ? nil : texts[Int(number)] }
 
-    /// Compares storage, since `==` would take another spelling of the same text for it.
+    /// Compares storage, since `==` treats two spellings of a text as equal, and the bytes must be kept.
     @inline(__always)
     private static func number(of text: String, in texts: inout [String], _ recent: inout UInt16) -> UInt16 {
         if recent == absent || !texts[Int(recent)]._isIdentical(to: text) {

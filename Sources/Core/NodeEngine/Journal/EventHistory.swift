@@ -9,10 +9,10 @@ package import BoardRules
 /// one of the two.
 package struct EventHistory: Sendable {
     private static let pageEvents: UInt64 = 256
-    /// The same in bytes, since the texts of failures can be long.
+    /// A limit besides `capacity`, since the texts of failures can be long.
     private static let capacityInBytes = 64 << 20
 
-    /// The first one can begin with events that are no longer available.
+    /// The full pages. The first can begin with events that are no longer available.
     private var full: Deque<EventPage> = []
     /// The page after them.
     private var open = EventPage()

@@ -331,8 +331,8 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
         }
         turns.passEvents()
         clients.flush()
-        // The disk comes last, since it may sync on this thread. That leads to the next turn without a look at the sockets, so
-        // writes that follow from each other, such as the steps of a bulk operation on a single node, go to the disk's thread.
+        // The disk comes last, since it may sync on this thread. Such a sync leads to the next turn without a look at the
+        // sockets. So writes that follow from each other, such as a single node's bulk steps, go to the disk's thread.
         if storage.hasWork { storage.submit(mayBlock: phase.remove(.hasReadSockets) != nil) }
     }
 

@@ -1,0 +1,22 @@
+import Crypto
+import Primitives
+import Testing
+
+@testable import NodeServer
+
+@Suite struct RecordCodeTests {
+    @Test func `random bytes of any length and alignment get the library's code`() throws {
+        var random = SplitMix64(seed: 1)
+        let bytes = (0..<70_000).map { _ in UInt8(truncatingIfNeeded: random.next()) }
+        let key = SymmetricKey(data: bytes.prefix(32))
+        var code = RecordCode(key)
+        for number in 0..<2000 as Range<UInt64> {
+            let start = Int(random.next() % 64)
+            let part = bytes[start..<start + Int(number < 600 ? number : random.next() % 65_536)]
+            let nonce = try AES.GCM.Nonce(data: withUnsafeBytes(of: number.littleEndian, Array.init) + [0, 0, 0, 0])
+            let expected = try AES.GCM.seal([UInt8](), using: key, nonce: nonce, authenticating: part).tag
+            let found = part.withUnsafeBytes { code.next(over: $0) }
+            try #require(withUnsafeBytes(of: found) { $0.elementsEqual(expected) }, "record \(number)")
+        }
+    }
+}
