@@ -1,7 +1,9 @@
 FROM docker.io/library/swift:6.3-bookworm AS build
 WORKDIR /source
 COPY . .
-RUN Scripts/package tarball && mkdir /tree && tar -C /tree --strip-components=1 -xzf dist/*.tar.gz
+# --quick halves the time of the build, and starts no nodes; see Scripts/package.
+ARG PACKAGE_OPTIONS=
+RUN Scripts/package $PACKAGE_OPTIONS tarball && mkdir /tree && tar -C /tree --strip-components=1 -xzf dist/*.tar.gz
 
 FROM docker.io/library/debian:bookworm-slim
 # Schedules read their time zones from /usr/share/zoneinfo.
