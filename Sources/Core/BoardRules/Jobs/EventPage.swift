@@ -1,7 +1,5 @@
 /// Consecutive events, stored as plain rows, so that most are kept, measured and dropped without reference counting.
 package struct EventPage: Sendable, RandomAccessCollection {
-    package typealias Indices = Range<Int>
-
     private struct Row: BitwiseCopyable, Sendable {
         var time: Int64
         var jobHigh, jobLow, fence, previous: UInt64

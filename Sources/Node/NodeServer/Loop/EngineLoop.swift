@@ -311,10 +311,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
             return ended(.broken(NodeError(halt: halt, of: turns.engine.replica.id, isAlone: peers.links.isEmpty)))
         }
         // The peers come first, so that they work while the answers are encoded.
-        effects.lendEach { effect in
-            if case .send(let peer, let frame, let channel) = effect { peers.send(frame, to: peer, via: channel) }
-            if case .transfer(let peer, let transfer) = effect { peers.send(transfer, to: peer) }
-        }
+        effects.lendEach { peers.carryOut($0) }
         peers.flush()
         effects.lendEach { effect in
             switch effect {

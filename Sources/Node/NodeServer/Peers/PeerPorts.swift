@@ -34,6 +34,13 @@ final class PeerPorts {
     /// The epoch that the peer's datagrams must have; nil if none are accepted from it.
     func epoch(of peer: NodeID) -> UInt64? { links[peer] == nil || removed.contains(peer) ? nil : meetings.epochs[peer] }
 
+    /// Queues what the effect sends to a peer, if anything.
+    @inline(__always)
+    func carryOut(_ effect: EngineEffect) {
+        if case .send(let peer, let frame, let channel) = effect { send(frame, to: peer, via: channel) }
+        if case .transfer(let peer, let transfer) = effect { send(transfer, to: peer) }
+    }
+
     /// Queues a frame for the next flush.
     func send(_ frame: PeerFrame, to peer: NodeID, via channel: PeerChannel) {
         switch channel {
