@@ -1,7 +1,7 @@
 FROM docker.io/library/swift:6.3-bookworm AS build
 WORKDIR /source
 COPY . .
-# --quick halves the time of the build, and starts no nodes; see Scripts/package.
+# --quick shortens the build and starts no nodes; see Scripts/package.
 ARG PACKAGE_OPTIONS=
 RUN Scripts/package $PACKAGE_OPTIONS tarball && mkdir /tree && tar -C /tree --strip-components=1 -xzf dist/*.tar.gz
 
