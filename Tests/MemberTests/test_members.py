@@ -168,6 +168,27 @@ class Replacing(unittest.TestCase):
                 restored.restore(cluster.folder / "all.backup")
                 self.assertEqual(restored.start().roles(), {1: "leader"})
 
+    @pytest.mark.long
+    def test_an_emptied_node_rejoins_although_its_file_gains_a_node_meanwhile(self):
+        with Changing(3) as cluster:
+            cluster.start().succeed("upgrade", "finalize", "--yes")
+            cluster.post(3)
+            jobs = cluster.jobs()
+            cluster.kill()
+            shutil.rmtree(cluster.folder / "n3")
+            cluster.launch(3)
+            wait_for(lambda: cluster.log(3).count("asking all other nodes") == 2, "node 3 to ask its peers again")
+            # Nodes 3 and 4 now agree on founders that are not the cluster's.
+            cluster.list_nodes(4)
+            cluster.write_file()
+            cluster.launch(4)
+            cluster.start(1, 2, 3)
+            wait_for(lambda: "whether this node is a member" in cluster.log(4), "node 4 to wait")
+            self.assertEqual(cluster.change("replace", 1, 4), [2, 3, 4])
+            cluster.forget(1)
+            cluster.await_agreement()
+            self.assertEqual(cluster.jobs(), jobs)
+
 
 class Waiting(unittest.TestCase):
     @pytest.mark.long

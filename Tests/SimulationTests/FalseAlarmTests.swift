@@ -1,6 +1,8 @@
 import Consensus
 import DiskSimulation
+import EventLog
 import NodeEngine
+import NodeStorage
 import Testing
 import WireFormat
 
@@ -25,6 +27,27 @@ import WireFormat
         var folder = cluster.nodes[0].folder
         folder.isInRepair = true
         #expect(folder.hasLost(cluster.nodes[0].disk), "even though the disk is intact")
+    }
+
+    /// Otherwise an answer on the old connection would fix the nodes of the new file as the folder's founders.
+    @Test func `an emptied node that reloads its cluster file shakes hands again`() throws {
+        var plan = FaultPlan()
+        plan.memberChangeEvery = 1
+        var cluster = SimulatedCluster(seed: 1, nodes: 3, plan: plan)
+        for node in 0..<3 {
+            cluster.queue.plan(.start(node: node), at: UInt64(node))
+            cluster.queue.plan(.tick(node: node), at: 1000 + UInt64(node))
+        }
+        try cluster.advance(until: 3_000_000)
+        try #require(cluster.nodes.allSatisfy { $0.format >= .two })
+        cluster.faults.mayChangeMembers = true
+        try cluster.empty(0)
+        while !cluster.network.haveMet(0, 1), cluster.time < 10_000_000 { try cluster.advance(until: cluster.time) }
+        try #require(cluster.nodes[0].repair?.format == .one)
+        cluster.addNode()
+        for node in 0..<3 { try cluster.updateFile(of: node) }
+        try cluster.advance(until: cluster.time + 5_000_000)
+        #expect(cluster.nodes[0].isRunning && cluster.nodes[0].cluster?.ids == [1, 2, 3])
     }
 
     @Test func `a turn's replies to watchers are sent before an effect starts the next turn`() {

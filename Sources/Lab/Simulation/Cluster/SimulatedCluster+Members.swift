@@ -76,7 +76,7 @@ extension SimulatedCluster {
         try step(leader, [.connectionOpened(client.connection), request, .connectionClosed(client.connection)])
     }
 
-    private mutating func addNode() {
+    mutating func addNode() {
         guard nodes.count < Self.mostNodes else { return }
         let (id, node) = (NodeID(UInt64(nodes.count + 1)), nodes.count)
         nodes.append(Self.node(id, file: currentFile(for: id), seed: report.seed, plan, setup.workload, &random))
@@ -89,7 +89,7 @@ extension SimulatedCluster {
     private func currentFile(for id: NodeID) -> [NodeID] { Set(nodes.filter { !isGone($0) }.map(\.id) + [id]).sorted() }
 
     /// Installs the current file and sends SIGHUP.
-    private mutating func updateFile(of node: Int) throws {
+    mutating func updateFile(of node: Int) throws {
         let file = currentFile(for: nodes[node].id)
         guard file != nodes[node].installed.file, time >= nodes[node].faults.pausedUntil else { return }
         nodes[node].installed.file = file
@@ -109,10 +109,9 @@ extension SimulatedCluster {
         let pairs = [(first, second), (second, first)]
         let dialled = pairs.count { nodes[$0].installed.file.contains(nodes[$1].id) }
         guard dialled > 0 else { return false }
-        func cluster(_ node: Int) -> Membership? { nodes[node].log?.membership ?? nodes[node].repair?.origin.membership }
-        guard cluster(first) == cluster(second) else {
+        guard nodes[first].cluster == nodes[second].cluster else {
             for (node, peer) in pairs {
-                guard nodes[peer].format >= .two, let theirs = cluster(peer) else { continue }
+                guard nodes[peer].format >= .two, let theirs = nodes[peer].cluster else { continue }
                 try advanceRepair(node) { repair, _ in try repair.heard(of: theirs) }
             }
             return false
@@ -123,6 +122,13 @@ extension SimulatedCluster {
             return false
         }
         return dialled == 2
+    }
+
+    /// A real node reconnects whenever it reopens its folder. Here handshakes outlive a repair, unless they named other founders.
+    mutating func dropOutdatedHandshakes(of node: Int) {
+        for other in nodes.indices where network.haveMet(node, other) && nodes[node].cluster != nodes[other].cluster {
+            network.part(node, other)
+        }
     }
 
     /// When the faults end, dead members come back and every node gets the current file.

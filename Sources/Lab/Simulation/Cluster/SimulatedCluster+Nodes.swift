@@ -17,6 +17,7 @@ extension SimulatedCluster {
             let cut = try nodes[node].start(
                 settings: setup.settings, options: logOptions, time: time, seed: random.next())
             if cut { report.coverage.add(.tornTails) }
+            dropOutdatedHandshakes(of: node)
             guard nodes[node].isRunning else {
                 nodes[node].disk.callsUntilPowerLoss = nil
                 return try beginRepair(node)

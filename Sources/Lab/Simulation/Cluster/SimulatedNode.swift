@@ -50,6 +50,8 @@ struct SimulatedNode {
     var isUp: Bool { isRunning || repair != nil }
     /// The format of its folder; the first one while the node is down.
     var format: DataFormat { log?.format ?? repair?.format ?? .one }
+    /// The cluster that it names in a handshake; nil while the node is down.
+    var cluster: Membership? { log?.membership ?? repair?.origin.membership }
     /// Whether the node has lost data and has not recovered from that yet.
     var isDamaged: Bool { hasLost && !folder.isHealed }
     /// Whether the disk lacks data that it should hold.
