@@ -1,4 +1,6 @@
+import BoardState
 import FuzzTargets
+import NodeEngine
 import Testing
 
 /// What fuzzing found worth keeping, once more with each run of the tests.
@@ -38,6 +40,11 @@ import Testing
         #expect(try Corpus.holds(JournalMaker.sampleIndex, as: "index", of: "journal-index"))
     }
 
+    @Test func `the seed of finished jobs is found by id and as parts`() throws {
+        #expect(try Corpus.holds(FinishedReading.sample, as: "parts", of: "finished"))
+        #expect(FinishedReading.check(FinishedReading.sample) == 3)
+    }
+
     /// These are the golden bytes of format 1.
     @Test func `the seeds of backups are what is written`() throws {
         for target in ["backup", "backup-sealed"] {
@@ -51,11 +58,22 @@ import Testing
         for target in ["snapshot-state", "snapshot-state-sealed"] {
             #expect(try Corpus.holds(SnapshotMaker.state, as: "state", of: target))
             #expect(try Corpus.holds(SnapshotMaker.flowState, as: "flow", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.resultState, as: "results", of: target))
         }
     }
 
+    @Test func `the seed of format 3 has what that format adds`() throws {
+        var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)
+        try decoder.take(SnapshotMaker.resultState)
+        let machine = try decoder.finish().machine
+        let jobs = (1...8).map { machine.job(SnapshotMaker.id($0), on: "b") }
+        #expect(jobs[1] == nil && jobs[2]?.checkpoint != nil && jobs[2]?.runUntil != nil && jobs[3]?.parentGroup == "a")
+        #expect(jobs[4]?.parents.count == 2 && jobs[6]?.state == .trashed && jobs[7]?.postedBy == jobs[0]?.id)
+    }
+
     /// Otherwise the fuzzer would never get past the fingerprint.
-    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState]) func `a state's last record is corrected`(state: [UInt8]) {
+    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState])
+    func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)
     }
 }

@@ -1,22 +1,44 @@
+import Consensus
 import FuzzTargets
+import PeerProtocol
 import Testing
+import WireFormat
 
 /// Fuzzing starts from the golden bytes, so every new kind of message is fuzzed from the beginning. Set `UPDATE_FUZZ_SEEDS=1`
 /// to write the missing seeds.
 struct FuzzSeedTests {
     @Test func `every golden sample is a fuzz seed`() throws {
-        for sample in GoldenSamples.commands + GoldenSamples.sessionCommands + GoldenSamples.flow.commands {
+        let commands = [
+            GoldenSamples.commands, GoldenSamples.sessionCommands, GoldenSamples.flow.commands, GoldenSamples.results.commands,
+        ]
+        for sample in commands.joined() {
             #expect(try Corpus.holds([1] + sample.bytes, as: sample.testDescription, of: "commands"))
         }
         let bodies = [
             ("requests", GoldenSamples.requests), ("responses", GoldenSamples.responses), ("peers", GoldenSamples.peers),
             ("transfers", GoldenSamples.transfers), ("greetings", GoldenSamples.handshakes),
             ("requests", GoldenSamples.flow.requests), ("responses", GoldenSamples.flow.responses),
+            ("requests", GoldenSamples.results.requests), ("responses", GoldenSamples.results.responses),
         ]
         for (target, samples) in bodies {
             for sample in samples {
                 #expect(try Corpus.holds(body(of: sample.bytes), as: sample.testDescription, of: target))
             }
         }
+    }
+
+    @Test func `a hello with every fact is a fuzz seed`() throws {
+        var facts = PeerFacts(
+            membership: Digest(high: 1, low: 2), members: [1, 2, 3], epoch: 4, openings: OpeningHistory(last: 2, stamps: [5, 6]),
+            met: OpeningMark(number: 7, stamp: 8), isCheck: true)
+        let history = ClusterHistory(cluster: "c", began: 1, mark: 2, generation: 3, configuration: 4, voters: 3)
+        facts.nodeHistory = NodeHistory(history: history, latest: 4, voters: [NodeID(1), NodeID(2), NodeID(3)])
+        (facts.generation, facts.datagramKey) = (3, Array(0..<32))
+        (facts.isEmpty, facts.isReceiverRemoved, facts.knowsFounders, facts.isReceiverUnlisted) = (true, true, true, true)
+        let hello = PeerHello(
+            formats: FormatRange(1, 3), cluster: "c", from: NodeID(1), to: NodeID(2), nonce: Array(0..<32),
+            extensions: facts.extensions)
+        #expect(try PeerFacts(hello.extensions) == facts)
+        #expect(try Corpus.holds(body(of: PeerCodec.encode(hello)), as: "all", of: "peer-facts"))
     }
 }

@@ -109,9 +109,9 @@ extension GoldenSamples {
         ),
     ]
 
-    static let results: [GoldenSample] = {
-        let writes = resultCommands.map { command($0.name, $0.value, $0.golden) }
-        let reads = resultQueries.map { request($0.name, .read($0.value, fresh: true), $0.golden) }
-        return writes + reads + resultResponses.map { response($0.name, $0.value, $0.golden) }
-    }()
+    static let results = (
+        commands: resultCommands.map { command($0.name, $0.value, $0.golden) },
+        requests: resultQueries.map { request($0.name, .read($0.value, fresh: true), $0.golden) },
+        responses: resultResponses.map { response($0.name, $0.value, $0.golden) }
+    )
 }

@@ -14,4 +14,7 @@ extension FuzzTarget {
     static let journalIndex = FuzzTarget("journal-index", maximumBytes: 3 * 4096) { bytes in
         JournalReading.check(JournalMaker.files + [(JournalMaker.indexName, JournalMaker.sealed(index: bytes))])
     }
+
+    /// The content of a block of finished jobs. Their files and indexes are those of the event journal.
+    static let finished = FuzzTarget("finished") { FinishedReading.check($0) }
 }

@@ -1,3 +1,4 @@
+import PeerProtocol
 import WireFormat
 
 extension FuzzTarget {
@@ -9,6 +10,12 @@ extension FuzzTarget {
     /// A client's hello, a peer's hello and a peer's proof, which differ in their first bytes.
     static let greetings = recoding(
         "greetings", maximumBytes: 512, Recoding.clientHello, Recoding.peerHello, Recoding.peerProof)
+
+    /// What the extensions of a peer's hello say.
+    static let peerFacts = FuzzTarget("peer-facts", maximumBytes: 1024) { bytes in
+        guard let facts = try? PeerFacts(bytes.withUnsafeBytes { try PeerCodec.decodeHello($0) }.extensions) else { return }
+        hold((try? PeerFacts(facts.extensions)) == facts, "\(facts) changes in a round trip")
+    }
 
     private static func recoding(
         _ name: String, maximumBytes: Int = 4096, _ ways: (@Sendable (UnsafeRawBufferPointer) throws -> [UInt8])...

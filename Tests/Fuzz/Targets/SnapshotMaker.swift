@@ -1,7 +1,7 @@
 import Consensus
 import DiskSimulation
 import EventLog
-import BoardRules
+package import BoardRules
 import NodeEngine
 import Primitives
 
@@ -13,6 +13,8 @@ package enum SnapshotMaker {
     package static let state = applying(blocks, in: .one)
     /// A state with members, groups, a schedule and dependencies. It has few events, to leave the fuzzer little else to change.
     package static let flowState = applying(flowBlocks, in: .two, events: 1)
+    /// A state with a batch, parents, a time limit, a checkpoint, a cancelled job and a tombstone.
+    package static let resultState = applying(resultBlocks, in: .three, events: 1)
 
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
@@ -64,7 +66,7 @@ package enum SnapshotMaker {
                 ClaimCredential(board: "b", job: id(50), who: "w"), result: nil, followUps: [NewJob(id: id(51), name: "n")])),
     ]
 
-    private static func id(_ number: UInt64) -> JobID {
+    package static func id(_ number: UInt64) -> JobID {
         JobID(high: 0x0011_2233_4455_4677, low: 0x8899_aabb_ccdd_0000 + number)
     }
 
@@ -78,15 +80,33 @@ package enum SnapshotMaker {
         (jobs[4].after, jobs[4].afterFailed, jobs[5].afterGroup) = ([id(1), id(2)], .wait, "a")
         let policy = GroupPolicy(running: 2, rates: [.init(5, per: .seconds(1), burst: 2)], weight: 3, order: .fifo, maxJobs: 9)
         let schedule = Schedule("s", .cron("0 2 * * *"), job: NewJob(id: id(7), name: "n"), overlap: .queueOne)
-        let commands: [Command] = [
+        return inTurn([
             .flow(board: "b", .setGroup(pattern: "a*", policy, resets: false)), .flow(board: "b", .setSchedule(schedule)),
             .post(board: "b", jobs: jobs), .claimNext(ClaimNext(board: "b", who: "w", count: 3)),
             .trash(ClaimCredential(board: "b", job: id(1), who: "w"), reason: nil), .flow(board: "b", .runSchedule("s")),
-        ]
-        // Each call acknowledges the answers before it, so that the session retains only one.
-        return [[calls[0]]]
-            + zip(1..., commands).map { [SessionCommand(session: 1, sequence: $0, acknowledgedBelow: $0, command: $1)] }
+        ])
     }()
+
+    private static let resultBlocks: [[SessionCommand]] = {
+        var jobs = (1...7).map { NewJob(id: id($0), name: "n") }
+        for offset in 0..<3 { jobs[offset].group = "a" }
+        (jobs[2].maxRunMilliseconds, jobs[3].afterGroup, jobs[4].after, jobs[6].after) = (9000, "a", [id(1), id(3)], [id(6)])
+        var settings = BoardSettings()
+        settings.keepComplete = 1
+        func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
+        return inTurn([
+            .configure(board: "b", settings, resets: false), .post(board: "b", jobs: jobs), .flow(board: "b", .cancel(id(6))),
+            .claimNext(ClaimNext(board: "b", who: "w", count: 3)),
+            .consume(owner(1), result: Array("1".utf8), followUps: [NewJob(id: id(8), name: "n")]),
+            .consume(owner(2), result: nil, followUps: []), .purge(board: "b", job: id(2)),
+            .extend(owner(3), leaseMilliseconds: nil, checkpoint: Array("2".utf8)),
+        ])
+    }()
+
+    /// Each call acknowledges the answers before it, so that the session retains only one.
+    private static func inTurn(_ commands: [Command]) -> [[SessionCommand]] {
+        [[calls[0]]] + zip(1..., commands).map { [SessionCommand(session: 1, sequence: $0, acknowledgedBelow: $0, command: $1)] }
+    }
 
     static let blocks: [[SessionCommand]] = {
         var full = NewJob(id: id(1), name: "full", details: Array("{\"a\":[1,2]}".utf8), priority: .high)

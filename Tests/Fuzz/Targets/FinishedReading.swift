@@ -1,0 +1,64 @@
+import BoardState
+import DiskSimulation
+import EventLog
+import NodeEngine
+import NodeStorage
+import WireFormat
+
+/// Checks a store of finished jobs whose only block has any content: it opens, and searches find only what they ask for.
+package enum FinishedReading {
+    /// Two parts of a batch.
+    package static let sample: [UInt8] = {
+        var writer = ByteWriter()
+        writer.u8(1)
+        for number in 1...2 as ClosedRange<UInt64> {
+            var job = Job(
+                id: JobID(high: 1, low: number), board: "b", name: "n", details: Array("[]".utf8), priority: .normal,
+                createdOn: time, position: number, state: .complete, lastModified: time)
+            job.changeRare { $0.flow = JobFlow.changing(nil) { $0.part = BatchPart(series: 2, number: number) } }
+            writer.finished(FinishedJob(job, consumed: 4 + number))
+        }
+        return writer.bytes
+    }()
+
+    private static let time = JobTimestamp(milliseconds: 5)
+    private static let positions: Range<UInt64> = 1..<20
+
+    /// Returns the number of jobs that the searches have found.
+    @discardableResult package static func check(_ content: [UInt8]) -> Int {
+        let store = store(with: content)
+        let id = JobID(high: 1, low: 1)
+        let byID = find(FinishedQuery(board: "b", jobs: [.init(id: id)]), in: store)
+        hold(byID.count <= 1 && byID.allSatisfy { $0.job.id == id && $0.job.board == "b" }, "a search by id found \(byID)")
+        var query = FinishedQuery(board: "b")
+        (query.firstPart, query.lastPart) = (BatchPart(series: 2, number: 1), 9)
+        let parts = find(query, in: store)
+        let numbers = parts.compactMap { $0.job.flow?.values.part }.filter { $0.series == 2 }.map(\.number)
+        hold(numbers.count == parts.count && numbers == numbers.sorted(), "a search for parts found \(parts)")
+        hold(numbers.allSatisfy { $0 >= 1 && $0 <= query.lastPart }, "a search for parts found the numbers \(numbers)")
+        return byID.count + parts.count
+    }
+
+    private static func store(with content: [UInt8]) -> JournalService {
+        let disk = SimulatedDisk()
+        var options = JournalOptions()
+        options.kind = .finished
+        do {
+            let files = EventJournal(on: disk, cluster: BlockCodec.clusterTag(Digests.cluster), options: options)
+            try files.open()
+            try files.append(JournalBlock(first: positions.lowerBound, count: UInt32(positions.count), time: 5, payload: content))
+            disk.kill()
+            return try JournalService(on: disk, cluster: Digests.cluster, options: JournalOptions(), finished: options)
+        } catch {
+            fatalError("broken promise: finished jobs keep their node from starting: \(error)")
+        }
+    }
+
+    private static func find(_ query: FinishedQuery, in store: JournalService) -> [FinishedJob] {
+        guard case .finished(let found, _) = store.answer(.finished(query)) else {
+            fatalError("broken promise: a search fails without a reason")
+        }
+        hold(found.allSatisfy { $0.job.state == .complete && positions.contains($0.consumed) }, "a search found \(found)")
+        return found
+    }
+}
