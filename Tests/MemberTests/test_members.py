@@ -178,7 +178,7 @@ class Replacing(unittest.TestCase):
             shutil.rmtree(cluster.folder / "n3")
             cluster.launch(3)
             wait_for(lambda: cluster.log(3).count("asking all other nodes") == 2, "node 3 to ask its peers again")
-            # Nodes 3 and 4 now agree on founders that are not the cluster's.
+            # With the new file, both empty nodes take nodes 1 to 4 for the founders.
             cluster.list_nodes(4)
             cluster.write_file()
             cluster.launch(4)

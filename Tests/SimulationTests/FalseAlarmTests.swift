@@ -29,7 +29,7 @@ import WireFormat
         #expect(folder.hasLost(cluster.nodes[0].disk), "even though the disk is intact")
     }
 
-    /// Otherwise an answer on the old connection would fix the nodes of the new file as the folder's founders.
+    /// Otherwise an answer on the old connection would make it record the new file's nodes as its founders for good.
     @Test func `an emptied node that reloads its cluster file shakes hands again`() throws {
         var plan = FaultPlan()
         plan.memberChangeEvery = 1

@@ -5,7 +5,7 @@ import NodeEngine
 import NodeStorage
 import WireFormat
 
-/// Checks a store of finished jobs whose only block has any content: it opens, and searches find only what they ask for.
+/// Checks a store of finished jobs with one block of arbitrary bytes: it opens, and searches find only what they ask for.
 package enum FinishedReading {
     /// Two parts of a batch.
     package static let sample: [UInt8] = {
