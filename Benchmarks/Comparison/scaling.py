@@ -77,9 +77,9 @@ class Cluster:
         shutil.rmtree(self.stage.folder, ignore_errors=True)
 
 
-def begin():
-    """Builds the program, creates a folder for all clusters and prints a description of the machine."""
-    system = Jobboard()
+def begin(program):
+    """Builds the program if none is given, creates a folder for all clusters and prints a description of the machine."""
+    system = Jobboard(program and str(program.resolve()))
     system.build(None)
     folder = Path(tempfile.mkdtemp(prefix="jobboard-scale-"))
     machine.wait_until_quiet(60)
@@ -104,7 +104,7 @@ def mebibytes(count):
 
 
 def hold(options):
-    program, folder = begin()
+    program, folder = begin(options.program)
     try:
         head(
             "jobs held", "nodes", "jobs/s", "leader's µs per job", "memory per node", "bytes per job held", "disk per node",
@@ -153,7 +153,7 @@ def replay(program, folder, jobs):
 
 def let_pass(options):
     """Posts, claims and consumes many jobs while one job stays unclaimed on a board of its own."""
-    program, folder = begin()
+    program, folder = begin(options.program)
     try:
         cluster = Cluster(program, folder / "pass", options.nodes)
         try:
