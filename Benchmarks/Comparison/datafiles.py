@@ -2,6 +2,7 @@
 
 import os
 import threading
+from contextlib import suppress
 
 PIECE = 1 << 20
 
@@ -73,15 +74,18 @@ class Keeper:
             self.look()
 
     def look(self):
-        for path in files(self.folders):
-            try:
-                number = os.stat(path).st_ino
-                if number not in self.known:
-                    os.link(path, os.path.join(self.keep, str(number)))
-                    self.known.add(number)
-            except OSError:
-                # The file was removed already, or its link exists.
-                continue
+        """Reads only the folders, since a stat of each file would slow down systems with thousands of them."""
+        folders = list(self.folders)
+        while folders:
+            # A folder or a file may have been removed already.
+            with suppress(OSError), os.scandir(folders.pop()) as entries:
+                for entry in entries:
+                    if entry.is_dir(follow_symlinks=False):
+                        folders.append(entry.path)
+                    elif entry.inode() not in self.known:
+                        with suppress(OSError):
+                            os.link(entry.path, os.path.join(self.keep, str(entry.inode())))
+                            self.known.add(entry.inode())
 
     def finish(self):
         """Returns by how many bytes the contents have grown, including those of removed files, and the allocated space."""

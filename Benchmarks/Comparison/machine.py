@@ -1,4 +1,4 @@
-"""Describes the machine, and whether anything else uses it. The texts are the same as in `jobboard bench`."""
+"""Describes the machine, and whether anything else uses it."""
 
 import os
 import platform
@@ -38,12 +38,12 @@ def disturbance(machine, runs):
     reasons = []
     if machine["load"] > machine["cores"] / 4:
         reasons.append(f"the load was {machine['load']:.2f} before it began")
-    stolen = max((run["stolen"] for run in runs), default=0)
-    if stolen > 0.01:
-        reasons.append(f"other machines took up to {stolen * 100:.0f} % of the processor during a run")
-    others = max((run["others_cpu"] for run in runs), default=0)
-    if others > 0.1:
-        reasons.append(f"other processes took up to {others * 100:.0f} % of a core during a run")
+    for figure, limit, who, what in (("stolen", 0.01, "machines", "the processor"), ("others_cpu", 0.1, "processes", "a core")):
+        shares = [run[figure] for run in runs]
+        if max(shares, default=0) > limit:
+            reasons.append(
+                f"other {who} took up to {max(shares) * 100:.0f} % of {what} during a run "
+                f"(median {statistics.median(shares) * 100:.0f} %)")
     return "not a quiet machine: " + ", ".join(reasons) if reasons else None
 
 

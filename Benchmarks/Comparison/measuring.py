@@ -4,11 +4,12 @@ import os
 import re
 import subprocess
 import time
+from contextlib import suppress
 from typing import Any
 
 from . import machine
 from .datafiles import Keeper
-from .processes import peak_memory, processor_seconds
+from .processes import kernel_seconds, peak_memory, processor_seconds, wait_for
 from .tools import Failure
 
 # How much longer than told a load may take before it is killed, in seconds.
@@ -57,14 +58,20 @@ def measure(system, stage, level, warm_up, seconds):
     cpu_before = sum(map(processor_seconds, pids))
     jobs_before = system.jobs_so_far(stage)
     device_before = machine.device_bytes(stage.folder)
+    kernel_before = kernel_seconds()
     all_before, busy_before, stolen_before = machine.processor_time()
     begin = time.monotonic()
     try:
         printed, client_cpu = run_load(system.load(stage, level, warm_up, seconds), stage.folder, warm_up + seconds)
         took = time.monotonic() - begin
+        # PostgreSQL has a process for each connection, whose time would be missed if it ended while being read.
+        with suppress(Failure):
+            wait_for(lambda: set(stage.all_pids()) <= set(pids), seconds=2)
         all_after, busy_after, stolen_after = machine.processor_time()
+        # The kernel's threads do the servers' writes, so they are no disturbance.
+        kernel = kernel_seconds() - kernel_before
         stage.check()
-        now = [pid for pid in stage.all_pids() if pid in pids]
+        now = stage.all_pids()
         cpu_after = sum(map(processor_seconds, now))
         memory = max((peak_memory(pid) for pid in now), default=0)
         result = system.read(printed)
@@ -79,7 +86,7 @@ def measure(system, stage, level, warm_up, seconds):
     clients = client_cpu / took
     result.update({
         "lives": round(jobs), "servers_cpu": round(servers, 3), "client_cpu": round(clients, 3),
-        "others_cpu": round(max(0.0, (busy_after - busy_before) / took - servers - clients), 3),
+        "others_cpu": round(max(0.0, (busy_after - busy_before - kernel) / took - servers - clients), 3),
         "stolen": round((stolen_after - stolen_before) / max(all_after - all_before, 1e-9), 4),
         "sync_p50_us_before": round(sync), "peak_node_bytes": memory,
     })

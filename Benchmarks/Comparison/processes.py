@@ -30,7 +30,11 @@ def text(path):
 
 def tree(pid):
     """The ids of a process and all its descendants."""
-    children = " ".join(text(path) for path in Path(f"/proc/{pid}/task").glob("*/children")).split()
+    try:
+        threads = os.listdir(f"/proc/{pid}/task")
+    except (FileNotFoundError, ProcessLookupError):
+        threads = []
+    children = " ".join(text(f"/proc/{pid}/task/{thread}/children") for thread in threads).split()
     return [pid] + [one for child in children for one in tree(int(child))]
 
 
@@ -43,6 +47,11 @@ def processor_seconds(pid):
     """The processor time of a process and of the children it has waited for; see proc(5)."""
     fields = text(f"/proc/{pid}/stat").rpartition(")")[2].split()
     return sum(int(field) for field in fields[11:15]) * TICK if fields else 0.0
+
+
+def kernel_seconds() -> float:
+    """The processor time of the kernel's threads; 0 in a container, which can't see them."""
+    return sum(map(processor_seconds, tree(2))) if text("/proc/2/comm").strip() == "kthreadd" else 0.0
 
 
 def peak_memory(pid):

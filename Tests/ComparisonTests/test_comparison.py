@@ -59,9 +59,9 @@ class MachineTests(unittest.TestCase):
     def test_disturbed_before_and_meanwhile(self):
         self.assertIn("load was 3.00", machine.disturbance({"cores": 2, "load": 3.0}, []))
         busy = {**run("etcd", 1, 1), "others_cpu": 0.5, "stolen": 0.2}
-        said = machine.disturbance(self.quiet, [busy])
-        self.assertIn("20 % of the processor", said)
-        self.assertIn("50 % of a core", said)
+        said = machine.disturbance(self.quiet, [busy, run("etcd", 1, 1)])
+        self.assertIn("20 % of the processor during a run (median 10 %)", said)
+        self.assertIn("50 % of a core during a run (median 25 %)", said)
 
 
 class DataFileTests(unittest.TestCase):
@@ -83,9 +83,10 @@ class DataFileTests(unittest.TestCase):
         data.mkdir()
         (data / "old").write_bytes(b"x" * 100)
         keeper = Keeper([data], self.root / "kept")
-        (data / "gone").write_bytes(b"x" * 1000)
+        (data / "wal").mkdir()
+        (data / "wal/gone").write_bytes(b"x" * 1000)
         keeper.look()
-        (data / "gone").unlink()
+        (data / "wal/gone").unlink()
         (data / "old").rename(data / "renamed")
         with open(data / "renamed", "ab") as file:
             file.write(b"x" * 10)
@@ -106,6 +107,16 @@ class ProcessTests(unittest.TestCase):
         pids = stage.all_pids()
         stage.stop()
         self.assertFalse(any(is_alive(pid) for pid in pids))
+
+    def test_processes_may_end_while_they_are_listed(self):
+        stage = Stage(Path(self.folder.name) / "stage")
+        self.addCleanup(stage.stop)
+        parent = stage.spawn("parent", ["sh", "-c", "while :; do : & wait; done"])
+        seen = set()
+        while len(seen) < 1000:
+            pids = stage.all_pids()
+            self.assertEqual(pids[0], parent.pid)
+            seen.update(pids)
 
     def test_a_load_that_fails_is_told(self):
         with self.assertRaisesRegex(Failure, "no such thing"):
