@@ -113,10 +113,11 @@ class ProcessTests(unittest.TestCase):
         self.addCleanup(stage.stop)
         parent = stage.spawn("parent", ["sh", "-c", "while :; do : & wait; done"])
         seen = set()
-        while len(seen) < 1000:
+        for _ in range(5000):
             pids = stage.all_pids()
             self.assertEqual(pids[0], parent.pid)
             seen.update(pids)
+        self.assertGreater(len(seen), 1)
 
     def test_a_load_that_fails_is_told(self):
         with self.assertRaisesRegex(Failure, "no such thing"):

@@ -33,7 +33,7 @@ class PostgreSQL(System):
     packages = ("postgresql-15", "libpq-dev", "gcc", "libc6-dev")
     versioned = "postgresql-15"
     synced = "yes: fdatasync of the WAL on the primary and one standby (synchronous_commit on, ANY 1)"
-    note = "claims whichever job is next; a connection for each in flight; no failover of its own"
+    note = "claims whichever job is next, and asks again if none is free; a connection for each in flight; no failover of its own"
 
     def __init__(self):
         self.program = None
