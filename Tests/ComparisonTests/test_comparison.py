@@ -112,12 +112,9 @@ class ProcessTests(unittest.TestCase):
         stage = Stage(Path(self.folder.name) / "stage")
         self.addCleanup(stage.stop)
         parent = stage.spawn("parent", ["sh", "-c", "while :; do : & wait; done"])
-        seen = set()
+        wait_for(lambda: len(stage.all_pids()) > 1, "no child")
         for _ in range(5000):
-            pids = stage.all_pids()
-            self.assertEqual(pids[0], parent.pid)
-            seen.update(pids)
-        self.assertGreater(len(seen), 1)
+            self.assertEqual(stage.all_pids()[0], parent.pid)
 
     def test_a_load_that_fails_is_told(self):
         with self.assertRaisesRegex(Failure, "no such thing"):
