@@ -46,7 +46,7 @@ package struct BoardMachine: Sendable {
     var completed = SharedMemory()
     var boards = BoardTable()
     /// The slots of the jobs that hold a key while they are on the board.
-    var keys = SplitDictionary<BoardKey, Int32>()
+    var keys = SplitDictionary<BoardKey, Slot>()
     var timedKeys = TimedKeys()
     /// Five lanes for each board, one for each priority; see `lane(of:)`.
     var lanes = Pages<Lane>()
@@ -56,7 +56,7 @@ package struct BoardMachine: Sendable {
     /// One element, stored apart, since the machine is copied often and few boards use what is in it.
     private var rare: ContiguousArray<RareState> = [RareState()]
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
-    var newlyReadySlots: [Int32] = []
+    var newlyReadySlots: [Slot] = []
     /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
     package var finished: [FinishedJob]?
 
@@ -173,7 +173,7 @@ package struct BoardMachine: Sendable {
     }
 
     private mutating func applyInSession(
-        _ call: SessionCommand, _ slot: Int32, isChecked: Bool, events: inout [JobEvent]
+        _ call: SessionCommand, _ slot: SessionSlot, isChecked: Bool, events: inout [JobEvent]
     ) -> Applied {
         guard sessions.admit(slot, call.sequence, acknowledgedBelow: call.acknowledgedBelow, now: now) else {
             rearmSession(slot)
@@ -257,7 +257,7 @@ package struct BoardMachine: Sendable {
 
     /// Adds an event with the next position for the job in its current state.
     mutating func emit(
-        _ kind: JobEvent.Kind, _ slot: Int32, owner: String? = nil, fence: UInt64? = nil, failure: String? = nil,
+        _ kind: JobEvent.Kind, _ slot: Slot, owner: String? = nil, fence: UInt64? = nil, failure: String? = nil,
         into events: inout [JobEvent]
     ) {
         lastPosition += 1

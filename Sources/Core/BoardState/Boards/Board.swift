@@ -55,12 +55,12 @@ struct Board: Sendable {
 
 extension Board {
     /// The indexes that are built step by step.
-    enum Index: CaseIterable {
+    enum IndexKind: CaseIterable {
         case names
         case unpaused
     }
 
-    subscript(index: Index) -> NameIndex? {
+    subscript(index: IndexKind) -> NameIndex? {
         _read {
             switch index {
             case .names: yield names

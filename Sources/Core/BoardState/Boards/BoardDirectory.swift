@@ -3,14 +3,14 @@
 /// Each command about a job looks up its board, and most commands follow another one on the same board. So the last one is
 /// compared first, which saves hashing the name.
 struct BoardDirectory: Sendable {
-    private var indexes = SplitDictionary<String, Int32>()
+    private var indexes = SplitDictionary<String, BoardIndex>()
     /// The board that was used last. Only for speed: it may differ between nodes.
-    private var last: (name: String, index: Int32) = ("", -1)
+    private var last: (name: String, index: BoardIndex) = ("", .nowhere)
 
     var count: Int { indexes.count }
     /// In no particular order.
-    var unorderedIndexes: [Int32] {
-        var found: [Int32] = []
+    var unorderedIndexes: [BoardIndex] {
+        var found: [BoardIndex] = []
         indexes.forEach { found.append($1) }
         return found
     }
@@ -21,32 +21,32 @@ struct BoardDirectory: Sendable {
         return found.sorted()
     }
 
-    private func isLast(_ name: String) -> Bool { last.index >= 0 && last.name == name }
+    private func isLast(_ name: String) -> Bool { last.index != .nowhere && last.name == name }
 
     /// Whether the name has the same bytes as that of the board that was used last. Equal text is not enough: the Kelvin sign
     /// equals the letter K, but is longer.
     func isSpelledAsLast(_ name: String) -> Bool { isLast(name) && last.name.utf8.count == name.utf8.count }
 
-    subscript(name: String) -> Int32? {
+    subscript(name: String) -> BoardIndex? {
         if isLast(name) { return last.index }
         return indexes[name]
     }
 
     /// The same, and remembers the board for the next look-up.
-    mutating func use(_ name: String) -> Int32? {
+    mutating func use(_ name: String) -> BoardIndex? {
         if isLast(name) { return last.index }
         guard let index = indexes[name] else { return nil }
         last = (name, index)
         return index
     }
 
-    mutating func insert(_ name: String, _ index: Int32) {
+    mutating func insert(_ name: String, _ index: BoardIndex) {
         indexes[name] = index
         last = (name, index)
     }
 
     mutating func remove(_ name: String) {
         indexes[name] = nil
-        last = ("", -1)
+        last = ("", .nowhere)
     }
 }

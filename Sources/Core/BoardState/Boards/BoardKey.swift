@@ -2,18 +2,18 @@
 struct BoardKey: Hashable, Sendable {
     /// First, so that `board` fits into its padding.
     private let hashed: HashedText
-    let board: Int32
+    let board: BoardIndex
 
-    init(board: Int32, hashed: HashedText) { (self.board, self.hashed) = (board, hashed) }
+    init(board: BoardIndex, hashed: HashedText) { (self.board, self.hashed) = (board, hashed) }
 
-    init(board: Int32, key: String) { self.init(board: board, hashed: HashedText(key)) }
+    init(board: BoardIndex, key: String) { self.init(board: board, hashed: HashedText(key)) }
 
     var key: String { hashed.text }
 }
 
-extension SplitDictionary<BoardKey, Int32> {
+extension SplitDictionary<BoardKey, Slot> {
     /// The slot of the job with this key; nil if there is none.
-    subscript(board: Int32, key: String) -> Int32? {
+    subscript(board: BoardIndex, key: String) -> Slot? {
         get { self[BoardKey(board: board, key: key)] }
         set { self[BoardKey(board: board, key: key)] = newValue }
     }

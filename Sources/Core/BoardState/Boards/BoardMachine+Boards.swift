@@ -2,7 +2,7 @@ extension BoardMachine {
     /// The first boards from a name on, at most `limit`. All numbers come from counters.
     package func boards(from name: String, limit: Int) -> BoardsPage {
         // With the one after the page.
-        var found: [(name: String, index: Int)] = []
+        var found: [(name: String, index: BoardIndex)] = []
         // Most names are compared once: the boards have no order, and there may be 65,536.
         for index in boards.indices {
             let other = boards[index].name
@@ -21,15 +21,15 @@ extension BoardMachine {
     /// A board and what was set for it; nil if it does not exist.
     package func status(of board: String) -> BoardStatus? {
         guard let index = boards.indexes[board] else { return nil }
-        let policy = boards[Int(index)].policy
+        let policy = boards[index].policy
         return BoardStatus(
-            summary: summary(of: Int(index)), pauses: policy?.values.pauses ?? [], settings: policy?.settings ?? BoardSettings())
+            summary: summary(of: index), pauses: policy?.values.pauses ?? [], settings: policy?.settings ?? BoardSettings())
     }
 
     /// For each priority. Only jobs that were given back, changed or delayed make the search go beyond the first.
     private static let mostExaminedForAge = 256
 
-    private func summary(of index: Int) -> BoardsPage.Board {
+    private func summary(of index: BoardIndex) -> BoardsPage.Board {
         var summary = BoardsPage.Board(name: boards[index].name)
         summary.stopped = boards[index].policy?.stopped ?? []
         summary.pausedNames = UInt64(boards[index].policy?.values.pauses.count { $0.name != nil } ?? 0)
@@ -45,14 +45,14 @@ extension BoardMachine {
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.mostExaminedForAge
-            _ = groups.open.first(Int32(index), priority) { turn in
+            _ = groups.open.first(index, priority) { turn in
                 if let slot = next(in: turn.group, priority, named: nil) {
                     summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
                 }
                 left -= 1
                 return left == 0
             }
-            var walk = JobWalk(lanes[lane(Int32(index), priority)].ready, after: 0, wanted: true)
+            var walk = JobWalk(lanes[lane(index, priority)].ready, after: 0, wanted: true)
             for _ in 0..<Self.mostExaminedForAge {
                 guard let next = walk.take() else { break }
                 let job = slots[next.slot]
@@ -65,7 +65,7 @@ extension BoardMachine {
     }
 }
 
-extension [(name: String, index: Int)] {
+extension [(name: String, index: BoardIndex)] {
     /// Where a name belongs in an array that is sorted by name.
     fileprivate func position(of name: String) -> Int {
         var (low, high) = (0, count)

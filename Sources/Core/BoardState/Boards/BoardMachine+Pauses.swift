@@ -21,7 +21,7 @@ extension BoardMachine {
             }
         }
         try checkRoomForPolicy(board)
-        let pauses = board.flatMap { boards[Int($0)].policy?.values.pauses } ?? []
+        let pauses = board.flatMap { boards[$0].policy?.values.pauses } ?? []
         guard
             want.name == nil || pauses.contains(where: { $0.name == want.name })
                 || pauses.count(where: { $0.name != nil }) < limits.pausedNames
@@ -57,7 +57,7 @@ extension BoardMachine {
     }
 
     /// The pause that a command resumes; nil if nothing of it is stopped. Throws `not_found` if there is no such board.
-    func resumable(_ board: String, name: String?, _ flow: BoardFlow) throws(JobboardError) -> (board: Int32, pause: BoardPause)?
+    func resumable(_ board: String, name: String?, _ flow: BoardFlow) throws(JobboardError) -> (board: BoardIndex, pause: BoardPause)?
     {
         let board = try existing(board)
         guard let pause = pause(of: board, named: name), !pause.flow.isDisjoint(with: flow) else { return nil }
@@ -65,7 +65,7 @@ extension BoardMachine {
     }
 
     /// Lets posts or claims go on.
-    mutating func resume(_ board: Int32, _ pause: BoardPause, _ flow: BoardFlow, into events: inout [JobEvent]) {
+    mutating func resume(_ board: BoardIndex, _ pause: BoardPause, _ flow: BoardFlow, into events: inout [JobEvent]) {
         disarm(pause, of: board)
         emit(.resumed, ofBoard: board, name: pause.name, flow: flow.intersection(pause.flow), into: &events)
         let left = BoardPause(
@@ -80,26 +80,26 @@ extension BoardMachine {
     }
 
     /// A pause has reached its end.
-    mutating func endPause(_ timer: Timer, into events: inout [JobEvent]) {
-        guard let pause = boards[Int(timer.slot)].policy?.values.pauses.first(where: { $0.position == timer.position }) else {
+    mutating func endPause(_ timer: Timer, of board: BoardIndex, into events: inout [JobEvent]) {
+        guard let pause = boards[board].policy?.values.pauses.first(where: { $0.position == timer.position }) else {
             fatalError("the timer of a pause is left that was ended before")
         }
-        resume(timer.slot, pause, pause.flow, into: &events)
+        resume(board, pause, pause.flow, into: &events)
     }
 
-    private func pause(of board: Int32, named name: String?) -> BoardPause? {
-        boards[Int(board)].policy?.values.pauses.first { $0.name == name }
+    private func pause(of board: BoardIndex, named name: String?) -> BoardPause? {
+        boards[board].policy?.values.pauses.first { $0.name == name }
     }
 
-    func timer(of pause: BoardPause, on board: Int32) -> Timer? {
-        pause.until.map { Timer(deadline: $0.milliseconds, position: pause.position, slot: board, kind: .pause) }
+    func timer(of pause: BoardPause, on board: BoardIndex) -> Timer? {
+        pause.until.map { Timer(deadline: $0.milliseconds, position: pause.position, owner: .board(board, .pause)) }
     }
 
-    mutating func arm(_ pause: BoardPause, of board: Int32) {
+    mutating func arm(_ pause: BoardPause, of board: BoardIndex) {
         if let timer = timer(of: pause, on: board) { timers.insert(timer) }
     }
 
-    private mutating func disarm(_ pause: BoardPause, of board: Int32) {
+    private mutating func disarm(_ pause: BoardPause, of board: BoardIndex) {
         if let timer = timer(of: pause, on: board) { timers.remove(timer) }
     }
 
@@ -107,14 +107,14 @@ extension BoardMachine {
 
     /// Throws `paused` if a job of this name can't be posted now. Jobs that exist already can, since that changes nothing.
     @inline(__always)
-    func checkNotPaused(_ name: String, on board: Int32?) throws(JobboardError) {
-        guard let board, let policy = boards[Int(board)].policy, let pause = policy.pause(of: .posts, name) else { return }
-        throw JobboardError(.paused, "board \(boards[Int(board)].name) takes no \(pause.words)")
+    func checkNotPaused(_ name: String, on board: BoardIndex?) throws(JobboardError) {
+        guard let board, let policy = boards[board].policy, let pause = policy.pause(of: .posts, name) else { return }
+        throw JobboardError(.paused, "board \(boards[board].name) takes no \(pause.words)")
     }
 
     /// Why a job can't be claimed although its time has come.
-    func pausedError(_ slot: Int32, _ pause: BoardPause) -> JobboardError {
-        let board = boards[Int(slots[slot].board)].name
+    func pausedError(_ slot: Slot, _ pause: BoardPause) -> JobboardError {
+        let board = boards[slots[slot].board].name
         return JobboardError(
             .unclaimable, "job \(slots[slot].id) waits, since board \(board) gives out no \(pause.words)", reason: .paused)
     }

@@ -25,7 +25,7 @@ extension BoardMachine {
     }
 
     /// The index of the board for a new operation. Throws `not_found` or `overloaded`.
-    func boardForBulk(_ want: BulkRequest) throws(JobboardError) -> Int32 {
+    func boardForBulk(_ want: BulkRequest) throws(JobboardError) -> BoardIndex {
         let board = try existing(want.board)
         let own = bulk.all.count { $0.isRunning && $0.request.board == want.board }
         guard hasShare(of: limits.bulkOperations, all: bulk.running, own: own, adding: 1) else {
@@ -41,7 +41,7 @@ extension BoardMachine {
         return operation
     }
 
-    mutating func startBulk(_ want: BulkRequest, on board: Int32, into events: inout [JobEvent]) -> BulkOperation {
+    mutating func startBulk(_ want: BulkRequest, on board: BoardIndex, into events: inout [JobEvent]) -> BulkOperation {
         let expected = recordCount(of: want, on: board)
         emit(.bulkStarted, of: want, id: lastPosition + 1, text: want.reason, into: &events)
         if want.purgesDisks { deleteFinished(on: want.board, through: now.milliseconds) }
@@ -81,7 +81,7 @@ extension BoardMachine {
     }
 
     /// False if the job must stay as it is.
-    private mutating func carryOut(_ want: BulkRequest, _ slot: Int32, into events: inout [JobEvent]) -> Bool {
+    private mutating func carryOut(_ want: BulkRequest, _ slot: Slot, into events: inout [JobEvent]) -> Bool {
         switch want.action {
         case .restore, .retry:
             guard slots[slot].state == .trashed else {

@@ -4,7 +4,7 @@ extension BoardMachine {
     ///
     /// `time`: by which the age of jobs counts. `most`: the number of jobs to change at which it stops.
     func search(
-        _ want: BulkRequest, on board: Int32, after position: UInt64, through last: UInt64, at time: JobTimestamp, most: Int
+        _ want: BulkRequest, on board: BoardIndex, after position: UInt64, through last: UInt64, at time: JobTimestamp, most: Int
     ) -> BulkSearch {
         var walks = orders(of: want, on: board).map { JobWalk($0, after: position, wanted: true) }
         let matcher = FilterMatcher(want.filter, now: time)
@@ -27,7 +27,7 @@ extension BoardMachine {
     }
 
     /// Where the jobs are that the request can be about.
-    private func orders(of want: BulkRequest, on board: Int32) -> [JobOrder] {
+    private func orders(of want: BulkRequest, on board: BoardIndex) -> [JobOrder] {
         let (priorities, states) = (want.filter.priorities, want.states)
         var orders: [JobOrder] = []
         for priority in JobPriority.allCases where priorities.isEmpty || priorities.contains(priority) {
@@ -40,18 +40,18 @@ extension BoardMachine {
     }
 
     /// The number of records that a search for the request looks at.
-    func recordCount(of want: BulkRequest, on board: Int32) -> Int {
+    func recordCount(of want: BulkRequest, on board: BoardIndex) -> Int {
         orders(of: want, on: board).reduce(0) { $0 + $1.count }
     }
 
     /// A retry is not about jobs that are ready, or that wait although they never failed.
-    private func concerns(_ action: BulkAction, _ slot: Int32) -> Bool {
+    private func concerns(_ action: BulkAction, _ slot: Slot) -> Bool {
         guard action == .retry, slots[slot].state == .unclaimed else { return true }
         return !slots[slot].isReady && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 
     /// False for a claimed job, and for one that can't come back from the trash since another has its key by now.
-    private func canChange(_ slot: Int32, by action: BulkAction) -> Bool {
+    private func canChange(_ slot: Slot, by action: BulkAction) -> Bool {
         switch (slots[slot].state, action) {
         case (.claimed, _): action == .cancel
         case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil

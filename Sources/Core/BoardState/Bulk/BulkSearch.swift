@@ -1,7 +1,7 @@
 /// One part of the search for the jobs of a bulk operation.
 struct BulkSearch: Sendable, Equatable {
     /// The jobs to change, in posting order.
-    var slots: [Int32] = []
+    var slots: [Slot] = []
     /// How many were looked at.
     var examined = 0
     /// How many match and can't be changed.

@@ -86,21 +86,21 @@ struct DetailsTable: Sendable {
     var packedBytes: Int { pages.reduce(0) { $0 + $1.packed.count } }
 
     @inline(__always)
-    private static func place(of slot: Int32) -> (page: Int, index: Int) { (Int(slot) / pageLength, Int(slot) % pageLength) }
+    private static func place(of slot: Slot) -> (page: Int, index: Int) { (slot.offset / pageLength, slot.offset % pageLength) }
 
-    subscript(slot: Int32) -> [UInt8] {
+    subscript(slot: Slot) -> [UInt8] {
         let (page, index) = Self.place(of: slot)
         return pages[page][index]
     }
 
     @inline(__always)
-    func count(of slot: Int32) -> Int {
+    func count(of slot: Slot) -> Int {
         let (page, index) = Self.place(of: slot)
         return pages[page].count(at: index)
     }
 
     /// Precondition: the slot has none, and all lower slots have been used.
-    mutating func put(_ details: consuming [UInt8], in slot: Int32) {
+    mutating func put(_ details: consuming [UInt8], in slot: Slot) {
         let (page, index) = Self.place(of: slot)
         if page == pages.count { pages.append(Page()) }
         if !details.isEmpty { pages[page].put(details, at: index) }
@@ -113,7 +113,7 @@ struct DetailsTable: Sendable {
     }
 
     /// Leaves the slot without details.
-    mutating func take(from slot: Int32) -> [UInt8] {
+    mutating func take(from slot: Slot) -> [UInt8] {
         let (page, index) = Self.place(of: slot)
         return pages[page].take(at: index)
     }

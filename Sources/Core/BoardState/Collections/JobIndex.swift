@@ -9,10 +9,11 @@
 struct JobIndex: Sendable {
     private struct Entry: Sendable {
         var hash: UInt32
-        /// Negative if the entry is vacant.
-        var slot: Int32
+        /// `nowhere` if the entry is vacant.
+        var slot: Slot
 
-        static var vacant: Entry { Entry(hash: 0, slot: -1) }
+        static var vacant: Entry { Entry(hash: 0, slot: .nowhere) }
+        var isUsed: Bool { slot != .nowhere }
         var home: Int { Int(hash) & JobIndex.mask }
     }
 
@@ -25,7 +26,7 @@ struct JobIndex: Sendable {
 
         mutating func insert(_ entry: Entry) {
             var offset = entry.home
-            while entries[offset].slot >= 0 { offset = (offset + 1) & JobIndex.mask }
+            while entries[offset].isUsed { offset = (offset + 1) & JobIndex.mask }
             entries[offset] = entry
             count += 1
         }
@@ -33,12 +34,12 @@ struct JobIndex: Sendable {
         mutating func remove(_ entry: Entry) {
             var hole = entry.home
             while entries[hole].slot != entry.slot {
-                guard entries[hole].slot >= 0 else { fatalError("slot \(entry.slot) is not in the index") }
+                guard entries[hole].isUsed else { fatalError("slot \(entry.slot.raw) is not in the index") }
                 hole = (hole + 1) & JobIndex.mask
             }
             // Move up the following entries that belong at or before the hole (Knuth, volume 3, section 6.4, algorithm R).
             var next = (hole + 1) & JobIndex.mask
-            while entries[next].slot >= 0 {
+            while entries[next].isUsed {
                 if (next - entries[next].home) & JobIndex.mask >= (next - hole) & JobIndex.mask {
                     entries[hole] = entries[next]
                     hole = next
@@ -69,41 +70,41 @@ struct JobIndex: Sendable {
     /// `manyPages`: the size at which the flat table is added; a power of two.
     init(manyPages: Int = 512) { self.manyPages = manyPages }
 
-    var count: Int { pages.reduce(newest.count { $0.slot >= 0 }) { $0 + $1.count } }
+    var count: Int { pages.reduce(newest.count(where: \.isUsed)) { $0 + $1.count } }
 
     /// The slot that may be this job's and for which `isJob` is true.
     @inline(__always)
-    func slot(_ board: Int32, _ id: JobID, where isJob: (Int32) -> Bool) -> Int32? {
+    func slot(_ board: BoardIndex, _ id: JobID, where isJob: (Slot) -> Bool) -> Slot? {
         let hash = hash(board, id)
         if !newest.isEmpty {
             let entry = newest[place(of: hash)]
-            if entry.hash == hash, entry.slot >= 0, isJob(entry.slot) { return entry.slot }
+            if entry.hash == hash, entry.isUsed, isJob(entry.slot) { return entry.slot }
         }
         let page = page(of: hash)
         var offset = Int(hash) & Self.mask
         while true {
             let entry = pages[page].entries[offset]
-            guard entry.slot >= 0 else { return nil }
+            guard entry.isUsed else { return nil }
             if entry.hash == hash, isJob(entry.slot) { return entry.slot }
             offset = (offset + 1) & Self.mask
         }
     }
 
     /// Precondition: the job is not in the index.
-    mutating func insert(_ board: Int32, _ id: JobID, slot: Int32) {
+    mutating func insert(_ board: BoardIndex, _ id: JobID, slot: Slot) {
         var entry = Entry(hash: hash(board, id), slot: slot)
         if pages.count >= manyPages {
             // 2 MiB by default: several times the complete jobs that stay in memory.
             if newest.isEmpty { newest = ContiguousArray(repeating: .vacant, count: 512 * manyPages) }
             swap(&entry, &newest[place(of: entry.hash)])
-            guard entry.slot >= 0 else { return }
+            guard entry.isUsed else { return }
         }
         while 4 * pages[page(of: entry.hash)].count >= 3 * Self.mask { splitPage(of: entry.hash) }
         pages[page(of: entry.hash)].insert(entry)
     }
 
     /// Precondition: the job is in the index.
-    mutating func remove(_ board: Int32, _ id: JobID, slot: Int32) {
+    mutating func remove(_ board: BoardIndex, _ id: JobID, slot: Slot) {
         let hash = hash(board, id)
         if !newest.isEmpty, newest[place(of: hash)].slot == slot {
             newest[place(of: hash)] = .vacant
@@ -123,7 +124,7 @@ struct JobIndex: Sendable {
         }
         pages[number] = Page(depth: old.depth + 1)
         pages.append(Page(depth: old.depth + 1))
-        for entry in old.entries where entry.slot >= 0 { pages[page(of: entry.hash)].insert(entry) }
+        for entry in old.entries where entry.isUsed { pages[page(of: entry.hash)].insert(entry) }
     }
 
     @inline(__always)
@@ -134,9 +135,9 @@ struct JobIndex: Sendable {
 
     /// Multiplies both halves and folds the product, as wyhash does. The last step mixes the board in.
     @inline(__always)
-    private func hash(_ board: Int32, _ id: JobID) -> UInt32 {
+    private func hash(_ board: BoardIndex, _ id: JobID) -> UInt32 {
         let product = (id.high ^ keys.0).multipliedFullWidth(by: id.low ^ keys.1)
-        let mixed = ((product.high ^ product.low) &+ UInt64(truncatingIfNeeded: board)) &* keys.2
+        let mixed = ((product.high ^ product.low) &+ UInt64(truncatingIfNeeded: board.raw)) &* keys.2
         return UInt32(mixed >> 32)
     }
 }

@@ -32,20 +32,20 @@ struct JobRecord: Sendable {
     var (nameNumber, ownerNumber) = (-1 as Int32, -1 as Int32)
     private(set) var claimCount: UInt32 = 0
     var failureCount: UInt32 = 0
-    let board: Int32
+    let board: BoardIndex
     private(set) var state = JobState.unclaimed
     var priority: JobPriority
     private var marks: Marks = []
 
     /// A job that is posted now.
-    init(_ new: NewJob, rare: RareFields?, content: UInt64, board: Int32, position: UInt64, at now: JobTimestamp) {
+    init(_ new: NewJob, rare: RareFields?, content: UInt64, board: BoardIndex, position: UInt64, at now: JobTimestamp) {
         (id, priority) = (new.id, new.priority)
         (self.rare, self.content, self.board, self.position) = (rare, content, board, position)
         (createdOn, lastModified) = (now, now)
     }
 
     /// A job from a snapshot. Precondition: it has both an owner and a fence, or neither.
-    init(_ job: Job, content: UInt64, board: Int32, lastEvent: UInt64) {
+    init(_ job: Job, content: UInt64, board: BoardIndex, lastEvent: UInt64) {
         (id, priority, rare, storedFence) = (job.id, job.priority, job.rare, job.fence ?? 0)
         (position, createdOn, lastModified) = (job.position, job.createdOn, job.lastModified)
         (self.content, self.board, self.lastEvent) = (content, board, lastEvent)
@@ -55,7 +55,7 @@ struct JobRecord: Sendable {
 
     /// The content of an empty slot. No job has position 0.
     static let vacant = JobRecord(
-        NewJob(id: JobID(high: 0, low: 0), name: ""), rare: nil, content: 0, board: -1, position: 0,
+        NewJob(id: JobID(high: 0, low: 0), name: ""), rare: nil, content: 0, board: .nowhere, position: 0,
         at: JobTimestamp(milliseconds: 0))
 
     @inline(__always)

@@ -1,9 +1,9 @@
 /// The name of a group or schedule, ordered by board and then by its bytes, which no version of Unicode changes.
 struct SortedName: Sendable, Comparable {
-    let board: Int32
+    let board: BoardIndex
     let name: String
     /// The number of the group.
-    var index: Int32 = -1
+    var index = GroupIndex.nowhere
 
     static func < (left: SortedName, right: SortedName) -> Bool {
         left.board == right.board
@@ -17,7 +17,7 @@ struct SortedName: Sendable, Comparable {
 
 extension SortedPages<SortedName> {
     /// The names of a board, from one on.
-    func on(_ board: Int32, from name: String = "") -> UnfoldSequence<SortedName, Location> {
+    func on(_ board: BoardIndex, from name: String = "") -> UnfoldSequence<SortedName, Location> {
         let first = SortedName(board: board, name: name)
         var start = location(after: first)
         if element(before: start) == first { start.index -= 1 }

@@ -13,18 +13,18 @@ extension BoardMachine {
     // MARK: Edges
 
     /// What a job still waits for.
-    func sources(of slot: Int32) -> [DependencySource] {
+    func sources(of slot: Slot) -> [DependencySource] {
         guard let values = slots[slot].flow?.values else { return [] }
         let group = values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }
         return values.after.map { .job($0.position) } + (group.map { [.group(groups[$0].serial)] } ?? [])
     }
 
-    func edge(from source: DependencySource, to slot: Int32) -> Dependencies.Edge {
+    func edge(from source: DependencySource, to slot: Slot) -> Dependencies.Edge {
         Dependencies.Edge(source: source, position: slots[slot].position, slot: slot)
     }
 
     /// A new job whose dependency is in the trash already is treated as if that had failed just now.
-    mutating func link(_ slot: Int32, isNew: Bool) {
+    mutating func link(_ slot: Slot, isNew: Bool) {
         for source in sources(of: slot) {
             dependencies.edges.insert(edge(from: source, to: slot))
             guard isNew, fate(of: source, for: slot) != .pending, ending(of: source, on: slots[slot].board) == nil else {
@@ -36,14 +36,14 @@ extension BoardMachine {
     }
 
     /// Does nothing unless the job waits for a group.
-    mutating func countExposed(_ slot: Int32, _ step: Int) {
+    mutating func countExposed(_ slot: Slot, _ step: Int) {
         guard step != 0, slots[slot].isWaitingForGroup, let key = sources(of: slot).last?.rawValue else { return }
         let count = dependencies.exposed[key, default: 0] + step
         dependencies.exposed[key] = count == 0 ? nil : count
     }
 
     /// The job no longer waits for this source.
-    mutating func unlink(_ slot: Int32, from source: DependencySource) {
+    mutating func unlink(_ slot: Slot, from source: DependencySource) {
         dependencies.edges.remove(edge(from: source, to: slot))
         if source.isGroup, slots[slot].isExposed { countExposed(slot, -1) }
         let (board, awaited) = (slots[slot].board, slots[slot].flow?.values.afterGroup)
@@ -53,14 +53,14 @@ extension BoardMachine {
         }
         if source.isGroup, let index = awaited.flatMap({ groups.indexes[board, $0] }) { dropGroupIfUnused(index) }
         guard slots[slot].state == .unclaimed, !slots[slot].isDependent else { return }
-        boards[Int(board)].flow.dependent -= 1
+        boards[board].flow.dependent -= 1
         slots[slot].lastModified = now
         becomeReadyOrWait(slot)
     }
 
     // MARK: Endings
 
-    func fate(of source: DependencySource, for dependant: Int32) -> Fate {
+    func fate(of source: DependencySource, for dependant: Slot) -> Fate {
         let (board, values) = (slots[dependant].board, slots[dependant].flow?.values)
         if source.isGroup {
             let fate = fate(ofGroup: values?.afterGroup ?? "", on: board)
@@ -72,7 +72,7 @@ extension BoardMachine {
         return slots[slot].isOnBoard ? .pending : slots[slot].state == .trashed ? .failed(isFinal: false) : .complete
     }
 
-    func fate(ofGroup name: String, on board: Int32) -> Fate {
+    func fate(ofGroup name: String, on board: BoardIndex) -> Fate {
         guard let index = groups.indexes[board, name] else { return .complete }
         return groups[index].jobCount > 0 ? .pending : groups[index].trashed > 0 ? .failed(isFinal: false) : .complete
     }
@@ -106,7 +106,7 @@ extension BoardMachine {
     }
 
     /// Restores a job, and later the dependants that were trashed because of it.
-    mutating func revive(_ slot: Int32, into events: inout [JobEvent]) -> Job {
+    mutating func revive(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         let (job, board) = (restore(slot, into: &events), slots[slot].board)
         ended(.job(slots[slot].position), on: board, .revive)
         if let index = group(of: slot), groups[index].trashed == 0 || follows(.hasPlainCascades) {
@@ -116,7 +116,7 @@ extension BoardMachine {
     }
 
     /// Whether a job is in the trash only because a dependency is, or was.
-    func followsDependency(_ slot: Int32) -> Bool {
+    func followsDependency(_ slot: Slot) -> Bool {
         let isUnmarked = follows(.hasPlainCascades) || slots[slot].lastEvent <= lastPositionOfOldFormats
         return slots[slot].state == .trashed
             && (isUnmarked ? slots[slot].lastFailure == Self.dependencyFailed : slots[slot].has(.followsDependency))
@@ -133,14 +133,14 @@ extension BoardMachine {
             }
     }
 
-    private func hasTrashedPart(awaitedBy slot: Int32) -> Bool {
+    private func hasTrashedPart(awaitedBy slot: Slot) -> Bool {
         slots[slot].flow?.values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }.map { groups[$0].trashed > 0 }
             ?? false
     }
 
     // MARK: Explanations
 
-    func dependencyReasons(of slot: Int32) -> [WaitReason] {
+    func dependencyReasons(of slot: Slot) -> [WaitReason] {
         guard let values = slots[slot].flow?.values else { return [] }
         var reasons: [WaitReason] = []
         if !values.after.isEmpty {

@@ -5,14 +5,14 @@ extension BoardMachine {
     /// The steps that a board takes before the next one has its turn.
     private static let stepsPerTurn = 50
 
-    private func place(of board: Int32) -> Int32 { follows(.hasPlainCascades) ? DependencyEnding.anyBoard : board }
+    private func place(of board: BoardIndex) -> BoardIndex { follows(.hasPlainCascades) ? DependencyEnding.anyBoard : board }
 
-    func ending(of source: DependencySource, on board: Int32) -> DependencyEnding? {
+    func ending(of source: DependencySource, on board: BoardIndex) -> DependencyEnding? {
         dependencies.ending(like: DependencyEnding(source, .check, on: place(of: board)))
     }
 
     /// Has the dependants after a position visited, in place of what was left to do for this source.
-    mutating func ended(_ source: DependencySource, on board: Int32, _ kind: DependencyEnding.Kind, after position: UInt64 = 0) {
+    mutating func ended(_ source: DependencySource, on board: BoardIndex, _ kind: DependencyEnding.Kind, after position: UInt64 = 0) {
         guard dependencies.hasDependants(source) else { return }
         var new = DependencyEnding(source, kind, on: place(of: board))
         new.cursor = position
@@ -26,8 +26,8 @@ extension BoardMachine {
     mutating func begin(_ ending: DependencyEnding) {
         _ = dependencies.endings.removeIfPresent(ending)
         dependencies.endings.insert(ending)
-        guard ending.board != DependencyEnding.anyBoard, !boards[Int(ending.board)].hasEndings else { return }
-        boards[Int(ending.board)].hasEndings = true
+        guard ending.board != DependencyEnding.anyBoard, !boards[ending.board].hasEndings else { return }
+        boards[ending.board].hasEndings = true
         dependencies.turns.append(ending.board)
     }
 
@@ -39,14 +39,14 @@ extension BoardMachine {
             if dependencies.nextEnding(on: board) != nil {
                 dependencies.turns.append(board)
             } else {
-                boards[Int(board)].hasEndings = false
+                boards[board].hasEndings = false
                 dropIfEmpty(board)
             }
         }
     }
 
     /// The newest source goes first, so that a job with a million dependants does not hold up later ones.
-    private mutating func takeSteps(_ most: Int, on board: Int32, into events: inout [JobEvent]) {
+    private mutating func takeSteps(_ most: Int, on board: BoardIndex, into events: inout [JobEvent]) {
         for _ in 0..<most {
             guard dependencies.visited < limits.dependantsPerBlock, let ending = dependencies.nextEnding(on: board) else {
                 return

@@ -7,7 +7,7 @@ struct Dependencies: Sendable {
         let source: DependencySource
         /// The posting position of the dependant.
         let position: UInt64
-        var slot: Int32 = -1
+        var slot = Slot.nowhere
 
         static func < (left: Edge, right: Edge) -> Bool {
             (left.source.rawValue, left.position) < (right.source.rawValue, right.position)
@@ -22,7 +22,7 @@ struct Dependencies: Sendable {
     var exposed: [UInt64: Int] = [:]
     var endings = SortedPages<DependencyEnding>()
     /// The boards that have endings, in the order in which they take turns.
-    var turns: Deque<Int32> = []
+    var turns: Deque<BoardIndex> = []
     /// The number of dependants that the current block has visited.
     var visited = 0
 
@@ -39,7 +39,7 @@ struct Dependencies: Sendable {
     }
 
     /// The ending that a board works on next.
-    func nextEnding(on board: Int32) -> DependencyEnding? {
+    func nextEnding(on board: BoardIndex) -> DependencyEnding? {
         let last = DependencyEnding(DependencySource(rawValue: .max), .check, on: board)
         return endings.element(before: endings.location(after: last)).flatMap { $0.board == board ? $0 : nil }
     }
@@ -80,11 +80,11 @@ package struct DependencyEnding: Sendable, Comparable {
     }
 
     /// The board of all endings under the old formats.
-    static let anyBoard: Int32 = -1
+    static let anyBoard = BoardIndex.nowhere
 
     package let source: DependencySource
     package let kind: Kind
-    package var board: Int32
+    var board: BoardIndex
     /// The posting position of the last dependant that was visited.
     package var cursor: UInt64 = 0
     package var end: UInt64 = 0
@@ -92,11 +92,14 @@ package struct DependencyEnding: Sendable, Comparable {
     /// It has taken the place of a restore that was not finished, and finishes that as well.
     package var revives = false
 
-    package init(_ source: DependencySource, _ kind: Kind, on board: Int32 = -1) {
+    /// As in a snapshot, which has the board's number beside it.
+    package init(_ source: DependencySource, _ kind: Kind) { self.init(source, kind, on: Self.anyBoard) }
+
+    init(_ source: DependencySource, _ kind: Kind, on board: BoardIndex) {
         (self.source, self.kind, self.board) = (source, kind, board)
     }
 
-    private var place: (Int32, UInt8, UInt64) { (board, ~max(kind.rawValue, Kind.revive.rawValue), source.rawValue) }
+    private var place: (BoardIndex, UInt8, UInt64) { (board, ~max(kind.rawValue, Kind.revive.rawValue), source.rawValue) }
 
     package static func < (left: Self, right: Self) -> Bool { left.place < right.place }
     package static func == (left: Self, right: Self) -> Bool { left.place == right.place }

@@ -11,7 +11,7 @@ extension BoardMachine {
         return GroupsPage(rules: rules, groups: statuses, cursor: cursor)
     }
 
-    private func status(ofGroup index: Int32) -> GroupStatus {
+    private func status(ofGroup index: GroupIndex) -> GroupStatus {
         let group = groups[index]
         var status = GroupStatus(name: group.name, rule: group.rule?.value)
         (status.unclaimed, status.claimed) = (group.unclaimed?.count ?? 0, group.claimed?.count ?? 0)
@@ -26,7 +26,7 @@ extension BoardMachine {
     }
 
     /// What holds back all jobs of a group.
-    private func limits(of index: Int32) -> [WaitReason] {
+    private func limits(of index: GroupIndex) -> [WaitReason] {
         let group = groups[index]
         var reasons: [WaitReason] = []
         if group.freeSlots <= 0 {
@@ -41,7 +41,7 @@ extension BoardMachine {
     }
 
     /// What an unclaimed job's group holds against it.
-    func groupReasons(of slot: Int32) -> [WaitReason] {
+    func groupReasons(of slot: Slot) -> [WaitReason] {
         guard let index = group(of: slot) else { return [] }
         guard groups[index].isFIFO, let oldest = groups[index].unclaimed?.first(.normal), oldest.slot != slot else {
             return limits(of: index)
@@ -57,7 +57,7 @@ extension BoardMachine {
     }
 
     /// The refusal of a claim of a ready job that its group holds back; nil if it does not.
-    func limitedError(_ slot: Int32) -> JobboardError? {
+    func limitedError(_ slot: Slot) -> JobboardError? {
         guard let reason = groupReasons(of: slot).first else { return nil }
         let why =
             switch reason.kind {

@@ -5,13 +5,13 @@ extension BoardMachine {
 
     // MARK: Queues
 
-    func queueKey(of slot: Int32, in group: Int32) -> GroupQueue.Key {
+    func queueKey(of slot: Slot, in group: GroupIndex) -> GroupQueue.Key {
         let name = HashedText(slots.name(of: slot), hash: groups.nameHash(ofJob: slot))
         return GroupQueue.Key(hashedName: name, group: group, priority: slots[slot].priority)
     }
 
     /// Adds a job that has become ready to its queue, or removes one that no longer is.
-    mutating func updateQueue(of slot: Int32, in index: Int32) {
+    mutating func updateQueue(of slot: Slot, in index: GroupIndex) {
         let (key, entry, isReady) = (queueKey(of: slot, in: index), namedEntry(slot), slots[slot].isReady)
         var (old, new): (NamedEntry?, NamedEntry?) = (nil, nil)
         groups.changeQueue(key) { queue in
@@ -20,7 +20,7 @@ extension BoardMachine {
             new = queue.jobs?.first(key.priority)
         }
         groups[index].ready += isReady ? 1 : -1
-        if isReady { boards[Int(slots[slot].board)].flow.limited += 1 } else { boards[Int(slots[slot].board)].flow.limited -= 1 }
+        if isReady { boards[slots[slot].board].flow.limited += 1 } else { boards[slots[slot].board].flow.limited -= 1 }
         if new != old {
             if let new { groups[index].heads.insert(new) }
             if let old { groups[index].heads.remove(old) }
@@ -35,7 +35,7 @@ extension BoardMachine {
     }
 
     /// A group that becomes busy goes behind those that wait for their turn, and before those that have just had it.
-    private mutating func startOrEndTurns(of index: Int32, _ priority: JobPriority) {
+    private mutating func startOrEndTurns(of index: GroupIndex, _ priority: JobPriority) {
         let lane = Int(priority.rawValue)
         if groups[index].heads?.first(priority) == nil {
             setPass(of: index, priority, to: 0)
@@ -47,12 +47,12 @@ extension BoardMachine {
     }
 
     /// `offer` must follow.
-    private mutating func setPass(of index: Int32, _ priority: JobPriority, to pass: UInt64) {
+    private mutating func setPass(of index: GroupIndex, _ priority: JobPriority, to pass: UInt64) {
         setOpen(index, priority, false)
         groups[index].passes[Int(priority.rawValue)] = pass
     }
 
-    private mutating func setOpen(_ index: Int32, _ priority: JobPriority, _ isOpen: Bool) {
+    private mutating func setOpen(_ index: GroupIndex, _ priority: JobPriority, _ isOpen: Bool) {
         let bit: UInt8 = 1 << priority.rawValue
         guard (groups[index].listed & bit != 0) != isOpen else { return }
         let turn = groups[index].turn(priority, index: index)
@@ -67,12 +67,12 @@ extension BoardMachine {
     }
 
     /// Brings the indexes up to date after any change of a group, and announces the jobs that can be claimed.
-    mutating func offer(_ index: Int32) {
+    mutating func offer(_ index: GroupIndex) {
         let (board, wasOffered) = (groups[index].board, groups[index].offered)
         for priority in JobPriority.allCases { setOpen(index, priority, next(in: index, priority, named: nil) != nil) }
         let offered = offerable(in: index)
         groups[index].offered = offered
-        boards[Int(board)].flow.limited += wasOffered - offered
+        boards[board].flow.limited += wasOffered - offered
         let queues = groups[index].heads?.count ?? 0
         for offset in 0..<min(queues, Self.hiddenQueues + 1) {
             guard let head = groups[index].heads?.entry(at: offset) else { break }
@@ -90,7 +90,7 @@ extension BoardMachine {
         }
     }
 
-    func offerable(in index: Int32) -> Int {
+    func offerable(in index: GroupIndex) -> Int {
         guard groups[index].listed != 0 else { return 0 }
         guard !groups[index].isFIFO else { return 1 }
         let rates = groups[index].rule?.value.policy.rates ?? []
@@ -100,14 +100,14 @@ extension BoardMachine {
     // MARK: Claims
 
     /// Whether the group allows a claim of this job, which is ready.
-    func allows(_ slot: Int32, in index: Int32) -> Bool {
+    func allows(_ slot: Slot, in index: GroupIndex) -> Bool {
         groups[index].isOpen && (!groups[index].isFIFO || groups[index].unclaimed?.first(.normal)?.slot == slot)
     }
 
     /// The job that a claim would get from this group. A claim without a name skips the paused ones.
-    func next(in index: Int32, _ priority: JobPriority, named name: String?) -> Int32? {
+    func next(in index: GroupIndex, _ priority: JobPriority, named name: String?) -> Slot? {
         guard groups[index].passes[Int(priority.rawValue)] != 0, groups[index].isOpen else { return nil }
-        let paused = boards[Int(groups[index].board)].policy?.unclaimableNames ?? []
+        let paused = boards[groups[index].board].policy?.unclaimableNames ?? []
         if groups[index].isFIFO {
             guard let slot = groups[index].unclaimed?.first(.normal)?.slot, slots[slot].isReady, slots[slot].priority == priority
             else { return nil }
@@ -121,7 +121,7 @@ extension BoardMachine {
     }
 
     /// A group from which the claim can get a job. Without a name, it is the one whose turn it is.
-    func openGroup(on board: Int32, _ priority: JobPriority, named name: String?) -> GroupTurn? {
+    func openGroup(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
         guard let name else { return groups.open.first(board, priority) }
         return groups.byName[BoardKey(board: board, key: name)]?.first(board, priority) {
             next(in: $0.group, priority, named: name) != nil
@@ -130,7 +130,7 @@ extension BoardMachine {
 
     /// The group whose turn it is, for a read: it can't correct the old passes in `byName`, so it looks past them. Examines
     /// at most `pageScan` open groups.
-    func groupInTurn(on board: Int32, _ priority: JobPriority, named name: String?) -> GroupTurn? {
+    func groupInTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?) -> GroupTurn? {
         guard let name else { return openGroup(on: board, priority, named: nil) }
         var (best, left) = (nil as GroupTurn?, limits.pageScan)
         _ = groups.byName[BoardKey(board: board, key: name)]?.first(board, priority) { listed in
@@ -145,7 +145,7 @@ extension BoardMachine {
     }
 
     /// The job for a claim on a board with groups. `ungrouped`: the first fitting job without a group.
-    mutating func nextInTurn(on board: Int32, _ priority: JobPriority, named name: String?, ungrouped: Int32?) -> Int32? {
+    mutating func nextInTurn(on board: BoardIndex, _ priority: JobPriority, named name: String?, ungrouped: Slot?) -> Slot? {
         while let turn = openGroup(on: board, priority, named: name) {
             let current = groups[turn.group].turn(priority, index: turn.group)
             guard let name, current != turn else { return job(of: turn, named: name, or: ungrouped) }
@@ -155,13 +155,13 @@ extension BoardMachine {
         return ungrouped
     }
 
-    func job(of turn: GroupTurn, named name: String?, or ungrouped: Int32?) -> Int32? {
+    func job(of turn: GroupTurn, named name: String?, or ungrouped: Slot?) -> Slot? {
         if let ungrouped, groups.clocks[turn.board]?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass { return ungrouped }
         return next(in: turn.group, turn.priority, named: name)
     }
 
     /// Counts the claim of a job that is still ready, on a board with groups.
-    mutating func charge(for slot: Int32) {
+    mutating func charge(for slot: Slot) {
         let (board, priority) = (slots[slot].board, slots[slot].priority)
         let lane = Int(priority.rawValue)
         var clock = groups.clocks[board] ?? GroupClock()

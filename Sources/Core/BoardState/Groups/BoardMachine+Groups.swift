@@ -5,26 +5,26 @@ extension BoardMachine {
 
     /// The group of a job that is on a board or in the trash; nil if it has none.
     @inline(__always)
-    func group(of slot: Int32) -> Int32? { slots[slot].flow?.values.group == nil ? nil : groups.index(ofJob: slot) }
+    func group(of slot: Slot) -> GroupIndex? { slots[slot].flow?.values.group == nil ? nil : groups.index(ofJob: slot) }
 
-    func rule(for group: String, on board: Int32) -> GroupRule? {
-        boards[Int(board)].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }
+    func rule(for group: String, on board: BoardIndex) -> GroupRule? {
+        boards[board].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }
     }
 
-    private func sharedRule(for group: String, on board: Int32) -> Group.Rule? {
-        guard let policy = boards[Int(board)].policy else { return nil }
+    private func sharedRule(for group: String, on board: BoardIndex) -> Group.Rule? {
+        guard let policy = boards[board].policy else { return nil }
         return GroupRule.index(in: policy.values.groups, for: group).map { policy.groupRules[$0] }
     }
 
-    mutating func addGroup(_ name: String, on board: Int32, serial: UInt64) -> Int32 {
+    mutating func addGroup(_ name: String, on board: BoardIndex, serial: UInt64) -> GroupIndex {
         var group = Group(name: name, board: board, serial: serial)
         group.rule = sharedRule(for: name, on: board)
-        boards[Int(board)].flow.groups += 1
+        boards[board].flow.groups += 1
         return groups.add(group)
     }
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
-    mutating func move(_ slot: Int32, inGroup name: String, from old: JobState?, to new: JobState?) {
+    mutating func move(_ slot: Slot, inGroup name: String, from old: JobState?, to new: JobState?) {
         let (board, position) = (slots[slot].board, slots[slot].position)
         if old == nil {
             let group = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
@@ -56,29 +56,29 @@ extension BoardMachine {
     }
 
     /// A group stays until its claims are paid for, or a tenant could beat its rate by emptying it.
-    func isUnused(group index: Int32) -> Bool {
+    func isUnused(group index: GroupIndex) -> Bool {
         groups[index].jobCount == 0 && groups[index].trashed == 0 && groups[index].pace.due == nil
             && !dependencies.hasDependants(.group(groups[index].serial))
     }
 
-    mutating func dropGroupIfUnused(_ index: Int32) {
+    mutating func dropGroupIfUnused(_ index: GroupIndex) {
         guard isUnused(group: index) else { return }
         let board = groups[index].board
         if !follows(.keepsNoParents) {
             batches.rest(GroupKey(board: board, name: groups[index].name), at: now, most: limits.idleBatches)
         }
         groups.remove(index)
-        boards[Int(board)].flow.groups -= 1
-        if boards[Int(board)].flow.groups == 0 { groups.clocks[board] = nil }
+        boards[board].flow.groups -= 1
+        if boards[board].flow.groups == 0 { groups.clocks[board] = nil }
     }
 
     // MARK: Rates
 
-    func timer(ofGroup index: Int32) -> Timer? {
-        groups[index].pace.due.map { Timer(deadline: $0, position: groups[index].serial, slot: index, kind: .group) }
+    func timer(ofGroup index: GroupIndex) -> Timer? {
+        groups[index].pace.due.map { Timer(deadline: $0, position: groups[index].serial, owner: .group(index)) }
     }
 
-    mutating func updatePace(of index: Int32, countingClaim: Bool = false) {
+    mutating func updatePace(of index: GroupIndex, countingClaim: Bool = false) {
         let rates = groups[index].rule?.value.policy.rates ?? []
         guard !rates.isEmpty || groups[index].pace.due != nil else { return }
         if let timer = timer(ofGroup: index) { timers.remove(timer) }
@@ -89,7 +89,7 @@ extension BoardMachine {
     }
 
     /// The group's timer has fired, or its policy has changed.
-    mutating func reconsider(group index: Int32) {
+    mutating func reconsider(group index: GroupIndex) {
         updatePace(of: index)
         offer(index)
         dropGroupIfUnused(index)
@@ -128,7 +128,7 @@ extension BoardMachine {
     }
 
     func groupRules(on board: String) -> [GroupRule] {
-        boards.indexes[board].flatMap { boards[Int($0)].policy?.values.groups } ?? []
+        boards.indexes[board].flatMap { boards[$0].policy?.values.groups } ?? []
     }
 
     mutating func setRules(_ rules: [GroupRule], on name: String, changing pattern: String, into events: inout [JobEvent]) {
@@ -164,7 +164,7 @@ extension BoardMachine {
     }
 
     /// The groups that a pattern matches, by name.
-    func matching(_ pattern: String, on board: Int32, from start: String = "", limit: Int = .max) -> [SortedName] {
+    func matching(_ pattern: String, on board: BoardIndex, from start: String = "", limit: Int = .max) -> [SortedName] {
         guard let prefix = GroupRule.prefix(of: pattern) else {
             return groups.indexes[board, pattern].map { [SortedName(board: board, name: groups[$0].name, index: $0)] } ?? []
         }

@@ -10,7 +10,7 @@ struct Group: Sendable {
     }
 
     let name: String
-    let board: Int32
+    let board: BoardIndex
     /// The posting position of the job that created the group. It breaks ties, and identifies the group's timer.
     let serial: UInt64
     var rule: Rule?
@@ -32,9 +32,9 @@ struct Group: Sendable {
     /// The priorities for which the group is in `GroupTable.open`, one bit for each.
     var listed: UInt8 = 0
 
-    init(name: String, board: Int32, serial: UInt64) { (self.name, self.board, self.serial) = (name, board, serial) }
+    init(name: String, board: BoardIndex, serial: UInt64) { (self.name, self.board, self.serial) = (name, board, serial) }
 
-    static let vacant = Group(name: "", board: -1, serial: 0)
+    static let vacant = Group(name: "", board: .nowhere, serial: 0)
 
     var jobCount: Int { (unclaimed?.count ?? 0) + (claimed?.count ?? 0) }
     var isFIFO: Bool { rule?.value.policy.order == .fifo }
@@ -45,7 +45,7 @@ struct Group: Sendable {
     var stride: UInt64 { GroupTurn.fullStride / UInt64(rule?.value.policy.weight ?? 1) }
     var cost: Int { StateCost.group + name.utf8.count }
 
-    func turn(_ priority: JobPriority, index: Int32) -> GroupTurn {
+    func turn(_ priority: JobPriority, index: GroupIndex) -> GroupTurn {
         GroupTurn(board: board, priority: priority, pass: passes[Int(priority.rawValue)], serial: serial, group: index)
     }
 }
@@ -55,11 +55,11 @@ struct GroupTurn: Sendable, Comparable {
     /// The stride of a group with weight 1.
     static let fullStride: UInt64 = 1 << 20
 
-    let board: Int32
+    let board: BoardIndex
     let priority: JobPriority
     var pass: UInt64 = 0
     var serial: UInt64 = 0
-    var group: Int32 = -1
+    var group = GroupIndex.nowhere
 
     static func < (left: GroupTurn, right: GroupTurn) -> Bool {
         // Serials are equal only in a damaged snapshot, which must be refused and not trap.
@@ -70,7 +70,7 @@ struct GroupTurn: Sendable, Comparable {
 
 extension SortedPages<GroupTurn> {
     /// The first turn of a board and priority that meets a condition.
-    func first(_ board: Int32, _ priority: JobPriority, where fits: (GroupTurn) -> Bool = { _ in true }) -> GroupTurn? {
+    func first(_ board: BoardIndex, _ priority: JobPriority, where fits: (GroupTurn) -> Bool = { _ in true }) -> GroupTurn? {
         let least = GroupTurn(board: board, priority: priority)
         var location = first.map { least < $0 } == true ? start : location(after: least)
         while let turn = element(from: &location), turn.board == board, turn.priority == priority {

@@ -1,6 +1,6 @@
 /// Identifies a group by the bytes of its name, as patterns match it. `String` would take other spellings for the same name.
 struct GroupKey: Hashable, Sendable {
-    let board: Int32
+    let board: BoardIndex
     let name: String
 
     static func == (left: GroupKey, right: GroupKey) -> Bool {
@@ -14,9 +14,9 @@ struct GroupKey: Hashable, Sendable {
     }
 }
 
-extension SplitDictionary<GroupKey, Int32> {
+extension SplitDictionary<GroupKey, GroupIndex> {
     /// The number of the group; nil if there is none.
-    subscript(board: Int32, name: String) -> Int32? {
+    subscript(board: BoardIndex, name: String) -> GroupIndex? {
         get { self[GroupKey(board: board, name: name)] }
         set { self[GroupKey(board: board, name: name)] = newValue }
     }

@@ -2,7 +2,7 @@
 struct GroupQueue: Sendable {
     struct Key: Hashable, Sendable {
         let hashedName: HashedText
-        let group: Int32
+        let group: GroupIndex
         let priority: JobPriority
 
         var name: String { hashedName.text }

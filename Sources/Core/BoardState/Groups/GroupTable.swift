@@ -4,11 +4,11 @@ struct GroupTable: Sendable {
     private static var jobsPerPage: Int { 256 }
 
     private var records = Pages<Group>()
-    private var free: [Int32] = []
+    private var free: [GroupIndex] = []
     /// The group of each job and the hash of the job's name, by slot, to save searches and hashing. A page is empty until one of
     /// its slots gets a job with a group.
-    private var ofJobs: [[(group: Int32, nameHash: UInt32)]] = []
-    private(set) var indexes = SplitDictionary<GroupKey, Int32>()
+    private var ofJobs: [[(group: GroupIndex, nameHash: UInt32)]] = []
+    private(set) var indexes = SplitDictionary<GroupKey, GroupIndex>()
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
     private(set) var bytes = 0
@@ -19,46 +19,46 @@ struct GroupTable: Sendable {
     /// For each board and job name, at least the groups from which a claim of that name can get a job.
     var byName = SplitDictionary<BoardKey, SortedPages<GroupTurn>>()
     /// For the boards on which a job was claimed while they had groups.
-    var clocks: [Int32: GroupClock] = [:]
+    var clocks: [BoardIndex: GroupClock] = [:]
     /// The turn of the group whose job is being changed. Nil between commands.
     var heldTurn: GroupTurn?
 
     var count: Int { names.count }
 
-    subscript(index: Int32) -> Group {
-        @inline(__always) get { records[Int(index)] }
-        @inline(__always) _modify { yield &records[Int(index)] }
+    subscript(index: GroupIndex) -> Group {
+        @inline(__always) get { records[index.offset] }
+        @inline(__always) _modify { yield &records[index.offset] }
     }
 
-    mutating func add(_ group: Group) -> Int32 {
-        let index = free.popLast() ?? Int32(records.count)
-        if index < records.count { records[Int(index)] = group } else { records.append(group) }
+    mutating func add(_ group: Group) -> GroupIndex {
+        let index = free.popLast() ?? GroupIndex(records.count)
+        if index.offset < records.count { records[index.offset] = group } else { records.append(group) }
         indexes[group.board, group.name] = index
         names.insert(SortedName(board: group.board, name: group.name, index: index))
         bytes += group.cost
         return index
     }
 
-    mutating func remove(_ index: Int32) {
+    mutating func remove(_ index: GroupIndex) {
         let group = self[index]
         indexes[group.board, group.name] = nil
         names.remove(SortedName(board: group.board, name: group.name))
         bytes -= group.cost
-        records[Int(index)] = .vacant
+        records[index.offset] = .vacant
         free.append(index)
     }
 
     // MARK: Jobs
 
     /// The group of a job that has one, and is on a board or in the trash.
-    func index(ofJob slot: Int32) -> Int32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage].group }
+    func index(ofJob slot: Slot) -> GroupIndex { ofJobs[slot.offset / Self.jobsPerPage][slot.offset % Self.jobsPerPage].group }
 
-    func nameHash(ofJob slot: Int32) -> UInt32 { ofJobs[Int(slot) / Self.jobsPerPage][Int(slot) % Self.jobsPerPage].nameHash }
+    func nameHash(ofJob slot: Slot) -> UInt32 { ofJobs[slot.offset / Self.jobsPerPage][slot.offset % Self.jobsPerPage].nameHash }
 
-    mutating func assign(job slot: Int32, named name: String, to index: Int32) {
-        let (page, offset) = Int(slot).quotientAndRemainder(dividingBy: Self.jobsPerPage)
+    mutating func assign(job slot: Slot, named name: String, to index: GroupIndex) {
+        let (page, offset) = slot.offset.quotientAndRemainder(dividingBy: Self.jobsPerPage)
         if page >= ofJobs.count { ofJobs += repeatElement([], count: page + 1 - ofJobs.count) }
-        if ofJobs[page].isEmpty { ofJobs[page] = Array(repeating: (-1, 0), count: Self.jobsPerPage) }
+        if ofJobs[page].isEmpty { ofJobs[page] = Array(repeating: (.nowhere, 0), count: Self.jobsPerPage) }
         ofJobs[page][offset] = (index, HashedText(name).hash)
     }
 

@@ -78,20 +78,20 @@ struct StateHash: Sendable {
             mixer.combine(board.hasNames ? 1 : 0 as UInt64)
             mixer.combine(board.lastClaim)
             for state in JobState.allCases { mixer.combine(UInt64(board.counts[state])) }
-            mixer.combineExtras(of: board, at: Int32(index), in: machine)
+            mixer.combineExtras(of: board, at: BoardIndex(index), in: machine)
         }
         machine.owningSessions.numbers.forEach { number in
             if let slot = machine.owningSessions.slot(of: number) { mixer.combine(machine.owningSessions[slot]) }
         }
         for operation in machine.bulk.all { mixer.combine(operation) }
-        for part in machine.savedFlow(of: named.map { Int32($0.offset) }) { mixer.combine(part) }
+        for part in machine.savedFlow(of: named.map { BoardIndex($0.offset) }) { mixer.combine(part) }
         if machine.format > .one { mixer.combine(UInt64(machine.format.rawValue)) }
         return mixer.value
     }
 
     private static func sumOfJobs(_ page: BoardMachine) -> UInt64 {
         var sum: UInt64 = 0
-        for slot in 0..<page.slots.capacity where page.slots[slot].position != 0 {
+        for slot in page.slots.indices where page.slots[slot].position != 0 {
             let record = page.slots[slot]
             var mixer = Mixer()
             mixer.combine(page.job(in: slot))

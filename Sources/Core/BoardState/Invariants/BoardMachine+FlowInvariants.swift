@@ -1,11 +1,11 @@
 /// Recounts from the jobs what groups, schedules and dependencies keep in their indexes.
 extension BoardMachine {
     func checkFlow(isWhole: Bool) throws(BrokenInvariant) {
-        var members: [Int32: [Int32]] = [:]
+        var members: [GroupIndex: [Slot]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
-        var live: [BoardKey: Set<Int32>] = [:]
+        var live: [BoardKey: Set<Slot>] = [:]
         var (edges, exposed) = ([Dependencies.Edge](), [UInt64: Int]())
-        for slot in 0..<slots.capacity where slots[slot].position != 0 && slots[slot].state != .complete {
+        for slot in slots.indices where slots[slot].position != 0 && slots[slot].state != .complete {
             guard let values = slots[slot].flow?.values else { continue }
             let job = slots[slot]
             if let name = values.group {
@@ -15,13 +15,13 @@ extension BoardMachine {
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
             guard values.isWaiting else { continue }
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
-            if job.state == .unclaimed { counted[Int(job.board)].dependent += 1 }
+            if job.state == .unclaimed { counted[job.board.offset].dependent += 1 }
             edges += sources(of: slot).map { edge(from: $0, to: slot) }
             if job.isExposed { exposed[edges[edges.count - 1].source.rawValue, default: 0] += 1 }
         }
         var (open, serials, queues, listings) = ([GroupTurn](), Set<UInt64>(), 0, 0)
         for index in groups.names.all.map(\.index) {
-            let (board, jobs) = (Int(groups[index].board), members.removeValue(forKey: index) ?? [])
+            let (board, jobs) = (groups[index].board.offset, members.removeValue(forKey: index) ?? [])
             try require(serials.insert(groups[index].serial).inserted, "two groups were created by one job")
             try require(!isWhole || !isUnused(group: index), "group \(groups[index].name) is unused and was not dropped")
             try checkMembers(of: index, jobs)
@@ -35,7 +35,7 @@ extension BoardMachine {
         try require(groups.open.all == open.sorted(), "the open groups differ from those that have a job to claim")
         groups.byName.forEach { listings -= $1.count }
         try require(queues == groups.queueCount && listings == 0, "the queues of the groups differ from a recount")
-        for name in schedules.names.all { counted[Int(name.board)].schedules += 1 }
+        for name in schedules.names.all { counted[name.board.offset].schedules += 1 }
         try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
         let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
         try require(isLive && live.count == schedules.live.count, "the live jobs of a schedule differ from a recount")
@@ -44,13 +44,13 @@ extension BoardMachine {
         if isWhole { for edge in edges { try checkWillEnd(edge) } }
     }
 
-    private static func slots(of jobs: NamedJobs?) -> Set<Int32> {
-        var found: Set<Int32> = []
+    private static func slots(of jobs: NamedJobs?) -> Set<Slot> {
+        var found: Set<Slot> = []
         jobs?.forEach { found.insert($0.slot) }
         return found
     }
 
-    private func checkMembers(of index: Int32, _ jobs: [Int32]) throws(BrokenInvariant) {
+    private func checkMembers(of index: GroupIndex, _ jobs: [Slot]) throws(BrokenInvariant) {
         let group = groups[index]
         let isRight =
             Self.slots(of: group.unclaimed) == Set(jobs.filter { slots[$0].state == .unclaimed })
@@ -64,9 +64,9 @@ extension BoardMachine {
     }
 
     /// Returns the number of queues that are listed by name.
-    private func checkQueues(of index: Int32, _ ready: [Int32], isWhole: Bool) throws(BrokenInvariant) -> Int {
+    private func checkQueues(of index: GroupIndex, _ ready: [Slot], isWhole: Bool) throws(BrokenInvariant) -> Int {
         let name = groups[index].name
-        var (heads, listings) = (Set<Int32>(), 0)
+        var (heads, listings) = (Set<Slot>(), 0)
         for (key, jobs) in Dictionary(grouping: ready, by: { queueKey(of: $0, in: index) }) {
             let queue = groups.queue(key)
             guard let head = jobs.map(namedEntry).min(), queue?.jobs?.first(key.priority) == head,
@@ -89,7 +89,7 @@ extension BoardMachine {
     }
 
     /// Decides without the indexes for which priorities the group has a job to claim.
-    private func expectedTurns(of index: Int32, _ jobs: [Int32]) throws(BrokenInvariant) -> [GroupTurn] {
+    private func expectedTurns(of index: GroupIndex, _ jobs: [Slot]) throws(BrokenInvariant) -> [GroupTurn] {
         let group = groups[index]
         let policy = group.rule?.value.policy
         guard jobs.count(where: { slots[$0].state == .claimed }) < policy?.running ?? .max, !group.pace.isBlocked else {
@@ -97,7 +97,7 @@ extension BoardMachine {
         }
         var candidates = jobs.filter { slots[$0].state == .unclaimed }
         if policy?.order == .fifo { candidates = candidates.min { slots[$0].position < slots[$1].position }.map { [$0] } ?? [] }
-        let paused = boards[Int(group.board)].policy?.unclaimableNames ?? []
+        let paused = boards[group.board].policy?.unclaimableNames ?? []
         let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots.name(of: $0)) }
         return Set(claimable.map { slots[$0].priority }).map { group.turn($0, index: index) }
     }

@@ -32,7 +32,7 @@ extension BoardMachine {
         var (positions, fences) = ([UInt64](), [UInt64]())
         positions.reserveCapacity(slots.count)
         var bytes = 0
-        for slot in 0..<slots.capacity where slots[slot].position != 0 {
+        for slot in slots.indices where slots[slot].position != 0 {
             let job = slots[slot]
             bytes += slots.cost(of: slot)
             positions.append(job.position)
@@ -56,7 +56,7 @@ extension BoardMachine {
             }
         }
         // In a loop of its own, so that the cache misses of several jobs overlap.
-        for slot in 0..<slots.capacity where slots[slot].position != 0 {
+        for slot in slots.indices where slots[slot].position != 0 {
             try require(slots.find(slots[slot].id, on: slots[slot].board) == slot, "\(slots[slot].id) is not found in its slot")
         }
         try require(bytes == slots.bytes, "the bytes of the jobs differ from a recount")
@@ -78,34 +78,34 @@ extension BoardMachine {
         var remembered = Array(repeating: 0, count: boards.count)
         var allReady = Array(repeating: 0, count: boards.count)
         var keyed = 0
-        for slot in 0..<slots.capacity where slots[slot].position != 0 {
-            counted[Int(slots[slot].board)][slots[slot].state] += 1
-            if slots[slot].state == .complete { remembered[Int(slots[slot].board)] += 1 }
-            if slots[slot].isReady { allReady[Int(slots[slot].board)] += 1 }
+        for slot in slots.indices where slots[slot].position != 0 {
+            counted[slots[slot].board.offset][slots[slot].state] += 1
+            if slots[slot].state == .complete { remembered[slots[slot].board.offset] += 1 }
+            if slots[slot].isReady { allReady[slots[slot].board.offset] += 1 }
             if slots[slot].isReady, slots[slot].flow?.values.group == nil { ready[lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
         }
         var sum = StateCounts()
         sum.complete = boards.completeElsewhere
         let vacant = boards.indices.filter { boards[$0].name.isEmpty }
-        try require(boards.free.sorted() == vacant.map { Int32($0) }, "a vacant board is not free, or twice")
+        try require(boards.free.sorted() == vacant, "a vacant board is not free, or twice")
         try require(boards.indexes.count == boards.count - vacant.count, "boards and their names differ in number")
-        for (index, board) in boards.enumerated() where !board.name.isEmpty {
+        for (index, board) in zip(boards.indices, boards) where !board.name.isEmpty {
             try require(!isWhole || !board.isEmpty, "board \(board.name) is empty and was not dropped")
-            try require(board.remembered == remembered[index], "board \(board.name): remembered jobs differ from a recount")
-            try require(boards.indexes[board.name] == Int32(index), "board \(board.name) is not found")
-            counted[index].complete = board.counts.complete
-            try require(counted[index] == board.counts, "board \(board.name): counters differ from a recount")
+            try require(board.remembered == remembered[index.offset], "board \(board.name): remembered jobs differ from a recount")
+            try require(boards.indexes[board.name] == index, "board \(board.name) is not found")
+            counted[index.offset].complete = board.counts.complete
+            try require(counted[index.offset] == board.counts, "board \(board.name): counters differ from a recount")
             for state in JobState.allCases { sum[state] += board.counts[state] }
-            try require(allReady[index] == board.ready, "the count of ready jobs differs from a recount")
-            try checkLanes(of: Int32(index), ready: ready, counts: counted[index])
+            try require(allReady[index.offset] == board.ready, "the count of ready jobs differs from a recount")
+            try checkLanes(of: index, ready: ready, counts: counted[index.offset])
         }
         try require(keyed == keys.count, "a key is held by no job")
         try checkPolicies(isWhole: isWhole)
         try require(sum == boards.totals, "the totals differ from the sum of the boards")
     }
 
-    private func checkLanes(of board: Int32, ready: [Int], counts: StateCounts) throws(BrokenInvariant) {
+    private func checkLanes(of board: BoardIndex, ready: [Int], counts: StateCounts) throws(BrokenInvariant) {
         var listed = StateCounts()
         for priority in JobPriority.allCases {
             let index = lane(board, priority)
@@ -119,14 +119,14 @@ extension BoardMachine {
             listed.trashed += lane.trash.count
             listed.complete += lane.complete.count
         }
-        for index in Board.Index.allCases { try check(index, of: board) }
+        for index in Board.IndexKind.allCases { try check(index, of: board) }
         try require(listed.unclaimed == counts.unclaimed + counts.claimed, "a job on the board is not listed")
-        try require(listed.complete == boards[Int(board)].remembered, "a remembered job is not listed")
+        try require(listed.complete == boards[board].remembered, "a remembered job is not listed")
         try require(listed.trashed == counts.trashed, "a job in the trash is not listed")
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Int32) -> Bool) throws(BrokenInvariant)
+    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant)
     {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
@@ -139,12 +139,12 @@ extension BoardMachine {
 
     /// Checks that the index has exactly the ready jobs that the build has passed or that were posted since it began, in order.
     /// The index of jobs that are not paused leaves out the others.
-    private func check(_ kind: Board.Index, of board: Int32) throws(BrokenInvariant) {
-        guard let index = boards[Int(board)][kind] else { return }
+    private func check(_ kind: Board.IndexKind, of board: BoardIndex) throws(BrokenInvariant) {
+        guard let index = boards[board][kind] else { return }
         // A claim may have completed the index meanwhile, and the board is then still listed.
         try require(boards.unbuiltNames.contains(board) || index.isComplete, "an index of names is left unbuilt")
-        let paused = kind == .unpaused ? boards[Int(board)].policy?.unclaimableNames ?? [] : []
-        var expected: Set<Int32> = []
+        let paused = kind == .unpaused ? boards[board].policy?.unclaimableNames ?? [] : []
+        var expected: Set<Slot> = []
         // The lanes were checked before, and hold no jobs of other boards.
         for priority in JobPriority.allCases {
             lanes[lane(board, priority)].ready.forEach { entry in
@@ -153,7 +153,7 @@ extension BoardMachine {
                 if position > index.began || index.hasPassed(priority, position) { expected.insert(entry.slot) }
             }
         }
-        var found: [Int32] = []
+        var found: [Slot] = []
         var names = 0
         var isRight = true
         index.names.forEach { name, jobs in
@@ -180,7 +180,7 @@ extension BoardMachine {
     /// Checks that there is a timer for each deadline, and no other.
     private func checkTimers() throws(BrokenInvariant) {
         var expected: [Timer] = []
-        for slot in 0..<slots.capacity where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
+        for slot in slots.indices where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
             if let end = record.flow?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
@@ -211,7 +211,7 @@ extension BoardMachine {
     /// Checks that sessions own exactly the claims that say so, and that all counts are right.
     private func checkOwningSessions() throws(BrokenInvariant) {
         var expected: [UInt64: [OwningSession.Claim]] = [:]
-        for slot in 0..<slots.capacity {
+        for slot in slots.indices {
             guard let number = slots[slot].session else { continue }
             expected[number, default: []].append(.init(fence: slots[slot].fence ?? 0, slot: slot))
         }

@@ -7,7 +7,7 @@ extension BoardMachine {
         var (keyed, bytes) = (Array(repeating: 0, count: boards.count), 0)
         var isFree = true
         timedKeys.order.forEach { key in
-            keyed[Int(key.board)] += 1
+            keyed[key.board.offset] += 1
             bytes += key.cost
             isFree = isFree && keys[key.board, key.key] == nil && timedKeys.find(key.key, on: key.board) == key
         }
@@ -15,7 +15,7 @@ extension BoardMachine {
         try require(bytes == timedKeys.bytes, "the bytes of the keys differ from a recount")
         for index in boards.indices {
             let board = boards[index]
-            try require(board.timedKeys == keyed[index], "board \(board.name): the number of its keys differs from a recount")
+            try require(board.timedKeys == keyed[index.offset], "board \(board.name): the number of its keys differs from a recount")
             try check(board)
             if isWhole { try checkMemory(of: board) }
             guard let policy = board.policy else { continue }
@@ -55,11 +55,10 @@ extension BoardMachine {
         var expected: [Timer] = []
         timedKeys.order.forEach { expected.append($0.timer) }
         expected += groups.names.all.compactMap { timer(ofGroup: $0.index) }
-        for index in boards.indices {
-            let board = Int32(index)
-            expected += boards[index].policy?.values.pauses.compactMap { timer(of: $0, on: board) } ?? []
-            if let end = boards[index].memoryEnd { expected.append(timer(.memory, end, ofBoard: board)) }
-            if let sweep = boards[index].sweep { expected.append(timer(.trash, sweep.due, ofBoard: board)) }
+        for board in boards.indices {
+            expected += boards[board].policy?.values.pauses.compactMap { timer(of: $0, on: board) } ?? []
+            if let end = boards[board].memoryEnd { expected.append(timer(.memory, end, ofBoard: board)) }
+            if let sweep = boards[board].sweep { expected.append(timer(.trash, sweep.due, ofBoard: board)) }
         }
         return expected
     }

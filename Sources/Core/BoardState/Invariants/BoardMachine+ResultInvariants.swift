@@ -14,11 +14,11 @@ extension BoardMachine {
         }
         try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared memory differs from a recount")
         var complete = 0
-        for slot in 0..<slots.capacity where slots[slot].state == .complete { complete += 1 }
+        for slot in slots.indices where slots[slot].state == .complete { complete += 1 }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
     }
 
-    private func check(_ memory: CompletedMemory, of board: Int, isPinned: Bool) throws(BrokenInvariant) {
+    private func check(_ memory: CompletedMemory, of board: BoardIndex, isPinned: Bool) throws(BrokenInvariant) {
         var (bytes, last) = (0, Int64.min)
         let entries = memory.entries.all
         for entry in entries {
@@ -36,7 +36,7 @@ extension BoardMachine {
 
     func checkKin(isWhole: Bool) throws(BrokenInvariant) {
         var (ties, pins, parts, trashed) = ([Kin.Tie](), [Kin.Tie](), [Kin.Part](), 0)
-        for slot in 0..<slots.capacity {
+        for slot in slots.indices {
             guard let values = slots[slot].flow?.values else { continue }
             if let part = values.part { parts.append(Kin.Part(part: part, slot: slot)) }
             if isWhole, values.marks.contains(.isPinned) { try checkWillBeReleased(slot) }
@@ -57,12 +57,12 @@ extension BoardMachine {
         }
         try require(areRight, "a batch is idle although its group exists, or the reverse, or too many are")
         let busy = Set(dependencies.endings.all.map(\.board)).sorted()
-        let marked = boards.indices.filter { boards[$0].hasEndings }.map { Int32($0) }
+        let marked = boards.indices.filter { boards[$0].hasEndings }
         try require(dependencies.turns.sorted() == busy && marked == busy, "a board with endings has no turn, or two")
     }
 
     /// No job stays pinned without a dependant that needs it.
-    private func checkWillBeReleased(_ slot: Int32) throws(BrokenInvariant) {
+    private func checkWillBeReleased(_ slot: Slot) throws(BrokenInvariant) {
         func release(of source: DependencySource) -> DependencyEnding? {
             dependencies.ending(like: DependencyEnding(source, .release, on: slots[slot].board))
         }

@@ -35,10 +35,10 @@ extension Mixer {
             combine(UInt64(outcome.kind.rawValue))
             combine(outcome.job)
             for time in [outcome.time, status.lastSuccess] { combine(time) }
-        case .ending(let ending):
+        case .ending(let board, let ending):
             for number in [ending.source.rawValue, UInt64(ending.kind.rawValue), ending.cursor] { combine(number) }
-            guard ending.board != DependencyEnding.anyBoard else { return }
-            for number in [UInt64(ending.board), ending.end, ending.revives ? 1 : 0] { combine(number) }
+            guard let board else { return }
+            for number in [UInt64(board), ending.end, ending.revives ? 1 : 0] { combine(number) }
             combine(ending.name)
         case .result(let result): combine(result)
         }

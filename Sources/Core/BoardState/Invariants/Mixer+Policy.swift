@@ -2,7 +2,7 @@ import DequeModule
 
 extension Mixer {
     /// What a board has beside its jobs, counters and indexes. Boards that have none of it add nothing.
-    mutating func combineExtras(of board: Board, at index: Int32, in machine: BoardMachine) {
+    mutating func combineExtras(of board: Board, at index: BoardIndex, in machine: BoardMachine) {
         if let policy = board.policy { combine(policy.values) }
         if let end = board.memoryEnd { combine(UInt64(bitPattern: end)) }
         if let sweep = board.sweep {

@@ -4,7 +4,7 @@ extension BoardMachine {
     package func explain(_ id: JobID, on board: String) -> JobExplanation? {
         guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { return nil }
         let job = slots[slot]
-        var explanation = JobExplanation(reasons: [], lastClaim: boards[Int(index)].lastClaim)
+        var explanation = JobExplanation(reasons: [], lastClaim: boards[index].lastClaim)
         switch job.state {
         case .unclaimed:
             explanation.reasons = dependencyReasons(of: slot)
@@ -24,7 +24,7 @@ extension BoardMachine {
     /// What a claim of one job would get now, and if nothing, why. Examines at most `pageScan` jobs and as many timers.
     package func explain(_ want: ClaimNext) -> ClaimExplanation {
         guard let index = boards.indexes[want.board] else { return ClaimExplanation(reasons: [WaitReason(.noJobs)]) }
-        let board = boards[Int(index)]
+        let board = boards[index]
         var explanation = ClaimExplanation(reasons: pauses(of: want.name, on: index), lastClaim: board.lastClaim)
         if explanation.reasons.isEmpty {
             (explanation.job, explanation.isComplete) = firstClaimable(want, index)
@@ -46,14 +46,14 @@ extension BoardMachine {
     }
 
     /// The pauses that keep all jobs of a board, or those of one name, from being claimed: at most two.
-    private func pauses(of name: String?, on board: Int32) -> [WaitReason] {
-        let pauses = boards[Int(board)].policy?.values.pauses ?? []
+    private func pauses(of name: String?, on board: BoardIndex) -> [WaitReason] {
+        let pauses = boards[board].policy?.values.pauses ?? []
         return pauses.filter { $0.flow.contains(.claims) && ($0.name == nil || $0.name == name) }
             .map { WaitReason(.paused, until: $0.until, text: $0.reason) }
     }
 
     /// Why an unclaimed job is not ready. The pause after a failure has a fixed length, by which it is told from a delay.
-    private func delay(of slot: Int32) -> WaitReason {
+    private func delay(of slot: Slot) -> WaitReason {
         let job = slots[slot]
         for count in [job.failureCount, job.lostClaimCount] where count > 0 {
             let pause = Int64(backoffMilliseconds(slot, failures: count))
@@ -65,7 +65,7 @@ extension BoardMachine {
 
     /// How many ready jobs a claim of any job takes before this one, and whether the number is exact. Since groups take turns,
     /// only those of the job's own group are certain.
-    private func jobsAhead(of slot: Int32, _ board: Int32) -> (count: Int, isExact: Bool) {
+    private func jobsAhead(of slot: Slot, _ board: BoardIndex) -> (count: Int, isExact: Bool) {
         let job = slots[slot]
         if let index = group(of: slot) {
             guard case .several(let queue)? = groups.queue(queueKey(of: slot, in: index))?.jobs else { return (0, false) }
@@ -76,16 +76,16 @@ extension BoardMachine {
         for priority in JobPriority.allCases where priority < job.priority { higher += lanes[lane(board, priority)].ready.count }
         let order = lanes[lane(board, job.priority)].ready
         let (count, isExact) = order.count(before: order.location(after: job.turn - 1), pages: limits.pageScan)
-        return (higher + count, isExact && boards[Int(board)].flow.groups == 0)
+        return (higher + count, isExact && boards[board].flow.groups == 0)
     }
 
     /// The first claimable job that fits, and whether all were examined.
-    private func firstClaimable(_ want: ClaimNext, _ board: Int32) -> (job: Job?, isComplete: Bool) {
-        let paused = boards[Int(board)].policy?.unclaimableNames ?? []
+    private func firstClaimable(_ want: ClaimNext, _ board: BoardIndex) -> (job: Job?, isComplete: Bool) {
+        let paused = boards[board].policy?.unclaimableNames ?? []
         var left = limits.pageScan
         for priority in JobPriority.allCases where want.includes(priority) {
             let order = lanes[lane(board, priority)].ready
-            var (location, found) = (order.start, nil as Int32?)
+            var (location, found) = (order.start, nil as Slot?)
             while found == nil, left > 0, let ready = order.element(from: &location) {
                 let name = slots.name(of: ready.slot)
                 if want.name == nil ? !paused.contains(name) : name == want.name { found = ready.slot } else { left -= 1 }
@@ -101,11 +101,13 @@ extension BoardMachine {
     }
 
     /// When the first of a board's delayed jobs can be claimed; nil if its timer is not among the first ones.
-    private func firstDelayEnd(_ board: Int32) -> JobTimestamp? {
+    private func firstDelayEnd(_ board: BoardIndex) -> JobTimestamp? {
         var location = timers.start
         for _ in 0..<limits.pageScan {
             guard let timer = timers.element(from: &location) else { return nil }
-            if timer.kind == .delay, slots[timer.slot].board == board { return JobTimestamp(milliseconds: timer.deadline) }
+            if case .job(let slot, .delay) = timer.owner, slots[slot].board == board {
+                return JobTimestamp(milliseconds: timer.deadline)
+            }
             location.moveOn()
         }
         return nil

@@ -26,7 +26,7 @@ extension BoardMachine {
     /// jobs that were ever consumed. 0 for an unknown board.
     package func count(board: String, state: JobState?) -> Int {
         guard let index = boards.indexes[board] else { return 0 }
-        return Self.count(boards[Int(index)].counts, state)
+        return Self.count(boards[index].counts, state)
     }
 
     /// The same for all boards together.
@@ -41,15 +41,15 @@ extension BoardMachine {
     /// The number of jobs on the board that can be claimed now. Jobs whose name is paused count, too.
     package func claimableCount(board: String) -> Int {
         guard let board = boards.indexes[board] else { return 0 }
-        if let policy = boards[Int(board)].policy, policy.stopsClaims(of: nil) { return 0 }
-        return boards[Int(board)].ready - boards[Int(board)].flow.limited
+        if let policy = boards[board].policy, policy.stopsClaims(of: nil) { return 0 }
+        return boards[board].ready - boards[board].flow.limited
     }
 
     /// Whether any job on the board can be claimed now. May be true although the names of all ready jobs are paused, while this
     /// node still sorts them.
     package func hasClaimableJob(board: String) -> Bool {
         guard claimableCount(board: board) > 0, let board = boards.indexes[board] else { return false }
-        guard let unpaused = boards[Int(board)].unpaused, unpaused.isComplete else { return true }
+        guard let unpaused = boards[board].unpaused, unpaused.isComplete else { return true }
         return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.open.first(board, $0) != nil }
     }
 

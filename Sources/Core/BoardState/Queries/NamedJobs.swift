@@ -17,7 +17,7 @@ enum NamedJobs: Sendable {
         switch self {
         case .one(let entry): return entry.priority == priority && fits(entry) ? entry : nil
         case .several(let pages):
-            var location = pages.location(after: NamedEntry(position: 0, slot: 0, priority: priority))
+            var location = pages.location(after: NamedEntry(position: 0, slot: .nowhere, priority: priority))
             while let entry = pages.element(from: &location), entry.priority == priority {
                 if fits(entry) { return entry }
                 location.moveOn()
@@ -75,7 +75,7 @@ extension NamedJobs? {
 /// A ready job, ordered as claims by name take them.
 struct NamedEntry: Sendable, Comparable {
     let position: UInt64
-    let slot: Int32
+    let slot: Slot
     let priority: JobPriority
 
     static func < (left: NamedEntry, right: NamedEntry) -> Bool {

@@ -18,8 +18,8 @@ struct BatchTable: Sendable {
     private static let lifetime: Int64 = 86_400_000
 
     private(set) var records = SplitDictionary<GroupKey, Batch>()
-    private var idle: [Int32: SortedPages<Idle>] = [:]
-    var losses: [Int32: BatchLosses] = [:]
+    private var idle: [BoardIndex: SortedPages<Idle>] = [:]
+    var losses: [BoardIndex: BatchLosses] = [:]
     /// The accounted size.
     private(set) var bytes = 0
 
@@ -34,10 +34,10 @@ struct BatchTable: Sendable {
         }
     }
 
-    func idleCount(on board: Int32) -> Int { idle[board]?.count ?? 0 }
+    func idleCount(on board: BoardIndex) -> Int { idle[board]?.count ?? 0 }
 
     /// Whether the board may have forgotten a batch that still counts. `isOpen`: one that could get further parts.
-    func mayHaveLost(on board: Int32, isOpen: Bool, at now: JobTimestamp) -> Bool {
+    func mayHaveLost(on board: BoardIndex, isOpen: Bool, at now: JobTimestamp) -> Bool {
         let time = losses[board].map { isOpen ? $0.open : $0.any } ?? 0
         return time > 0 && now.milliseconds - time < Self.lifetime
     }
@@ -54,7 +54,7 @@ struct BatchTable: Sendable {
     }
 
     /// The board is dropped, and so has no groups.
-    mutating func removeAll(on board: Int32) {
+    mutating func removeAll(on board: BoardIndex) {
         losses[board] = nil
         guard let entries = idle.removeValue(forKey: board) else { return }
         entries.forEach { self[GroupKey(board: board, name: $0.name)] = nil }

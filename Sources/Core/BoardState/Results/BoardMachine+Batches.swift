@@ -29,7 +29,7 @@ extension BoardMachine {
     }
 
     /// The flow of a job that is posted now. It waits only for the dependencies that are not met yet.
-    mutating func flow(of new: NewJob, on board: Int32, poster: Int32?, _ holders: KeyHolders) -> JobFlow? {
+    mutating func flow(of new: NewJob, on board: BoardIndex, poster: Slot?, _ holders: KeyHolders) -> JobFlow? {
         var (values, parents) = (new.flow?.values ?? JobFlow.Values(), JobParents())
         (values.after, values.maxDelayMilliseconds, values.parents) = ([], nil, nil)
         for named in new.after {
@@ -84,26 +84,26 @@ extension BoardMachine {
     }
 
     /// The count of the group that a job was posted after.
-    func batch(awaitedBy slot: Int32) -> (key: GroupKey, batch: Batch)? {
+    func batch(awaitedBy slot: Slot) -> (key: GroupKey, batch: Batch)? {
         guard let range = slots[slot].flow?.values.parents?.batch else { return nil }
         let key = GroupKey(board: slots[slot].board, name: range.group)
         return batches[key].flatMap { $0.series == range.series ? (key, $0) : nil }
     }
 
     /// Whether one of the parts that a job was posted after has failed for good.
-    func hasLostPart(_ slot: Int32) -> Bool {
+    func hasLostPart(_ slot: Slot) -> Bool {
         guard let range = slots[slot].flow?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else { return false }
         return batch.lastPurged > range.after && batch.lastPurgedFailure > range.restoredAt
     }
 
     /// The job has seen its group empty. It ends only its own batch, since a later one may still get parts.
-    mutating func closeBatch(of slot: Int32) {
+    mutating func closeBatch(of slot: Slot) {
         let start = slots[slot].flow?.values.parents?.batch?.after
         if let (key, batch) = batch(awaitedBy: slot), !batch.isClosed, batch.after == start { batches[key]?.isClosed = true }
     }
 
     /// The job stops waiting for its group, so it is now known which parts are its parents.
-    mutating func endBatch(of slot: Int32) {
+    mutating func endBatch(of slot: Slot) {
         guard let last = batch(awaitedBy: slot)?.batch.posted else { return }
         closeBatch(of: slot)
         let old = batchTie(of: slot)
@@ -115,7 +115,7 @@ extension BoardMachine {
     }
 
     /// A part is purged from the trash.
-    mutating func losePart(_ slot: Int32) {
+    mutating func losePart(_ slot: Slot) {
         guard let name = slots[slot].flow?.values.group, let part = slots[slot].flow?.values.part else { return }
         let key = GroupKey(board: slots[slot].board, name: name)
         guard var batch = batches[key], batch.series == part.series else { return }

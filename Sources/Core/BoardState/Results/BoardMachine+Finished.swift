@@ -12,8 +12,8 @@ extension BoardMachine {
     /// No node has stored a job that was consumed up to this position.
     package var finishedStoredAfter: UInt64 { deletions.storedAfter }
 
-    mutating func keepOnDisk(_ job: Job, details: [UInt8], checkpoint: [UInt8]?, _ slot: Int32) {
-        guard storesFinished, boards[Int(slots[slot].board)].policy?.settings.keepsNoCompleteJobs != true else { return }
+    mutating func keepOnDisk(_ job: Job, details: [UInt8], checkpoint: [UInt8]?, _ slot: Slot) {
+        guard storesFinished, boards[slots[slot].board].policy?.settings.keepsNoCompleteJobs != true else { return }
         let end = finished?.count ?? 0
         finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
         finished?[end].job.details = details
@@ -45,7 +45,7 @@ extension BoardMachine {
 
     /// A job in memory is about to be purged. A trashed one leaves a tombstone only if it may be asked for as a parent, or to
     /// hide an earlier job with its id.
-    mutating func bury(_ slot: Int32, hidesEarlier: Bool) {
+    mutating func bury(_ slot: Slot, hidesEarlier: Bool) {
         let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
         if !isComplete { losePart(slot) }
         guard isComplete || hidesEarlier || record.flow?.values.part != nil || isNeeded(slot) else { return }
@@ -70,11 +70,11 @@ extension BoardMachine {
     }
 
     /// To be called before a board's settings change, so that what the old ones have deleted does not come back.
-    mutating func keepForgotten(on board: Int32) {
-        guard let settings = boards[Int(board)].policy?.settings,
+    mutating func keepForgotten(on board: BoardIndex) {
+        guard let settings = boards[board].policy?.settings,
             let age = settings.keepsNoCompleteJobs ? 0 : settings.completeMilliseconds
         else { return }
-        deleteFinished(on: boards[Int(board)].name, through: now.milliseconds - Int64(clamping: age))
+        deleteFinished(on: boards[board].name, through: now.milliseconds - Int64(clamping: age))
     }
 
     /// Throws `not_found`.

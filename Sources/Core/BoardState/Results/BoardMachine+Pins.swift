@@ -2,38 +2,38 @@
 ///
 /// Pinned jobs are only ever forgotten in a step of an ending, so that no rule finds a slot freed under its hands.
 extension BoardMachine {
-    func batchTie(of slot: Int32) -> Kin.Tie? {
+    func batchTie(of slot: Slot) -> Kin.Tie? {
         guard let range = slots[slot].flow?.values.parents?.batch, range.series != 0 else { return nil }
         var tie = tie(from: .group(range.series), to: slot)
         (tie.after, tie.through) = (range.after, range.through ?? .max)
         return tie
     }
 
-    private func tie(from source: DependencySource, to slot: Int32) -> Kin.Tie {
+    private func tie(from source: DependencySource, to slot: Slot) -> Kin.Tie {
         var tie = Kin.Tie(board: slots[slot].board, source: source)
         (tie.position, tie.slot) = (slots[slot].position, slot)
         return tie
     }
 
-    func ties(of slot: Int32) -> [Kin.Tie] {
+    func ties(of slot: Slot) -> [Kin.Tie] {
         guard let parents = slots[slot].flow?.values.parents else { return [] }
         let positions = Set(parents.jobs.map(\.position) + (parents.poster.map { [$0.position] } ?? []))
         return positions.sorted().map { tie(from: .job($0), to: slot) } + (batchTie(of: slot).map { [$0] } ?? [])
     }
 
     /// A job with a flow comes into memory.
-    mutating func enterKin(_ slot: Int32) {
+    mutating func enterKin(_ slot: Slot) {
         if let part = slots[slot].flow?.values.part { kin.parts.insert(Kin.Part(part: part, slot: slot)) }
         for tie in ties(of: slot) { kin.ties.insert(tie) }
     }
 
-    mutating func leaveKin(_ slot: Int32) {
+    mutating func leaveKin(_ slot: Slot) {
         if let part = slots[slot].flow?.values.part { kin.parts.remove(Kin.Part(part: part)) }
         for tie in ties(of: slot) { kin.ties.remove(tie) }
     }
 
     /// Follows a change of state of a job that has parents. `old` is nil for a new job, `new` for one that is purged.
-    mutating func movePins(of slot: Int32, from old: JobState?, to new: JobState?) {
+    mutating func movePins(of slot: Slot, from old: JobState?, to new: JobState?) {
         guard !slots[slot].has(.hasLostPins) else { return }
         if old == nil { for tie in ties(of: slot) { kin.pins.insert(tie) } }
         if old == .trashed { kin.trashed.remove(tie(from: .whole, to: slot)) }
@@ -44,7 +44,7 @@ extension BoardMachine {
 
     private mutating func removePin(_ tie: Kin.Tie) {
         kin.pins.remove(tie)
-        guard boards[Int(tie.board)].pinned.count > 0, kin.pins.next(after: tie.with(position: 0)) == nil else { return }
+        guard boards[tie.board].pinned.count > 0, kin.pins.next(after: tie.with(position: 0)) == nil else { return }
         var ending = DependencyEnding(tie.source, .release, on: tie.board)
         let old = dependencies.ending(like: ending)
         (ending.cursor, ending.end) = (min(tie.after, old?.cursor ?? .max), max(tie.through, old?.end ?? 0))
@@ -52,26 +52,26 @@ extension BoardMachine {
     }
 
     /// Whether an unfinished job was posted after this one. `most`: see `ranges`.
-    func isNeeded(_ slot: Int32, most: Int = 16) -> Bool {
+    func isNeeded(_ slot: Slot, most: Int = 16) -> Bool {
         let board = slots[slot].board
         return kin.pins.next(after: Kin.Tie(board: board, source: .job(slots[slot].position))) != nil
             || slots[slot].flow?.values.part.map { !kin.pins.ranges(with: $0, on: board, most: most).isEmpty } ?? false
     }
 
     /// Keeps a complete job that has left its memory.
-    mutating func pin(_ slot: Int32) {
+    mutating func pin(_ slot: Slot) {
         set(.isPinned, true, of: slot)
-        boards[Int(slots[slot].board)].pinned.insert(slots.completedEntry(slot))
+        boards[slots[slot].board].pinned.insert(slots.completedEntry(slot))
         tendPins(of: slots[slot].board)
     }
 
     /// Forgets the ending's job or its next part, if that is pinned and no longer needed. Returns what is left to do.
     mutating func release(_ ending: DependencyEnding) -> DependencyEnding? {
-        var (slot, rest): (Int32?, DependencyEnding?) = (nil, nil)
+        var (slot, rest): (Slot?, DependencyEnding?) = (nil, nil)
         if !ending.source.isGroup {
             slot = completeJob(at: ending.source.position, on: ending.board)
         } else if let next = kin.part(after: BatchPart(series: ending.source.position, number: ending.cursor)),
-            next.part.number <= ending.end, boards[Int(ending.board)].pinned.count > 0
+            next.part.number <= ending.end, boards[ending.board].pinned.count > 0
         {
             (slot, rest) = (next.slot, ending)
             rest?.cursor = next.part.number
@@ -80,7 +80,7 @@ extension BoardMachine {
         return rest
     }
 
-    private func completeJob(at position: UInt64, on board: Int32) -> Int32? {
+    private func completeJob(at position: UInt64, on board: BoardIndex) -> Slot? {
         for priority in JobPriority.allCases {
             let order = lanes[lane(board, priority)].complete
             var location = order.location(after: position &- 1)
@@ -91,20 +91,20 @@ extension BoardMachine {
 
     // MARK: The limit
 
-    private func hasTooManyPins(_ board: Int32) -> Bool {
-        boards[Int(board)].pinned.isOver(CompletedLimits(jobs: limits.pinnedJobs - 1, bytes: limits.pinnedBytes))
+    private func hasTooManyPins(_ board: BoardIndex) -> Bool {
+        boards[board].pinned.isOver(CompletedLimits(jobs: limits.pinnedJobs - 1, bytes: limits.pinnedBytes))
     }
 
-    private func firstTrashedWithPins(on board: Int32) -> Int32? {
+    private func firstTrashedWithPins(on board: BoardIndex) -> Slot? {
         kin.trashed.next(after: Kin.Tie(board: board, source: .whole))?.slot
     }
 
-    private mutating func tendPins(of board: Int32) {
+    private mutating func tendPins(of board: BoardIndex) {
         if hasTooManyPins(board), firstTrashedWithPins(on: board) != nil { begin(DependencyEnding(.whole, .unpin, on: board)) }
     }
 
     /// The oldest trashed job loses its pins. The next step follows when they are released.
-    mutating func unpinTrashedJob(on board: Int32) {
+    mutating func unpinTrashedJob(on board: BoardIndex) {
         guard hasTooManyPins(board), let slot = firstTrashedWithPins(on: board) else { return }
         movePins(of: slot, from: .trashed, to: nil)
         set(.hasLostPins, true, of: slot)
@@ -112,9 +112,9 @@ extension BoardMachine {
     }
 
     /// Throws `quota_exceeded` if the board must refuse posts.
-    func checkPins(of board: Int32) throws(JobboardError) {
+    func checkPins(of board: BoardIndex) throws(JobboardError) {
         guard hasTooManyPins(board), dependencies.ending(like: DependencyEnding(.whole, .unpin, on: board)) == nil else { return }
-        throw StoredRefusal(.tooManyPins, [boards[Int(board)].name, "\(boards[Int(board)].pinned.count)"]).error
+        throw StoredRefusal(.tooManyPins, [boards[board].name, "\(boards[board].pinned.count)"]).error
     }
 
     /// The number of pinned jobs on the board that has the most.

@@ -1,37 +1,37 @@
 /// How long complete jobs are remembered, and how long trashed ones are kept.
 extension BoardMachine {
     /// Remembers a complete job, and forgets others if there are too many.
-    mutating func remember(_ slot: Int32) {
+    mutating func remember(_ slot: Slot) {
         let board = slots[slot].board
-        boards[Int(board)].remembered += 1
+        boards[board].remembered += 1
         enterMemory(slots.completedEntry(slot), of: board)
-        guard !boards[Int(board)].completed.isOwn else { return _ = tendMemory(of: board) }
+        guard !boards[board].completed.isOwn else { return _ = tendMemory(of: board) }
         while completed.isOver(limits.sharedMemory) { forgetOldest(on: greatestHolder(likely: board)) }
     }
 
     @inline(__always)
-    mutating func enterMemory(_ entry: CompletedMemory.Entry, of board: Int32) {
-        boards[Int(board)].completed.insert(entry)
+    mutating func enterMemory(_ entry: CompletedMemory.Entry, of board: BoardIndex) {
+        boards[board].completed.insert(entry)
         countShared(entry, of: board, 1)
     }
 
     @inline(__always)
-    private mutating func leaveMemory(_ entry: CompletedMemory.Entry, of board: Int32) {
-        boards[Int(board)].completed.remove(entry)
+    private mutating func leaveMemory(_ entry: CompletedMemory.Entry, of board: BoardIndex) {
+        boards[board].completed.remove(entry)
         countShared(entry, of: board, -1)
     }
 
     @inline(__always)
-    private mutating func countShared(_ entry: CompletedMemory.Entry, of board: Int32, _ sign: Int) {
-        guard !boards[Int(board)].completed.isOwn else { return }
+    private mutating func countShared(_ entry: CompletedMemory.Entry, of board: BoardIndex, _ sign: Int) {
+        guard !boards[board].completed.isOwn else { return }
         completed.count += sign
         completed.bytes += sign * Int(entry.cost)
         noteSharedChange(of: board)
     }
 
     /// The job stays if a dependant needs it.
-    private mutating func forgetOldest(on board: Int32) {
-        guard let entry = boards[Int(board)].completed.entries.first else { fatalError("no complete job is remembered") }
+    private mutating func forgetOldest(on board: BoardIndex) {
+        guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
         if !kin.pins.isEmpty, isNeeded(entry.slot) { pin(entry.slot) } else { forgetComplete(entry.slot) }
     }
@@ -40,38 +40,38 @@ extension BoardMachine {
     mutating func forgetRemembered(_ entry: CompletedMemory.Entry) {
         let (slot, board) = (entry.slot, slots[entry.slot].board)
         if slots[slot].has(.isPinned) {
-            boards[Int(board)].pinned.remove(entry)
+            boards[board].pinned.remove(entry)
         } else {
             leaveMemory(entry, of: board)
-            if boards[Int(board)].completed.isOwn { armMemory(of: board) }
+            if boards[board].completed.isOwn { armMemory(of: board) }
         }
         forgetComplete(slot)
     }
 
     /// Forgets a job that is in no memory any more.
-    private mutating func forgetComplete(_ slot: Int32) {
+    private mutating func forgetComplete(_ slot: Slot) {
         lanes[lane(of: slot)].complete.remove(ordered(slot))
         let board = slots[slot].board
         free(slot)
-        boards[Int(board)].remembered -= 1
-        if boards[Int(board)].remembered == 0 { dropIfEmpty(board) }
+        boards[board].remembered -= 1
+        if boards[board].remembered == 0 { dropIfEmpty(board) }
     }
 
     // MARK: Boards with a memory of their own
 
     /// Takes the board's complete jobs out of the memory that it shared with others.
-    mutating func startOwnMemory(of board: Int32) {
-        guard !boards[Int(board)].completed.isOwn else { return }
-        completed.count -= boards[Int(board)].completed.count
-        completed.bytes -= boards[Int(board)].completed.bytes
-        boards[Int(board)].completed.isOwn = true
+    mutating func startOwnMemory(of board: BoardIndex) {
+        guard !boards[board].completed.isOwn else { return }
+        completed.count -= boards[board].completed.count
+        completed.bytes -= boards[board].completed.bytes
+        boards[board].completed.isOwn = true
         noteSharedChange(of: board)
     }
 
     /// Forgets complete jobs that are too many or too old for the board, but only some at once. The board's timer sees to the
     /// others. Returns how many it forgot.
     @discardableResult
-    mutating func tendMemory(of board: Int32) -> Int {
+    mutating func tendMemory(of board: BoardIndex) -> Int {
         var forgotten = 0
         while forgotten < limits.forgottenAtOnce, let end = endOfOldest(on: board), end <= now.milliseconds {
             forgetOldest(on: board)
@@ -82,16 +82,16 @@ extension BoardMachine {
     }
 
     /// When the board's oldest complete job is to be forgotten; nil if there is none, or no reason yet.
-    private func endOfOldest(on board: Int32) -> Int64? {
-        let memory = boards[Int(board)].completed
-        guard memory.isOwn, let oldest = memory.entries.first, let policy = boards[Int(board)].policy else { return nil }
+    private func endOfOldest(on board: BoardIndex) -> Int64? {
+        let memory = boards[board].completed
+        guard memory.isOwn, let oldest = memory.entries.first, let policy = boards[board].policy else { return nil }
         if memory.isOver(limits.memory(of: policy.settings)) { return 0 }
         return policy.settings.completeMilliseconds.map {
             Self.moment(slots[oldest.slot].lastModified.milliseconds, plus: $0)
         }
     }
 
-    private mutating func armMemory(of board: Int32) {
+    private mutating func armMemory(of board: BoardIndex) {
         // What is due already waits for the next block.
         let end = endOfOldest(on: board).map { max($0, now.milliseconds + 1) }
         setEndOfMemory(of: board, to: end)
@@ -100,25 +100,25 @@ extension BoardMachine {
     // MARK: The trash
 
     /// Called when a job of a board with settings was trashed, and when these have changed.
-    mutating func planSweep(of board: Int32, restarts: Bool = false) {
-        let keeps = boards[Int(board)].policy?.settings.trashedMilliseconds
-        guard let keeps, boards[Int(board)].counts.trashed > 0 else { return setSweep(of: board, to: nil) }
-        guard restarts || boards[Int(board)].sweep == nil else { return }
+    mutating func planSweep(of board: BoardIndex, restarts: Bool = false) {
+        let keeps = boards[board].policy?.settings.trashedMilliseconds
+        guard let keeps, boards[board].counts.trashed > 0 else { return setSweep(of: board, to: nil) }
+        guard restarts || boards[board].sweep == nil else { return }
         setSweep(of: board, to: TrashSweep(due: restarts ? now.milliseconds + 1 : Self.moment(now.milliseconds, plus: keeps)))
     }
 
     /// Purges jobs that have been in the trash for too long. Looks at some of them at once, and goes on in the next block.
     /// Returns how many it looked at.
-    mutating func sweepTrash(of board: Int32, into events: inout [JobEvent]) -> Int {
-        guard var sweep = boards[Int(board)].sweep, let keeps = boards[Int(board)].policy?.settings.trashedMilliseconds else {
-            fatalError("board \(boards[Int(board)].name) keeps its trash for good")
+    mutating func sweepTrash(of board: BoardIndex, into events: inout [JobEvent]) -> Int {
+        guard var sweep = boards[board].sweep, let keeps = boards[board].policy?.settings.trashedMilliseconds else {
+            fatalError("board \(boards[board].name) keeps its trash for good")
         }
         for examined in 0..<limits.forgottenAtOnce {
             guard let slot = nextTrashed(on: board, of: &sweep) else {
                 // Jobs that were trashed meanwhile are not due before those that are left.
                 let oldest = min(sweep.oldest, now.milliseconds)
                 let next = max(Self.moment(oldest, plus: keeps), Self.moment(now.milliseconds, plus: max(1000, keeps / 16)))
-                setSweep(of: board, to: boards[Int(board)].counts.trashed > 0 ? TrashSweep(due: next) : nil)
+                setSweep(of: board, to: boards[board].counts.trashed > 0 ? TrashSweep(due: next) : nil)
                 return examined
             }
             let since = slots[slot].lastModified.milliseconds
@@ -134,7 +134,7 @@ extension BoardMachine {
     }
 
     /// The next job for a sweep, which moves on to it; nil at the end.
-    private func nextTrashed(on board: Int32, of sweep: inout TrashSweep) -> Int32? {
+    private func nextTrashed(on board: BoardIndex, of sweep: inout TrashSweep) -> Slot? {
         while true {
             let trash = lanes[lane(board, sweep.priority)].trash
             var location = trash.location(after: sweep.position)
@@ -148,22 +148,22 @@ extension BoardMachine {
         }
     }
 
-    mutating func setSweep(of board: Int32, to sweep: TrashSweep?) {
-        if let old = boards[Int(board)].sweep { timers.remove(timer(.trash, old.due, ofBoard: board)) }
+    mutating func setSweep(of board: BoardIndex, to sweep: TrashSweep?) {
+        if let old = boards[board].sweep { timers.remove(timer(.trash, old.due, ofBoard: board)) }
         if let sweep { timers.insert(timer(.trash, sweep.due, ofBoard: board)) }
-        boards[Int(board)].sweep = sweep
+        boards[board].sweep = sweep
     }
 
-    mutating func setEndOfMemory(of board: Int32, to end: Int64?) {
-        guard end != boards[Int(board)].memoryEnd else { return }
-        if let old = boards[Int(board)].memoryEnd { timers.remove(timer(.memory, old, ofBoard: board)) }
+    mutating func setEndOfMemory(of board: BoardIndex, to end: Int64?) {
+        guard end != boards[board].memoryEnd else { return }
+        if let old = boards[board].memoryEnd { timers.remove(timer(.memory, old, ofBoard: board)) }
         if let end { timers.insert(timer(.memory, end, ofBoard: board)) }
-        boards[Int(board)].memoryEnd = end
+        boards[board].memoryEnd = end
     }
 
     /// A timer of a board with a policy.
-    func timer(_ kind: Timer.Kind, _ end: Int64, ofBoard board: Int32) -> Timer {
-        Timer(deadline: end, position: boards[Int(board)].policy?.values.position ?? 0, slot: board, kind: kind)
+    func timer(_ kind: Timer.OfBoard, _ end: Int64, ofBoard board: BoardIndex) -> Timer {
+        Timer(deadline: end, position: boards[board].policy?.values.position ?? 0, owner: .board(board, kind))
     }
 
     private static func moment(_ time: Int64, plus milliseconds: UInt64) -> Int64 {

@@ -3,7 +3,7 @@ struct CompletedMemory: Sendable {
     struct Entry: Sendable, Comparable {
         /// The position of the job's CONSUMED event.
         let consumed: UInt64
-        let slot: Int32
+        let slot: Slot
         let cost: Int32
 
         static func < (left: Entry, right: Entry) -> Bool { left.consumed < right.consumed }
@@ -35,7 +35,7 @@ struct CompletedMemory: Sendable {
 
 extension JobSlots {
     /// The entry of a complete job, whose last event is its CONSUMED event.
-    func completedEntry(_ slot: Int32) -> CompletedMemory.Entry {
+    func completedEntry(_ slot: Slot) -> CompletedMemory.Entry {
         // The approximate memory for a remembered job.
         let texts = name(of: slot).utf8.count + (owner(of: slot)?.utf8.count ?? 0) + (self[slot].rare?.values.textBytes ?? 0)
         return CompletedMemory.Entry(consumed: self[slot].lastEvent, slot: slot, cost: Int32(clamping: 256 + texts))

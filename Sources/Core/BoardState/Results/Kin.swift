@@ -2,7 +2,7 @@
 struct Kin: Sendable {
     /// From a parent, or from a range of parts, to a job that was posted after it.
     struct Tie: Sendable, Comparable {
-        let board: Int32
+        let board: BoardIndex
         /// A job, or as a group a series of parts.
         let source: DependencySource
         /// The range of the parts; 0 for a job.
@@ -10,9 +10,9 @@ struct Kin: Sendable {
         var through: UInt64 = 0
         /// The posting position of the dependant.
         var position: UInt64 = 0
-        var slot: Int32 = -1
+        var slot = Slot.nowhere
 
-        private var place: (Int32, UInt64, UInt64, UInt64, UInt64) { (board, source.rawValue, after, through, position) }
+        private var place: (BoardIndex, UInt64, UInt64, UInt64, UInt64) { (board, source.rawValue, after, through, position) }
 
         static func < (left: Tie, right: Tie) -> Bool { left.place < right.place }
         static func == (left: Tie, right: Tie) -> Bool { left.place == right.place }
@@ -26,7 +26,7 @@ struct Kin: Sendable {
 
     struct Part: Sendable, Comparable {
         let part: BatchPart
-        var slot: Int32 = -1
+        var slot = Slot.nowhere
 
         static func < (left: Part, right: Part) -> Bool {
             (left.part.series, left.part.number) < (right.part.series, right.part.number)
@@ -57,7 +57,7 @@ extension SortedPages<Kin.Tie> {
     }
 
     /// A tie without a position for each range that has this part. Looks at no more than `most` ranges, the latest first.
-    func ranges(with part: BatchPart, on board: Int32, most: Int = 16) -> [Kin.Tie] {
+    func ranges(with part: BatchPart, on board: BoardIndex, most: Int = 16) -> [Kin.Tie] {
         var bound = Kin.Tie(board: board, source: .group(part.series))
         bound.after = part.number
         var found: [Kin.Tie] = []

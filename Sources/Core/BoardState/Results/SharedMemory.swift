@@ -4,7 +4,7 @@ struct SharedMemory: Sendable {
     struct Holder: Sendable, Comparable {
         let amount: Int
         let oldest: UInt64
-        let board: Int32
+        let board: BoardIndex
 
         static func < (left: Holder, right: Holder) -> Bool {
             (right.amount, left.oldest, left.board) < (left.amount, right.oldest, right.board)
@@ -14,20 +14,20 @@ struct SharedMemory: Sendable {
     /// Behind a reference, since the machine is copied often.
     private struct Orders {
         var (byJobs, byBytes) = (SortedPages<Holder>(), SortedPages<Holder>())
-        var listed: [Int32: (jobs: Holder, bytes: Holder)] = [:]
+        var listed: [BoardIndex: (jobs: Holder, bytes: Holder)] = [:]
     }
 
     var (count, bytes) = (0, 0)
     /// The boards whose places are out of date. The orders are rarely needed, since mostly one board holds more than half.
-    var changed: [Int32] = []
+    var changed: [BoardIndex] = []
     private var orders: ContiguousArray<Orders> = [Orders()]
 
     func isOver(_ limits: CompletedLimits) -> Bool { count > limits.jobs || bytes > limits.bytes }
 
-    func first(byJobs: Bool) -> Int32? { (byJobs ? orders[0].byJobs.first : orders[0].byBytes.first)?.board }
+    func first(byJobs: Bool) -> BoardIndex? { (byJobs ? orders[0].byJobs.first : orders[0].byBytes.first)?.board }
 
     /// `memory`: nil if the board takes no part. `byAge`: its amounts don't count.
-    mutating func list(_ board: Int32, _ memory: CompletedMemory?, byAge: Bool) {
+    mutating func list(_ board: BoardIndex, _ memory: CompletedMemory?, byAge: Bool) {
         if let old = orders[0].listed.removeValue(forKey: board) {
             orders[0].byJobs.remove(old.jobs)
             orders[0].byBytes.remove(old.bytes)
@@ -43,11 +43,11 @@ struct SharedMemory: Sendable {
 
 extension BoardMachine {
     /// The board that must forget a job, since the shared memory is over its limit. `likely`: a board to try first.
-    mutating func greatestHolder(likely: Int32) -> Int32 {
+    mutating func greatestHolder(likely: BoardIndex) -> BoardIndex {
         let byJobs = completed.count > limits.completedJobs
         let (own, all) =
             byJobs
-            ? (boards[Int(likely)].completed.count, completed.count) : (boards[Int(likely)].completed.bytes, completed.bytes)
+            ? (boards[likely].completed.count, completed.count) : (boards[likely].completed.bytes, completed.bytes)
         if own == all || own > all / 2 && !follows(.forgetsOldestResult) { return likely }
         listSharedChanges()
         guard let board = completed.first(byJobs: byJobs) else { fatalError("no complete job is remembered") }
@@ -55,18 +55,18 @@ extension BoardMachine {
     }
 
     @inline(__always)
-    mutating func noteSharedChange(of board: Int32) {
-        guard !boards[Int(board)].completed.isChanged else { return }
+    mutating func noteSharedChange(of board: BoardIndex) {
+        guard !boards[board].completed.isChanged else { return }
         // Boards that are dropped and created again would be listed without end.
         if completed.changed.count >= 1024 { listSharedChanges() }
-        boards[Int(board)].completed.isChanged = true
+        boards[board].completed.isChanged = true
         completed.changed.append(board)
     }
 
     private mutating func listSharedChanges() {
         while let board = completed.changed.popLast() {
-            boards[Int(board)].completed.isChanged = false
-            let memory = boards[Int(board)].completed
+            boards[board].completed.isChanged = false
+            let memory = boards[board].completed
             completed.list(board, memory.isOwn ? nil : memory, byAge: follows(.forgetsOldestResult))
         }
     }

@@ -3,8 +3,8 @@
 /// Valid until the next command is applied.
 enum Applied {
     /// The first job and the others, all of them new.
-    case posted(Int32, [Int32])
-    case claimed(Int32, [Int32])
+    case posted(Slot, [Slot])
+    case claimed(Slot, [Slot])
     /// Not a slot, since the job may be forgotten already.
     case changed(Job)
     case other(Outcome)
@@ -27,7 +27,7 @@ extension BoardMachine {
     }
 
     @inline(__always)
-    private func jobs(_ first: Int32, _ others: [Int32]) -> [Job] {
+    private func jobs(_ first: Slot, _ others: [Slot]) -> [Job] {
         guard !others.isEmpty else { return [job(in: first)] }
         return ([first] + others).map { job(in: $0) }
     }

@@ -1,12 +1,12 @@
 extension BoardMachine {
     /// The slot of a job that can be changed: an unclaimed one, delayed or not. Throws `not_found` or `unclaimable`.
-    func changeable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func changeable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         return slots[slot].state == .unclaimed ? slot : try claimable(id, on: board)
     }
 
     /// Changes the job. It keeps its posting position, and so its place among the jobs of its new priority.
-    mutating func change(_ slot: Int32, _ changes: JobChanges, into events: inout [JobEvent]) -> Job {
+    mutating func change(_ slot: Slot, _ changes: JobChanges, into events: inout [JobEvent]) -> Job {
         leavePlace(slot)
         if let priority = changes.priority { slots[slot].priority = priority }
         changeRare(of: slot) { values in
@@ -19,7 +19,7 @@ extension BoardMachine {
     }
 
     /// Takes an unclaimed job out of all orders, so that its priority and delay can be changed.
-    mutating func leavePlace(_ slot: Int32) {
+    mutating func leavePlace(_ slot: Slot) {
         if slots[slot].isReady, let index = group(of: slot), !follows(.losesTurns) {
             groups.heldTurn = groups[index].turn(slots[slot].priority, index: index)
         }
@@ -28,7 +28,7 @@ extension BoardMachine {
     }
 
     /// Puts the job back into them. `moment`: when it can be claimed; nil for now.
-    mutating func takePlace(_ slot: Int32, from moment: JobTimestamp?) {
+    mutating func takePlace(_ slot: Slot, from moment: JobTimestamp?) {
         let moment = moment.flatMap { $0 > now ? $0 : nil }
         if moment != nil, moment != slots[slot].notBefore, slots[slot].flow?.values.turn != nil, !follows(.losesTurns) {
             set(.keepsTurn, true, of: slot)

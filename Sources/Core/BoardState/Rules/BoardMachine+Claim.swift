@@ -1,10 +1,10 @@
 extension BoardMachine {
     /// The slot of a job that can be claimed. Throws `not_found`, or `unclaimable` with the reason.
     @inline(__always)
-    func claimable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func claimable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         if slots[slot].isReady {
-            if let policy = boards[Int(slots[slot].board)].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
+            if let policy = boards[slots[slot].board].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
                 throw pausedError(slot, pause)
             }
             if slots[slot].flow != nil, let error = limitedError(slot) { throw error }
@@ -29,7 +29,7 @@ extension BoardMachine {
 
     /// The slot of a job. Throws `not_found`, also if the job is on another board.
     @inline(__always)
-    func find(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func find(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         guard let index = boards.indexes[board], let slot = slots.find(id, on: index) else { throw Self.noJob(id, on: board) }
         return slot
     }
@@ -41,9 +41,9 @@ extension BoardMachine {
 
     /// Claims a ready job, with a new fence. `session`: the slot of the session that owns the claim, which then has no lease.
     mutating func take(
-        _ slot: Int32, who: String, leaseMilliseconds: UInt32?, session: Int32?, events: inout [JobEvent]
+        _ slot: Slot, who: String, leaseMilliseconds: UInt32?, session: OwningSlot?, events: inout [JobEvent]
     ) {
-        if boards[Int(slots[slot].board)].flow.groups > 0 { charge(for: slot) }
+        if boards[slots[slot].board].flow.groups > 0 { charge(for: slot) }
         leaveReady(slot)
         if let rare = slots[slot].rare, case .claimed? = rare.values.keyEnd { freeKey(slot) }
         move(slot, from: .unclaimed, to: .claimed)
@@ -58,13 +58,13 @@ extension BoardMachine {
         }
         if slots[slot].flow != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
-        boards[Int(slots[slot].board)].lastClaim = now
+        boards[slots[slot].board].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)
     }
 
     /// The end of a lease that starts now. Its length is the requested one, else the job's own, else the default.
     @inline(__always)
-    func leaseEnd(_ slot: Int32, _ asked: UInt32?) -> JobTimestamp {
+    func leaseEnd(_ slot: Slot, _ asked: UInt32?) -> JobTimestamp {
         now.adding(milliseconds: Int64(asked ?? slots[slot].leaseMilliseconds ?? limits.defaultLeaseMilliseconds))
     }
 
@@ -72,15 +72,15 @@ extension BoardMachine {
     /// answer gets too large.
     mutating func claimNext(_ want: ClaimNext, events: inout [JobEvent]) throws(JobboardError) -> Applied {
         let session = try sessionToOwn(want.session)
-        guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return .nothingClaimed }
-        if let policy = boards[Int(board)].policy, policy.stopsClaims(of: want.name) { return .nothingClaimed }
-        if want.name != nil, !boards[Int(board)].hasNames {
+        guard let board = boards.indexes[want.board], boards[board].ready > 0 else { return .nothingClaimed }
+        if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return .nothingClaimed }
+        if want.name != nil, !boards[board].hasNames {
             let isBuilt = !hasManyJobs(board)
             startNames(of: board)
             guard isBuilt else { return .nothingClaimed }
         }
         let limit = claimLimit(want, session)
-        var claimed: [Int32] = []
+        var claimed: [Slot] = []
         var bytes = 0
         for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes,
@@ -96,28 +96,28 @@ extension BoardMachine {
     }
 
     @inline(__always)
-    private mutating func firstReady(_ name: String?, _ board: Int32, _ priority: JobPriority) -> Int32? {
+    private mutating func firstReady(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
         let slot = firstUngrouped(name, board, priority)
-        return boards[Int(board)].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: name, ungrouped: slot)
+        return boards[board].flow.groups == 0 ? slot : nextInTurn(on: board, priority, named: name, ungrouped: slot)
     }
 
-    private mutating func firstUngrouped(_ name: String?, _ board: Int32, _ priority: JobPriority) -> Int32? {
+    private mutating func firstUngrouped(_ name: String?, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
         if let name { return firstReady(named: name, in: .names, board, priority) }
-        guard boards[Int(board)].hasUnpaused else { return lanes[lane(board, priority)].ready.first?.slot }
+        guard boards[board].hasUnpaused else { return lanes[lane(board, priority)].ready.first?.slot }
         return firstReady(named: NameIndex.unpausedName, in: .unpaused, board, priority)
     }
 
     /// Whether `claimNext` would find a job. It may be false although there is one if the claim goes by an index that does not
     /// exist yet (`needsNameIndex`) or is incomplete (`isBuildingIndex`).
     package func hasClaimable(_ want: ClaimNext) -> Bool {
-        guard let board = boards.indexes[want.board], boards[Int(board)].ready > 0 else { return false }
-        if let policy = boards[Int(board)].policy, policy.stopsClaims(of: want.name) { return false }
+        guard let board = boards.indexes[want.board], boards[board].ready > 0 else { return false }
+        if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return false }
         for priority in JobPriority.allCases where want.includes(priority) {
-            if boards[Int(board)].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
+            if boards[board].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
             if let name = want.name {
-                if boards[Int(board)].names?.first(name, priority) != nil { return true }
-            } else if boards[Int(board)].hasUnpaused {
-                if boards[Int(board)].unpaused?.first(NameIndex.unpausedName, priority) != nil { return true }
+                if boards[board].names?.first(name, priority) != nil { return true }
+            } else if boards[board].hasUnpaused {
+                if boards[board].unpaused?.first(NameIndex.unpausedName, priority) != nil { return true }
             } else if !lanes[lane(board, priority)].ready.isEmpty {
                 return true
             }

@@ -15,7 +15,7 @@ extension BoardMachine {
 
     /// The jobs that a repeated consume gets for its follow-ups; nil if one of them was not posted. What became of them since
     /// makes no difference if the follow-ups are those of the first consume.
-    private func postedBefore(_ followUps: [NewJob], with slot: Int32) -> [JobID]? {
+    private func postedBefore(_ followUps: [NewJob], with slot: Slot) -> [JobID]? {
         guard !followUps.isEmpty else { return [] }
         let (name, board) = (boardName(of: slot), slots[slot].board)
         if let posted = slots[slot].rare?.values.followUps, posted.jobs.count == followUps.count,
@@ -33,7 +33,7 @@ extension BoardMachine {
     }
 
     /// The job that a post of this one would find, by its id or its key, to post nothing. Does not compare contents.
-    func known(_ job: NewJob, on board: Int32) -> JobID? {
+    func known(_ job: NewJob, on board: BoardIndex) -> JobID? {
         if slots.find(job.id, on: board) != nil { return job.id }
         guard let key = job.key, job.onConflict == .same else { return nil }
         return switch holder(of: key, on: board) {
@@ -46,7 +46,7 @@ extension BoardMachine {
     /// Removes the job from the board for good and posts its follow-ups to the same board. The job is remembered with its result
     /// but without its details; the answer has neither. Throws before any change if a follow-up can't be posted.
     mutating func consume(
-        _ slot: Int32, result: [UInt8]?, followUps: [NewJob], events: inout [JobEvent]
+        _ slot: Slot, result: [UInt8]?, followUps: [NewJob], events: inout [JobEvent]
     ) throws(JobboardError) -> Job {
         let (board, name) = (slots[slot].board, boardName(of: slot))
         let steps = followUps.isEmpty ? [] : try plan(followUps, on: name, leaving: slot)

@@ -39,11 +39,11 @@ extension BoardMachine {
     }
 
     /// Follows a change of state of a job that has a flow. `old` is nil for a new job, `new` for one that is purged.
-    mutating func moveInFlow(_ slot: Int32, from old: JobState?, to new: JobState?) {
+    mutating func moveInFlow(_ slot: Slot, from old: JobState?, to new: JobState?) {
         guard let values = slots[slot].flow?.values else { return }
         let board = slots[slot].board
         let step = (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0)
-        if values.isWaiting { boards[Int(board)].flow.dependent += step }
+        if values.isWaiting { boards[board].flow.dependent += step }
         if old != nil, values.afterFailed == .trash { countExposed(slot, step) }
         if old == nil { enterKin(slot) }
         if values.parents != nil { movePins(of: slot, from: old, to: new) }
@@ -58,20 +58,20 @@ extension BoardMachine {
         if new == nil { for source in sources(of: slot) { unlink(slot, from: source) } }
     }
 
-    mutating func changeFlow(of slot: Int32, _ change: (inout JobFlow.Values) -> Void) {
+    mutating func changeFlow(of slot: Slot, _ change: (inout JobFlow.Values) -> Void) {
         changeRare(of: slot) { $0.flow = JobFlow.changing($0.flow, change) }
     }
 
     /// On a board whose `retryOrder` is `last`, the job lines up at the position of its next event. It must not be ready.
-    mutating func sendToBack(_ slot: Int32) {
-        guard boards[Int(slots[slot].board)].policy?.settings.retryOrder == .last else { return }
+    mutating func sendToBack(_ slot: Slot) {
+        guard boards[slots[slot].board].policy?.settings.retryOrder == .last else { return }
         changeFlow(of: slot) { [turn = lastPosition + 1] values in
             values.turn = turn
             values.marks.remove(.keepsTurn)
         }
     }
 
-    mutating func set(_ mark: JobFlow.Marks, _ isSet: Bool, of slot: Int32) {
+    mutating func set(_ mark: JobFlow.Marks, _ isSet: Bool, of slot: Slot) {
         guard slots[slot].has(mark) != isSet else { return }
         changeFlow(of: slot) { $0.marks.formSymmetricDifference(mark) }
     }
@@ -82,14 +82,14 @@ extension BoardMachine {
     package static let ranTooLong = "max_run exceeded"
 
     /// A claim of a job with a flow begins.
-    mutating func beginRun(_ slot: Int32) {
+    mutating func beginRun(_ slot: Slot) {
         guard let limit = slots[slot].flow?.values.maxRunMilliseconds else { return }
         let end = now.adding(milliseconds: Int64(clamping: limit))
         changeFlow(of: slot) { $0.runUntil = end }
         timers.insert(timer(.run, end, of: slot))
     }
 
-    mutating func endRun(_ slot: Int32, isComplete: Bool) {
+    mutating func endRun(_ slot: Slot, isComplete: Bool) {
         let end = slots[slot].flow?.values.runUntil
         if let end { timers.remove(timer(.run, end, of: slot)) }
         guard end != nil || isComplete && slots[slot].flow?.values.checkpoint != nil else { return }
@@ -100,7 +100,7 @@ extension BoardMachine {
 
     /// Checks the dependencies and quotas of a post's new jobs. `leaving`: a job that the same command consumes. Throws
     /// `not_found`, `quota_exceeded` or `overloaded`.
-    func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Int32?) throws(JobboardError) {
+    func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Slot?) throws(JobboardError) {
         let board = boards.indexes[name]
         var earlier: Set<JobID> = []
         var added: [GroupKey: Int] = [:]
@@ -115,7 +115,7 @@ extension BoardMachine {
             }
             earlier.insert(job.id)
             guard let group = job.group else { continue }
-            let (key, found) = (GroupKey(board: 0, name: group), board.flatMap { groups.indexes[$0, group] })
+            let (key, found) = (GroupKey(board: .nowhere, name: group), board.flatMap { groups.indexes[$0, group] })
             if found == nil, added[key] == nil { newGroups += 1 }
             added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
@@ -124,21 +124,21 @@ extension BoardMachine {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }
-        let own = board.map { boards[Int($0)].flow.groups } ?? 0
+        let own = board.map { boards[$0].flow.groups } ?? 0
         guard newGroups == 0 || hasShare(of: limits.groups, all: groups.count, own: own, adding: newGroups) else {
             throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
         }
         if !earlier.isEmpty, leaving == nil, let board { try checkPins(of: board) }
-        guard !earlier.isEmpty, let board, let most = boards[Int(board)].policy?.settings.maxJobs else { return }
-        let counts = boards[Int(board)].counts
+        guard !earlier.isEmpty, let board, let most = boards[board].policy?.settings.maxJobs else { return }
+        let counts = boards[board].counts
         guard counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count <= most else {
             throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
         }
     }
 
     @inline(__always)
-    func hasQuota(_ board: Int32?) -> Bool {
+    func hasQuota(_ board: BoardIndex?) -> Bool {
         guard let board else { return false }
-        return boards[Int(board)].policy?.settings.maxJobs != nil || boards[Int(board)].pinned.count > 0
+        return boards[board].policy?.settings.maxJobs != nil || boards[board].pinned.count > 0
     }
 }

@@ -4,7 +4,7 @@ import Primitives
 extension BoardMachine {
     /// The slot of a job whose current claim matches. Throws `not_found`, `not_claimed`, `not_owner` or `stale_fence`.
     @inline(__always)
-    func held(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
+    func held(_ credential: ClaimCredential) throws(JobboardError) -> Slot {
         let slot = try claimed(credential.job, on: credential.board)
         let owner = slots.owner(of: slot) ?? ""
         guard owner == credential.who else {
@@ -22,7 +22,7 @@ extension BoardMachine {
 
     /// The slot of a claimed job, of any owner. Throws `not_found` or `not_claimed`.
     @inline(__always)
-    func claimed(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func claimed(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         switch slots[slot].state {
         case .claimed: return slot
@@ -34,7 +34,7 @@ extension BoardMachine {
 
     /// Renews the lease. A claim that a session owns has none, and goes on living with its session.
     mutating func extend(
-        _ slot: Int32, leaseMilliseconds: UInt32?, progress: [UInt8]?, events: inout [JobEvent]
+        _ slot: Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, events: inout [JobEvent]
     ) -> Job {
         if slots[slot].session == nil {
             let until = leaseEnd(slot, leaseMilliseconds)
@@ -51,7 +51,7 @@ extension BoardMachine {
     /// Gives the job back. It keeps its position in the posting order and becomes claimable at once, or after the delay. A
     /// failure without a delay causes a backoff, and one too many trashes the job. So does an expiry time that has passed
     /// meanwhile.
-    mutating func abandon(_ slot: Int32, delayMilliseconds: UInt64?, failure: String?, events: inout [JobEvent]) -> Job {
+    mutating func abandon(_ slot: Slot, delayMilliseconds: UInt64?, failure: String?, events: inout [JobEvent]) -> Job {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         var delay = delayMilliseconds
         if let failure {
@@ -82,8 +82,8 @@ extension BoardMachine {
     /// The pause after a failure: one second, doubled after each further one, up to five minutes, unless the board has other
     /// bounds. From format 2 on it is up to a quarter shorter, so that jobs which fail together don't return together.
     @inline(__always)
-    func backoffMilliseconds(_ slot: Int32, failures: UInt32) -> UInt64 {
-        let settings = boards[Int(slots[slot].board)].policy?.settings
+    func backoffMilliseconds(_ slot: Slot, failures: UInt32) -> UInt64 {
+        let settings = boards[slots[slot].board].policy?.settings
         let first = settings?.firstBackoffMilliseconds ?? 1000
         let doublings = min(Int(failures) - 1, first.leadingZeroBitCount)
         let pause = min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
@@ -95,7 +95,7 @@ extension BoardMachine {
     }
 
     /// Takes the claim away from its owner, which is refused from then on. No failure and no lost claim is counted.
-    mutating func release(_ slot: Int32, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
+    mutating func release(_ slot: Slot, because reason: String, toTrash: Bool, into events: inout [JobEvent]) -> Job {
         if toTrash { return trashClaimed(slot, because: reason, into: &events) }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .unclaimed)

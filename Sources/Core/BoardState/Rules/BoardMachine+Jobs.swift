@@ -4,24 +4,24 @@
 /// bytes, before it calls one.
 extension BoardMachine {
     @inline(__always)
-    func job(in slot: Int32) -> Job { slots.job(slot, on: boardName(of: slot)) }
+    func job(in slot: Slot) -> Job { slots.job(slot, on: boardName(of: slot)) }
 
     @inline(__always)
-    func boardName(of slot: Int32) -> String { boards[Int(slots[slot].board)].name }
+    func boardName(of slot: Slot) -> String { boards[slots[slot].board].name }
 
     /// The index of the job's lane.
     @inline(__always)
-    func lane(of slot: Int32) -> Int {
+    func lane(of slot: Slot) -> Int {
         lane(slots[slot].board, slots[slot].priority)
     }
 
     @inline(__always)
-    func lane(_ board: Int32, _ priority: JobPriority) -> Int {
-        Int(board) * JobPriority.allCases.count + Int(priority.rawValue)
+    func lane(_ board: BoardIndex, _ priority: JobPriority) -> Int {
+        board.offset * JobPriority.allCases.count + Int(priority.rawValue)
     }
 
     /// The index of the board. Creates the board if it doesn't exist.
-    mutating func boardForPost(_ name: String) -> Int32 {
+    mutating func boardForPost(_ name: String) -> BoardIndex {
         if let index = boards.use(name) { return index }
         let (index, isNew) = boards.add(name)
         if isNew { for _ in JobPriority.allCases { lanes.append(Lane()) } }
@@ -30,9 +30,9 @@ extension BoardMachine {
 
     /// Drops a board that has no jobs left: neither on the board nor in the trash nor remembered. Its consumed jobs stay in the
     /// cluster's total.
-    mutating func dropIfEmpty(_ board: Int32) {
-        guard boards[Int(board)].isEmpty else { return }
-        if boards[Int(board)].policy != nil { endPolicy(of: board) }
+    mutating func dropIfEmpty(_ board: BoardIndex) {
+        guard boards[board].isEmpty else { return }
+        if boards[board].policy != nil { endPolicy(of: board) }
         for priority in JobPriority.allCases { lanes[lane(board, priority)] = Lane() }
         batches.removeAll(on: board)
         boards.remove(board)
@@ -45,8 +45,8 @@ extension BoardMachine {
     package var jobCount: Int { slots.count }
 
     /// Moves a job from one state's counter to another's, also in its group and schedule. `old` is nil for a new job.
-    mutating func move(_ slot: Int32, from old: JobState?, to new: JobState) {
-        boards[Int(slots[slot].board)].counts.move(from: old, to: new)
+    mutating func move(_ slot: Slot, from old: JobState?, to new: JobState) {
+        boards[slots[slot].board].counts.move(from: old, to: new)
         boards.totals.move(from: old, to: new)
         if slots[slot].flow != nil { moveInFlow(slot, from: old, to: new) }
         guard old != nil, new == .complete || new == .trashed, !dependencies.edges.isEmpty else { return }
@@ -55,16 +55,16 @@ extension BoardMachine {
 
     /// The job in the orders of its lane.
     @inline(__always)
-    func ordered(_ slot: Int32) -> OrderedJob { OrderedJob(position: slots[slot].position, slot: slot) }
+    func ordered(_ slot: Slot) -> OrderedJob { OrderedJob(position: slots[slot].position, slot: slot) }
 
     /// Makes the job claimable.
-    mutating func becomeReady(_ slot: Int32) {
+    mutating func becomeReady(_ slot: Slot) {
         guard slots[slot].state == .unclaimed, !slots[slot].isReady else {
             fatalError("\(slots[slot].id) can't become ready")
         }
         slots[slot].isReady = true
         newlyReadySlots.append(slot)
-        let board = Int(slots[slot].board)
+        let board = slots[slot].board
         boards[board].ready += 1
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
         lanes[lane(of: slot)].ready.insert(OrderedJob(position: slots[slot].turn, slot: slot))
@@ -75,10 +75,10 @@ extension BoardMachine {
     }
 
     /// Makes the job unclaimable.
-    mutating func leaveReady(_ slot: Int32) {
+    mutating func leaveReady(_ slot: Slot) {
         guard slots[slot].isReady else { fatalError("\(slots[slot].id) is not ready") }
         slots[slot].isReady = false
-        let board = Int(slots[slot].board)
+        let board = slots[slot].board
         boards[board].ready -= 1
         if let group = group(of: slot) { return updateQueue(of: slot, in: group) }
         lanes[lane(of: slot)].ready.remove(OrderedJob(position: slots[slot].turn, slot: slot))
@@ -88,12 +88,12 @@ extension BoardMachine {
         boards[board].unpaused?.remove(named, of: slots.name(of: slot), postedAt: position)
     }
 
-    func namedEntry(_ slot: Int32) -> NamedEntry {
+    func namedEntry(_ slot: Slot) -> NamedEntry {
         NamedEntry(position: slots[slot].turn, slot: slot, priority: slots[slot].priority)
     }
 
     /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs.
-    mutating func becomeReadyOrWait(_ slot: Int32) {
+    mutating func becomeReadyOrWait(_ slot: Slot) {
         guard !slots[slot].isDependent else { return }
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
@@ -103,7 +103,7 @@ extension BoardMachine {
     }
 
     /// Ends a claim. The caller then handles the job's new state. What the owner said of its progress stays for the next one.
-    mutating func endClaim(_ slot: Int32, to state: JobState) {
+    mutating func endClaim(_ slot: Slot, to state: JobState) {
         move(slot, from: .claimed, to: state)
         disarmLease(slot)
         if slots[slot].flow != nil { endRun(slot, isComplete: state == .complete) }
@@ -122,7 +122,7 @@ extension BoardMachine {
     /// Handles an expired lease, or the end of a session that owned the claim: counts the lost claim and makes the job
     /// claimable again after a backoff, as after a failure. Trashes the job if it has lost too many claims or if its expiry
     /// time has passed meanwhile.
-    mutating func endLease(_ slot: Int32, into events: inout [JobEvent]) {
+    mutating func endLease(_ slot: Slot, into events: inout [JobEvent]) {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         let lost = slots[slot].lostClaimCount &+ (slots[slot].lostClaimCount < .max ? 1 : 0)
         let most = slots[slot].maxLostClaims ?? NewJob.defaultMaxLostClaims
@@ -144,25 +144,25 @@ extension BoardMachine {
     static let claimsLost = "claims lost"
 
     /// Trashes the job if its expiry time has passed. A claimed job expires only when its claim ends.
-    mutating func expireIfOverdue(_ slot: Int32, into events: inout [JobEvent]) {
+    mutating func expireIfOverdue(_ slot: Slot, into events: inout [JobEvent]) {
         guard let moment = slots[slot].expiresOn, moment <= now else { return }
         expire(slot, into: &events)
     }
 
     /// Trashes a job that was not claimed before its expiry time.
-    mutating func expire(_ slot: Int32, into events: inout [JobEvent]) {
+    mutating func expire(_ slot: Slot, into events: inout [JobEvent]) {
         trashUnclaimed(slot, because: "expired", into: &events)
     }
 
     /// Frees the slot of a job that is in no order any more.
-    mutating func free(_ slot: Int32) {
+    mutating func free(_ slot: Slot) {
         if slots[slot].flow != nil { leaveKin(slot) }
         slots.bytes -= slots.cost(of: slot)
         slots.remove(slot)
     }
 
     /// Changes fields that most jobs leave empty, and updates the accounted size.
-    mutating func changeRare(of slot: Int32, _ change: (inout RareFields.Values) -> Void) {
+    mutating func changeRare(of slot: Slot, _ change: (inout RareFields.Values) -> Void) {
         slots.bytes -= slots[slot].rareCost
         slots[slot].rare = RareFields.changing(slots[slot].rare, change)
         slots.bytes += slots[slot].rareCost

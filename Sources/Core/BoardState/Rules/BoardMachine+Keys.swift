@@ -4,14 +4,14 @@ import Primitives
 extension BoardMachine {
     /// Who holds a key.
     enum KeyHolder {
-        case job(Int32)
+        case job(Slot)
         /// The job is gone, and its key is held all the same.
         case gone(JobID)
     }
 
     /// Nil if the key is free. `leaving`: a job that the same command consumes.
     @inline(__always)
-    func holder(of key: String, on board: Int32, leaving: Int32? = nil) -> KeyHolder? {
+    func holder(of key: String, on board: BoardIndex, leaving: Slot? = nil) -> KeyHolder? {
         if let slot = keys[board, key], slot != leaving { return .job(slot) }
         guard !timedKeys.isEmpty, let timed = timedKeys.find(key, on: board) else { return nil }
         if let slot = slots.find(timed.job, on: board), slots[slot].position == timed.position { return .job(slot) }
@@ -47,7 +47,7 @@ extension BoardMachine {
     }
 
     /// A new job takes its key, which is free.
-    mutating func takeKey(_ key: String, for slot: Int32) {
+    mutating func takeKey(_ key: String, for slot: Slot) {
         let board = slots[slot].board
         guard case .time(let end)? = slots[slot].rare?.values.keyEnd else { return keys[board, key] = slot }
         slots[slot].keyIsFree = true
@@ -58,37 +58,37 @@ extension BoardMachine {
     mutating func hold(_ key: TimedKey) {
         timedKeys.insert(key)
         timers.insert(key.timer)
-        boards[Int(key.board)].timedKeys += 1
+        boards[key.board].timedKeys += 1
     }
 
     /// The job leaves the board, or was claimed, and so no longer holds its key.
-    mutating func freeKey(_ slot: Int32) {
+    mutating func freeKey(_ slot: Slot) {
         guard let key = slots[slot].key, !slots[slot].keyIsFree else { return }
         keys[slots[slot].board, key] = nil
         slots[slot].keyIsFree = true
     }
 
     /// A job comes back from the trash. Its key must be free, unless it is held until a certain time.
-    mutating func takeKeyAgain(_ slot: Int32) {
+    mutating func takeKeyAgain(_ slot: Slot) {
         guard let key = slots[slot].key else { return }
         slots[slot].keyIsFree = !slots[slot].holdsKeyOnBoard
         if !slots[slot].keyIsFree { keys[slots[slot].board, key] = slot }
     }
 
     /// The time of a key has come.
-    mutating func endKey(_ timer: Timer) {
-        guard let key = timedKeys.key(of: timer.position, on: timer.slot) else { fatalError("a key ends twice") }
+    mutating func endKey(_ timer: Timer, on board: BoardIndex) {
+        guard let key = timedKeys.key(of: timer.position, on: board) else { fatalError("a key ends twice") }
         timers.remove(timer)
         timedKeys.remove(key)
-        boards[Int(key.board)].timedKeys -= 1
-        dropIfEmpty(key.board)
+        boards[board].timedKeys -= 1
+        dropIfEmpty(board)
     }
 
     // MARK: Changes to the job that holds the key
 
     /// Gives an unclaimed job the details, priority and delay of a new one. From format 2 on, it forgets the work on the old
     /// details.
-    mutating func replace(_ slot: Int32, with new: NewJob, into events: inout [JobEvent]) {
+    mutating func replace(_ slot: Slot, with new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
         slots.replaceDetails(of: slot, with: new.details)
         slots[slot].priority = new.priority
@@ -104,7 +104,7 @@ extension BoardMachine {
     }
 
     /// Makes an unclaimed job wait as long as a new one would.
-    mutating func delay(_ slot: Int32, like new: NewJob, into events: inout [JobEvent]) {
+    mutating func delay(_ slot: Slot, like new: NewJob, into events: inout [JobEvent]) {
         leavePlace(slot)
         takeTimes(of: new, slot)
         emit(.changed, slot, into: &events)
@@ -112,7 +112,7 @@ extension BoardMachine {
 
     /// From format 2 on the job also takes the post's expiry, since the old one might pass during the new delay. Only
     /// `replace` removes it.
-    private mutating func takeTimes(of new: NewJob, _ slot: Int32) {
+    private mutating func takeTimes(of new: NewJob, _ slot: Slot) {
         takePlace(slot, from: new.moment(at: now, firstPosted: slots[slot].createdOn))
         guard format >= .two, new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
         disarmExpiry(slot)

@@ -1,7 +1,6 @@
 /// A claimable job, as far as parked claims need to know it.
 package struct ReadyJob: Sendable {
-    /// Differs between nodes: outcomes, events and orders must not depend on it.
-    package let slot: Int32
+    package let slot: Slot
     package let board: String
     package let name: String
     package let priority: JobPriority
@@ -16,10 +15,10 @@ extension BoardMachine {
     package var hasNewlyReady: Bool { !newlyReadySlots.isEmpty }
 
     /// The job in a slot, if it can be claimed now and is not paused. The slot may have been reused for another job.
-    package func readyJob(_ slot: Int32) -> ReadyJob? {
+    package func readyJob(_ slot: Slot) -> ReadyJob? {
         guard slots[slot].isReady else { return nil }
         let job = slots[slot]
-        if let policy = boards[Int(slots[slot].board)].policy, policy.stopsClaims(of: slots.name(of: slot)) { return nil }
+        if let policy = boards[slots[slot].board].policy, policy.stopsClaims(of: slots.name(of: slot)) { return nil }
         if let group = group(of: slot), !allows(slot, in: group) { return nil }
         return ReadyJob(slot: slot, board: boardName(of: slot), name: slots.name(of: slot), priority: job.priority)
     }
@@ -29,7 +28,7 @@ extension BoardMachine {
     package mutating func takeReopened() -> [String] {
         guard !boards.reopened.isEmpty else { return [] }
         defer { boards.reopened = [] }
-        return boards.reopened.map { boards[Int($0)].name }.filter { !$0.isEmpty }
+        return boards.reopened.map { boards[$0].name }.filter { !$0.isEmpty }
     }
 
     /// Called at the start of a block. Keeps the memory of the list unless an unusually large block has filled it.

@@ -5,14 +5,14 @@ extension BoardMachine {
     enum PostStep {
         case new
         /// The job exists already: on a board, in the trash, or complete and remembered.
-        case known(Int32)
+        case known(Slot)
         /// The job is the same as an earlier one in this post, with this index.
         case same(Int)
         /// The job that holds the key is gone.
         case gone
         /// Another job that holds the key gets the new details, or waits like the new one.
-        case replace(Int32)
-        case delay(Int32)
+        case replace(Slot)
+        case delay(Slot)
         /// The same if that job is an earlier one in this post, with this index and id.
         case amend(Int, JobID)
 
@@ -87,7 +87,7 @@ extension BoardMachine {
     }
 
     private func checkNotPaused(_ steps: [PostStep], _ jobs: [NewJob], on name: String) throws(JobboardError) {
-        guard let board = boards.indexes[name], boards[Int(board)].policy != nil else { return }
+        guard let board = boards.indexes[name], boards[board].policy != nil else { return }
         for (step, job) in zip(steps, jobs) where step.hasEffect { try checkNotPaused(job.name, on: board) }
     }
 
@@ -122,7 +122,7 @@ extension BoardMachine {
 
     /// Decides what a post does with each of its jobs. `leaving`: a job that the same command consumes, so that its key is free.
     /// Throws `duplicate`, `invalid_argument` or `overloaded`.
-    func plan(_ jobs: [NewJob], on name: String, leaving: Int32?) throws(JobboardError) -> [PostStep] {
+    func plan(_ jobs: [NewJob], on name: String, leaving: Slot?) throws(JobboardError) -> [PostStep] {
         guard !jobs.isEmpty else { return [] }
         let board = boards.indexes[name]
         var steps: [PostStep] = []
@@ -162,7 +162,7 @@ extension BoardMachine {
         var sizes: [Int] = []
         sizes.reserveCapacity(steps.count)
         // The largest details that jobs get from this post, which later answers about them contain, too.
-        var grown: [Int32: Int] = [:]
+        var grown: [Slot: Int] = [:]
         for (step, job) in zip(steps, jobs) {
             switch step {
             case .new, .gone: sizes.append(job.answerBytes(on: name))
@@ -183,7 +183,7 @@ extension BoardMachine {
 
     @inline(__always)
     private func plan(
-        _ job: NewJob, on name: String, board: Int32?, leaving: Int32?, _ index: Int = 0, of count: Int = 1
+        _ job: NewJob, on name: String, board: BoardIndex?, leaving: Slot?, _ index: Int = 0, of count: Int = 1
     ) throws(JobboardError) -> PostStep {
         if let board, let slot = slots.find(job.id, on: board) {
             guard slot != leaving else {
@@ -201,7 +201,7 @@ extension BoardMachine {
                 .invalidArgument, "\(Self.which(index, of: count))the key would be free already, since key_until is \(end)")
         }
         // Leaves room for a whole post.
-        let (most, own) = (limits.timedKeys - limits.postJobs + 1, board.map { boards[Int($0)].timedKeys } ?? 0)
+        let (most, own) = (limits.timedKeys - limits.postJobs + 1, board.map { boards[$0].timedKeys } ?? 0)
         guard !job.hasTimedKey || hasShare(of: most, all: timedKeys.count, own: own, adding: 1) else {
             throw JobboardError(.overloaded, "\(timedKeys.count) keys are held until a certain time, which is nearly the limit")
         }
@@ -234,9 +234,9 @@ extension BoardMachine {
     ///
     /// `poster`: the job whose follow-up it is. `holders`: see `keyHolders`.
     mutating func insert(
-        _ new: NewJob, on board: Int32, poster: Int32? = nil, holders: KeyHolders = [:], events: inout [JobEvent]
-    ) -> Int32 {
-        let content = new.content(on: boards[Int(board)].name)
+        _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, holders: KeyHolders = [:], events: inout [JobEvent]
+    ) -> Slot {
+        let content = new.content(on: boards[board].name)
         let position = lastPosition + 1
         let rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
         let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
@@ -255,7 +255,7 @@ extension BoardMachine {
         return slot
     }
 
-    private mutating func rareFields(of new: NewJob, on board: Int32, _ poster: Int32?, _ holders: KeyHolders) -> RareFields? {
+    private mutating func rareFields(of new: NewJob, on board: BoardIndex, _ poster: Slot?, _ holders: KeyHolders) -> RareFields? {
         var values = new.rareFields(at: now)
         if new.flow != nil || poster != nil { values.flow = flow(of: new, on: board, poster: poster, holders) }
         // Under the old formats, dependencies that are met already leave nothing behind.

@@ -56,7 +56,7 @@ extension BoardMachine {
         sessions.slot(of: request.session).flatMap { answeredBefore(request, $0) }
     }
 
-    func answeredBefore(_ request: RepeatedRequest, _ slot: Int32) -> Outcome? {
+    func answeredBefore(_ request: RepeatedRequest, _ slot: SessionSlot) -> Outcome? {
         switch admission(slot, request) {
         case .new: answerToKey(of: request)
         case .answered(let retained): answer(retained, again: request)

@@ -1,7 +1,7 @@
 extension BoardMachine {
     /// What the session knows about a request. Refuses a request whose number was used for another kind of request. Otherwise a
     /// request of 30 bytes could return the thousands of jobs of the other one, on every node and thousands of times in a block.
-    func admission(_ slot: Int32, _ request: RepeatedRequest) -> SessionTable.Admission {
+    func admission(_ slot: SessionSlot, _ request: RepeatedRequest) -> SessionTable.Admission {
         let admission = sessions.admission(slot, request)
         guard case .answered(let retained) = admission, !retained.mayAnswer(request) else { return admission }
         return .refused(

@@ -12,7 +12,7 @@ extension BoardMachine {
 
     /// Whether a board has so few of all jobs that it can't be the reason if memory is short.
     package func isSmall(board: String) -> Bool {
-        let counts = boards.indexes[board].map { boards[Int($0)].counts } ?? StateCounts()
+        let counts = boards.indexes[board].map { boards[$0].counts } ?? StateCounts()
         return counts.unclaimed + counts.claimed + counts.trashed < min(1000, slots.count / 100)
     }
 }

@@ -36,40 +36,40 @@ extension BoardMachine {
     /// The timer is removed by the change that it causes, as it would be if that happened before the deadline. Returns how many
     /// jobs were looked at, at least 1.
     private mutating func fire(_ timer: Timer, into events: inout [JobEvent]) -> Int {
-        switch timer.kind {
-        case .lease: endLease(timer.slot, into: &events)
-        case .delay:
-            disarmDelay(timer.slot)
-            if slots[timer.slot].flow?.values.turn != nil, !slots[timer.slot].has(.keepsTurn) {
+        switch timer.owner {
+        case .job(let slot, .lease): endLease(slot, into: &events)
+        case .job(let slot, .delay):
+            disarmDelay(slot)
+            if slots[slot].flow?.values.turn != nil, !slots[slot].has(.keepsTurn) {
                 // The event gives the job a position behind all that were posted during its backoff.
-                sendToBack(timer.slot)
-                if slots[timer.slot].turn > lastPosition { emit(.changed, timer.slot, into: &events) }
+                sendToBack(slot)
+                if slots[slot].turn > lastPosition { emit(.changed, slot, into: &events) }
             }
-            becomeReady(timer.slot)
-        case .expiry:
-            disarmExpiry(timer.slot)
-            if slots[timer.slot].state == .unclaimed { expire(timer.slot, into: &events) }
-        case .session: closeSession(timer.slot)
-        case .pause: endPause(timer, into: &events)
-        case .memory: return max(1, tendMemory(of: timer.slot))
-        case .trash: return max(1, sweepTrash(of: timer.slot, into: &events))
-        case .key: endKey(timer)
-        case .group: reconsider(group: timer.slot)
-        case .run: _ = abandon(timer.slot, delayMilliseconds: nil, failure: Self.ranTooLong, events: &events)
+            becomeReady(slot)
+        case .job(let slot, .expiry):
+            disarmExpiry(slot)
+            if slots[slot].state == .unclaimed { expire(slot, into: &events) }
+        case .job(let slot, .run): _ = abandon(slot, delayMilliseconds: nil, failure: Self.ranTooLong, events: &events)
+        case .session(let slot): closeSession(slot)
+        case .board(let board, .pause): endPause(timer, of: board, into: &events)
+        case .board(let board, .memory): return max(1, tendMemory(of: board))
+        case .board(let board, .trash): return max(1, sweepTrash(of: board, into: &events))
+        case .board(let board, .key): endKey(timer, on: board)
+        case .group(let index): reconsider(group: index)
         }
         return 1
     }
 
     /// A timer of a job. It must be removed before the job's field with the deadline changes.
     @inline(__always)
-    func timer(_ kind: Timer.Kind, _ deadline: JobTimestamp, of slot: Int32) -> Timer {
-        Timer(deadline: deadline.milliseconds, position: slots[slot].position, slot: slot, kind: kind)
+    func timer(_ kind: Timer.OfJob, _ deadline: JobTimestamp, of slot: Slot) -> Timer {
+        Timer(deadline: deadline.milliseconds, position: slots[slot].position, owner: .job(slot, kind))
     }
 
     /// Removes the timer of a claim, or the claim from the session that owns it. To be called before the claim ends, or its lease
     /// changes.
     @inline(__always)
-    mutating func disarmLease(_ slot: Int32) {
+    mutating func disarmLease(_ slot: Slot) {
         switch slots[slot].claimEnd {
         case .lease(let end): timers.remove(timer(.lease, end, of: slot))
         case .session(let number): owningSessions.released(fence: slots[slot].fence ?? 0, of: number)
@@ -79,13 +79,13 @@ extension BoardMachine {
 
     /// Removes the timer of an unclaimed job that is not ready.
     @inline(__always)
-    mutating func disarmDelay(_ slot: Int32) {
+    mutating func disarmDelay(_ slot: Slot) {
         if let end = slots[slot].notBefore, !slots[slot].isDependent { timers.remove(timer(.delay, end, of: slot)) }
     }
 
     /// Arms the timer of a job that has an expiry time.
     @inline(__always)
-    mutating func armExpiry(_ slot: Int32) {
+    mutating func armExpiry(_ slot: Slot) {
         guard let moment = slots[slot].expiresOn else { return }
         slots[slot].expiryArmed = true
         timers.insert(timer(.expiry, moment, of: slot))
@@ -93,7 +93,7 @@ extension BoardMachine {
 
     /// Removes the expiry timer of a job, if it has one.
     @inline(__always)
-    mutating func disarmExpiry(_ slot: Int32) {
+    mutating func disarmExpiry(_ slot: Slot) {
         guard slots[slot].expiryArmed, let end = slots[slot].expiresOn else { return }
         slots[slot].expiryArmed = false
         timers.remove(timer(.expiry, end, of: slot))
@@ -101,19 +101,19 @@ extension BoardMachine {
 
     /// Moves the timer of a session that was used, if its deadline has changed.
     @inline(__always)
-    mutating func rearmSession(_ slot: Int32) {
+    mutating func rearmSession(_ slot: SessionSlot) {
         guard sessions[slot].deadline.milliseconds != sessions[slot].armed else { return }
         sessions.timers.remove(sessionTimer(slot))
         armSession(slot)
     }
 
     /// Arms the timer of a session that has none.
-    mutating func armSession(_ slot: Int32) {
+    mutating func armSession(_ slot: SessionSlot) {
         sessions[slot].armed = sessions[slot].deadline.milliseconds
         sessions.timers.insert(sessionTimer(slot))
     }
 
-    func sessionTimer(_ slot: Int32) -> Timer {
-        Timer(deadline: sessions[slot].armed, position: sessions[slot].id, slot: slot, kind: .session)
+    func sessionTimer(_ slot: SessionSlot) -> Timer {
+        Timer(deadline: sessions[slot].armed, position: sessions[slot].id, owner: .session(slot))
     }
 }

@@ -4,14 +4,14 @@ import Primitives
 extension BoardMachine {
     /// The slot of a job that the caller may trash: an unclaimed one, or its own. Throws `not_found`, `not_claimed`,
     /// `not_owner` or `stale_fence`.
-    func trashable(_ credential: ClaimCredential) throws(JobboardError) -> Int32 {
+    func trashable(_ credential: ClaimCredential) throws(JobboardError) -> Slot {
         let slot = try find(credential.job, on: credential.board)
         // A fence stands for a claim, which must be the current one.
         guard slots[slot].state == .unclaimed, credential.fence == nil else { return try held(credential) }
         return slot
     }
 
-    mutating func trash(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
+    mutating func trash(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
         if slots[slot].state == .claimed { return trashClaimed(slot, because: reason, into: &events) }
         // This is how `board copy` and `post --keep-state`, also those of 0.2.0, repeat what a cascade did.
         if reason == Self.dependencyFailed, slots[slot].isDependent, !follows(.hasPlainCascades) {
@@ -25,14 +25,14 @@ extension BoardMachine {
     package static let cancelled = "cancelled"
 
     /// Throws `not_found`, or `unclaimable` for a complete job.
-    func cancellable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func cancellable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         guard slots[slot].state != .complete else { throw StoredRefusal(.cancelComplete, ["\(id)"]).error }
         return slot
     }
 
     /// A job that is in the trash already stays there, also when its dependency is restored.
-    mutating func cancel(_ slot: Int32, into events: inout [JobEvent]) -> Job {
+    mutating func cancel(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         guard slots[slot].state == .trashed else { return trash(slot, because: Self.cancelled, into: &events) }
         if followsDependency(slot) {
             set(.followsDependency, false, of: slot)
@@ -42,7 +42,7 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
-    mutating func trashClaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) -> Job {
+    mutating func trashClaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) -> Job {
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
@@ -50,7 +50,7 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
-    mutating func trashUnclaimed(_ slot: Int32, because reason: String?, into events: inout [JobEvent]) {
+    mutating func trashUnclaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) {
         if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
         move(slot, from: .unclaimed, to: .trashed)
         slots.release(slot, to: .trashed, at: now)
@@ -59,7 +59,7 @@ extension BoardMachine {
     }
 
     /// Moves a job that is already marked as trashed to the trash's order, and releases its key.
-    private mutating func moveToTrash(_ slot: Int32, because reason: String?) {
+    private mutating func moveToTrash(_ slot: Slot, because reason: String?) {
         if let reason, slots[slot].lastFailure != reason { changeRare(of: slot) { $0.lastFailure = reason } }
         disarmExpiry(slot)
         freeKey(slot)
@@ -67,12 +67,12 @@ extension BoardMachine {
         lanes[lane].onBoard.remove(ordered(slot))
         lanes[lane].trash.insert(ordered(slot))
         note(.trashed, of: slot)
-        if boards[Int(slots[slot].board)].policy != nil { planSweep(of: slots[slot].board) }
+        if boards[slots[slot].board].policy != nil { planSweep(of: slots[slot].board) }
     }
 
     /// The slot of a job that can be restored. Throws `not_found`, `not_trashed`, or `duplicate` if another job on the board has
     /// its key by now.
-    func restorable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func restorable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         guard slots[slot].state == .trashed else { throw notTrashed(slot) }
         guard let holder = holderOfLostKey(slot) else { return slot }
@@ -81,14 +81,14 @@ extension BoardMachine {
     }
 
     /// Who has the key that a trashed job needs to come back; nil if it needs none, or if the key is free.
-    func holderOfLostKey(_ slot: Int32) -> KeyHolder? {
+    func holderOfLostKey(_ slot: Slot) -> KeyHolder? {
         guard let key = slots[slot].key, slots[slot].holdsKeyOnBoard else { return nil }
         return holder(of: key, on: slots[slot].board)
     }
 
     /// Puts the job back at its old place, claimable as soon as its dependencies allow. It may fail and lose claims as often as
     /// a new job, and no longer expires.
-    mutating func restore(_ slot: Int32, into events: inout [JobEvent]) -> Job {
+    mutating func restore(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         move(slot, from: .trashed, to: .unclaimed)
         slots.release(slot, to: .unclaimed, at: now)
         slots[slot].failureCount = 0
@@ -105,7 +105,7 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
-    private mutating func restoreFlow(of slot: Int32) {
+    private mutating func restoreFlow(of slot: Slot) {
         let hadLostPins = slots[slot].has(.hasLostPins)
         changeFlow(of: slot) { [lastPosition] values in
             (values.turn, values.marks) = (nil, [])
@@ -115,7 +115,7 @@ extension BoardMachine {
     }
 
     /// The slot of a job that can be deleted: a trashed or a complete one. Throws `not_found` or `not_trashed`.
-    func purgeable(_ id: JobID, on board: String) throws(JobboardError) -> Int32 {
+    func purgeable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         guard slots[slot].isOnBoard else { return slot }
         throw notTrashed(slot)
@@ -123,7 +123,7 @@ extension BoardMachine {
 
     /// Deletes the job, and returns it as it was, but without the owner that consumed it: a repeated answer can't name that.
     /// `byID`: the user has named it, so no earlier job with its id may be served either.
-    mutating func purge(_ slot: Int32, byID: Bool = false, into events: inout [JobEvent]) -> Job {
+    mutating func purge(_ slot: Slot, byID: Bool = false, into events: inout [JobEvent]) -> Job {
         var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
@@ -138,14 +138,14 @@ extension BoardMachine {
             ended(.job(job.position), on: board, .check)
             if format >= .two, !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
-            boards[Int(board)].counts.trashed -= 1
+            boards[board].counts.trashed -= 1
             boards.totals.trashed -= 1
             dropIfEmpty(board)
         }
         return job
     }
 
-    private func notTrashed(_ slot: Int32) -> JobboardError {
+    private func notTrashed(_ slot: Slot) -> JobboardError {
         let job = slots[slot]
         if job.state == .complete { return JobboardError(.notTrashed, "job \(job.id) is complete") }
         let owner = slots.owner(of: slot).map { " and claimed by \($0)" } ?? ""

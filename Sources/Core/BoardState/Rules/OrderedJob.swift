@@ -2,9 +2,9 @@
 struct OrderedJob: Sendable, Comparable {
     /// In halves, so that an entry takes 12 bytes instead of 16.
     private let high, low: UInt32
-    let slot: Int32
+    let slot: Slot
 
-    init(position: UInt64, slot: Int32) {
+    init(position: UInt64, slot: Slot) {
         (high, low) = (UInt32(truncatingIfNeeded: position >> 32), UInt32(truncatingIfNeeded: position))
         self.slot = slot
     }
@@ -19,5 +19,5 @@ typealias JobOrder = SortedPages<OrderedJob>
 
 extension JobOrder {
     /// The location of the first job after a position.
-    func location(after position: UInt64) -> Location { location(after: OrderedJob(position: position, slot: 0)) }
+    func location(after position: UInt64) -> Location { location(after: OrderedJob(position: position, slot: .nowhere)) }
 }

@@ -10,23 +10,23 @@ struct TimedKeys: Sendable {
     var isEmpty: Bool { order.isEmpty }
 
     /// The key if it is held.
-    func find(_ key: String, on board: Int32) -> TimedKey? {
+    func find(_ key: String, on board: BoardIndex) -> TimedKey? {
         positions[BoardKey(board: board, key: key)].flatMap { self.key(of: $0, on: board) }
     }
 
     /// The key of the job that was posted at a position.
-    func key(of position: UInt64, on board: Int32) -> TimedKey? {
+    func key(of position: UInt64, on board: BoardIndex) -> TimedKey? {
         var location = self.location(after: position - 1, on: board)
         return order.element(from: &location).flatMap { $0.board == board && $0.position == position ? $0 : nil }
     }
 
     /// The place of the first key of a board whose job has a greater position.
-    func location(after position: UInt64, on board: Int32) -> SortedPages<TimedKey>.Location {
+    func location(after position: UInt64, on board: BoardIndex) -> SortedPages<TimedKey>.Location {
         order.location(after: TimedKey(board: board, position: position, job: JobID(high: 0, low: 0), end: 0, key: ""))
     }
 
     /// Calls `body` with the keys of a board, by the posting positions of their jobs.
-    func forEach(on board: Int32, _ body: (TimedKey) -> Void) {
+    func forEach(on board: BoardIndex, _ body: (TimedKey) -> Void) {
         var location = location(after: 0, on: board)
         while let key = order.element(from: &location), key.board == board {
             body(key)
@@ -41,7 +41,7 @@ struct TimedKeys: Sendable {
     }
 
     /// The job is purged from the trash, so it will never be complete.
-    mutating func notePurge(ofJobAt position: UInt64, on board: Int32) {
+    mutating func notePurge(ofJobAt position: UInt64, on board: BoardIndex) {
         guard var key = key(of: position, on: board) else { return }
         order.remove(key)
         key.wasTrashed = true
@@ -57,7 +57,7 @@ struct TimedKeys: Sendable {
 
 /// A key that is held until a certain time.
 struct TimedKey: Sendable, Comparable {
-    let board: Int32
+    let board: BoardIndex
     /// The posting position of the job.
     let position: UInt64
     let job: JobID
@@ -68,7 +68,7 @@ struct TimedKey: Sendable, Comparable {
     var wasTrashed = false
 
     var cost: Int { StateCost.timedKey + key.utf8.count }
-    var timer: Timer { Timer(deadline: end, position: position, slot: board, kind: .key) }
+    var timer: Timer { Timer(deadline: end, position: position, owner: .board(board, .key)) }
 
     static func < (left: TimedKey, right: TimedKey) -> Bool { (left.board, left.position) < (right.board, right.position) }
     static func == (left: TimedKey, right: TimedKey) -> Bool { (left.board, left.position) == (right.board, right.position) }

@@ -1,24 +1,42 @@
 /// A deadline of a job, a session or a board. All timers are in one list, ordered by log time. Each is removed together with
 /// its deadline.
 struct Timer: Sendable, Comparable {
-    /// Timers with the same deadline fire in this order.
-    enum Kind: UInt8, Sendable {
+    // The raw values are ranks; see `Owner.rank`.
+    enum OfJob: UInt8, Sendable {
         case lease = 0
         case delay = 1
         case expiry = 2
-        case session = 3
-        /// The end of a board's pause.
+        /// A claim has reached its job's `max_run`.
+        case run = 9
+    }
+
+    enum OfBoard: UInt8, Sendable {
+        /// The end of a pause.
         case pause = 4
-        /// A board forgets complete jobs.
+        /// The board forgets complete jobs.
         case memory = 5
-        /// A board looks for jobs that have been in the trash for too long.
+        /// The board looks for jobs that have been in the trash for too long.
         case trash = 6
         /// A key is free again.
         case key = 7
+    }
+
+    enum Owner: Sendable, Equatable {
+        case job(Slot, OfJob)
+        case session(SessionSlot)
+        case board(BoardIndex, OfBoard)
         /// A group may claim again, or has paid for its claims.
-        case group = 8
-        /// A claim has reached its job's `max_run`.
-        case run = 9
+        case group(GroupIndex)
+
+        /// Timers with the same deadline fire in this order.
+        var rank: UInt8 {
+            switch self {
+            case .job(_, let kind): kind.rawValue
+            case .session: 3
+            case .board(_, let kind): kind.rawValue
+            case .group: 8
+            }
+        }
     }
 
     /// In milliseconds of log time.
@@ -26,12 +44,10 @@ struct Timer: Sendable, Comparable {
     /// Identifies the owner permanently: the job's posting position, the session's id, or the position of the event with which
     /// a pause or a board's policy began.
     let position: UInt64
-    /// The slot of the owner, or the index of the board.
-    let slot: Int32
-    let kind: Kind
+    let owner: Owner
 
     static func < (left: Timer, right: Timer) -> Bool {
         if left.deadline != right.deadline { return left.deadline < right.deadline }
-        return (left.kind.rawValue, left.position) < (right.kind.rawValue, right.position)
+        return (left.owner.rank, left.position) < (right.owner.rank, right.position)
     }
 }

@@ -51,7 +51,7 @@ extension BoardMachine {
     }
 
     /// An attempt at a job has ended. Does nothing unless a schedule has posted it.
-    mutating func note(_ kind: ScheduleOutcome.Kind, of slot: Int32) {
+    mutating func note(_ kind: ScheduleOutcome.Kind, of slot: Slot) {
         guard let name = slots[slot].flow?.values.schedule, !follows(.ignoresRunOutcomes) else { return }
         let key = BoardKey(board: slots[slot].board, key: name)
         guard var status = schedules[key] else { return }
@@ -68,7 +68,7 @@ extension BoardMachine {
         return (key, job)
     }
 
-    mutating func runNow(_ name: String, on board: String, into events: inout [JobEvent]) throws(JobboardError) -> Int32 {
+    mutating func runNow(_ name: String, on board: String, into events: inout [JobEvent]) throws(JobboardError) -> Slot {
         let (key, job) = try manualRun(of: name, on: board)
         let now = now
         schedules[key]?.runs &+= 1
@@ -80,7 +80,7 @@ extension BoardMachine {
     private func run(of status: ScheduleStatus, _ key: BoardKey, at time: JobTimestamp, seed: UInt64) throws(JobboardError)
         -> NewJob
     {
-        let (schedule, board) = (status.schedule, boards[Int(key.board)].name)
+        let (schedule, board) = (status.schedule, boards[key.board].name)
         var job = schedule.job
         let digest = ContentDigest(of: Array("\(board) \(schedule.name) \(status.revision) \(time.milliseconds) \(seed)".utf8))
         job.id = JobID(derivedFrom: digest)

@@ -14,7 +14,7 @@ extension BoardMachine {
     /// Whether setting the schedule changes anything. Throws `overloaded`.
     func isChange(_ schedule: Schedule, on board: String) throws(JobboardError) -> Bool {
         if let old = try? knownSchedule(schedule.name, on: board) { return old.status.schedule != schedule.normalized }
-        let own = boards.indexes[board].map { boards[Int($0)].flow.schedules } ?? 0
+        let own = boards.indexes[board].map { boards[$0].flow.schedules } ?? 0
         guard hasShare(of: limits.schedules, all: schedules.count, own: own, adding: 1) else {
             throw JobboardError(.overloaded, "the cluster has \(schedules.count) schedules, which is the limit")
         }
@@ -27,7 +27,7 @@ extension BoardMachine {
         let key = BoardKey(board: boardForPost(board), key: schedule.name)
         var status = schedules[key] ?? ScheduleStatus(schedule, revision: 0, due: now)
         let restarts = status.revision == 0 || status.schedule.timing != schedule.timing
-        if status.revision == 0 { boards[Int(key.board)].flow.schedules += 1 }
+        if status.revision == 0 { boards[key.board].flow.schedules += 1 }
         status.schedule = schedule.normalized
         revise(key, status, restarts: restarts, "set", into: &events)
     }
@@ -53,7 +53,7 @@ extension BoardMachine {
     mutating func delete(schedule key: BoardKey, into events: inout [JobEvent]) {
         emit(.changed, ofBoard: key.board, reason: "schedule \(key.key) deleted", into: &events)
         schedules[key] = nil
-        boards[Int(key.board)].flow.schedules -= 1
+        boards[key.board].flow.schedules -= 1
         dropIfEmpty(key.board)
     }
 
@@ -68,7 +68,7 @@ extension BoardMachine {
 
     package func schedules(on board: String, from name: String, limit: Int) -> SchedulesPage {
         var (found, bytes) = ([ScheduleStatus](), 0)
-        for entry in schedules.names.on(boards.indexes[board] ?? -1, from: name) {
+        for entry in schedules.names.on(boards.indexes[board] ?? .nowhere, from: name) {
             guard found.count < limit, bytes < limits.pageBytes else {
                 return SchedulesPage(schedules: found, cursor: entry.name)
             }
@@ -83,7 +83,7 @@ extension BoardMachine {
     package func forEachSchedule(dueBy time: JobTimestamp, _ body: (_ board: String, ScheduleStatus) -> Bool) {
         var location = schedules.order.start
         while let due = schedules.order.element(from: &location), due.time <= time, let status = schedules[due.key] {
-            guard body(boards[Int(due.key.board)].name, status) else { return }
+            guard body(boards[due.key.board].name, status) else { return }
             location.moveOn()
         }
     }

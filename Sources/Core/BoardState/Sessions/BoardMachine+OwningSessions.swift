@@ -6,14 +6,14 @@ extension BoardMachine {
         .sessionExpired, "the session that is to own this is gone; open a new one", reason: .owningSession)
 
     /// The slot of a session. Throws `session_expired`.
-    func owningSession(_ key: SessionKey) throws(JobboardError) -> Int32 {
+    func owningSession(_ key: SessionKey) throws(JobboardError) -> OwningSlot {
         guard let slot = owningSessions.slot(of: key) else { throw Self.owningSessionExpired }
         return slot
     }
 
     /// The slot of the session that will own a claim; nil if the claim has a lease. Throws `session_expired`, or `overloaded` if
     /// the session owns too much already.
-    func sessionToOwn(_ key: SessionKey?) throws(JobboardError) -> Int32? {
+    func sessionToOwn(_ key: SessionKey?) throws(JobboardError) -> OwningSlot? {
         guard let key else { return nil }
         let slot = try owningSession(key)
         guard owningSessions[slot].claims.count < limits.sessionClaims else {
@@ -24,7 +24,7 @@ extension BoardMachine {
     }
 
     /// How many jobs a claim may take.
-    func claimLimit(_ want: ClaimNext, _ owner: Int32?) -> Int {
+    func claimLimit(_ want: ClaimNext, _ owner: OwningSlot?) -> Int {
         owner.map { min(Int(want.count), limits.sessionClaims - owningSessions[$0].claims.count) } ?? Int(want.count)
     }
 
@@ -70,7 +70,7 @@ extension BoardMachine {
     }
 
     /// The entity as it would be registered, and its session's slot. Throws `session_expired` or `overloaded`.
-    func registrable(_ new: NewEntity, _ key: SessionKey) throws(JobboardError) -> (slot: Int32, old: Entity?) {
+    func registrable(_ new: NewEntity, _ key: SessionKey) throws(JobboardError) -> (slot: OwningSlot, old: Entity?) {
         let slot = try owningSession(key)
         let old = owningSessions[slot].entity(new.kind, new.name)
         let bytes = owningSessions.entityBytes + new.textBytes - (old?.content.textBytes ?? 0)
@@ -118,17 +118,17 @@ extension BoardMachine {
 
     /// The session in a slot, which may be vacant.
     package func liveSession(in slot: Int) -> LiveSession? {
-        let session = owningSessions[Int32(slot)]
+        let session = owningSessions[OwningSlot(slot)]
         guard session.number > 0 else { return nil }
         return LiveSession(number: session.number, ttlMilliseconds: session.ttlMilliseconds, claims: session.claims.count)
     }
 
     /// The fences of the claims that the session in a slot owns, in order.
-    package func fences(ofSessionIn slot: Int) -> [UInt64] { owningSessions[Int32(slot)].claims.map(\.fence) }
+    package func fences(ofSessionIn slot: Int) -> [UInt64] { owningSessions[OwningSlot(slot)].claims.map(\.fence) }
 
     /// The jobs of those claims, in the same order.
     package func jobs(ofSessionIn slot: Int) -> [ClaimedJob] {
-        owningSessions[Int32(slot)].claims.map { ClaimedJob(board: boardName(of: $0.slot), id: slots[$0.slot].id) }
+        owningSessions[OwningSlot(slot)].claims.map { ClaimedJob(board: boardName(of: $0.slot), id: slots[$0.slot].id) }
     }
 
     /// The keys of the sessions that ended in the current block.
@@ -139,8 +139,8 @@ extension BoardMachine {
         (0..<owningSessionSlots).compactMap { liveSession(in: $0)?.ttlMilliseconds }.min()
     }
 
-    package func owningSessionSlot(of number: UInt64) -> Int? { owningSessions.slot(of: number).map { Int($0) } }
+    package func owningSessionSlot(of number: UInt64) -> Int? { owningSessions.slot(of: number)?.offset }
 
     /// The slot of the session with this key; nil if there is none.
-    package func owningSessionSlot(of key: SessionKey) -> Int? { owningSessions.slot(of: key).map { Int($0) } }
+    package func owningSessionSlot(of key: SessionKey) -> Int? { owningSessions.slot(of: key)?.offset }
 }

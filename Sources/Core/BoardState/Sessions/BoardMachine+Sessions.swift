@@ -32,7 +32,7 @@ extension BoardMachine {
         return .sessionOpened(sessions[slot].id)
     }
 
-    mutating func closeSession(_ slot: Int32) {
+    mutating func closeSession(_ slot: SessionSlot) {
         sessions.timers.remove(sessionTimer(slot))
         sessions.close(slot)
     }

@@ -5,7 +5,7 @@ struct OwningSession: Sendable {
     struct Claim: Sendable, Equatable {
         var fence: UInt64
         /// The slot of the job.
-        var slot: Int32
+        var slot: Slot
     }
 
     /// 0 if the slot is empty.

@@ -1,10 +1,9 @@
-/// The sessions that own claims, in numbered slots that are reused. Slot numbers differ between nodes: outcomes, events and
-/// orders must not depend on them.
+/// The sessions that own claims.
 struct OwningSessions: Sendable {
     private var slots = Pages<OwningSession>()
-    private var free: [Int32] = []
-    private var index = SplitDictionary<UInt64, Int32>()
-    private var keys = SplitDictionary<SessionKey, Int32>()
+    private var free: [OwningSlot] = []
+    private var index = SplitDictionary<UInt64, OwningSlot>()
+    private var keys = SplitDictionary<SessionKey, OwningSlot>()
     /// Their numbers, in the order in which they were opened.
     private(set) var numbers = SortedPages<UInt64>()
     /// The accounted size of all sessions with their claims and entities.
@@ -20,18 +19,18 @@ struct OwningSessions: Sendable {
     var capacity: Int { slots.count }
 
     /// The session in a slot; its number is 0 if the slot is empty.
-    subscript(slot: Int32) -> OwningSession { slots[Int(slot)] }
+    subscript(slot: OwningSlot) -> OwningSession { slots[slot.offset] }
 
-    func slot(of key: SessionKey) -> Int32? { keys[key] }
-    func slot(of number: UInt64) -> Int32? { index[number] }
+    func slot(of key: SessionKey) -> OwningSlot? { keys[key] }
+    func slot(of number: UInt64) -> OwningSlot? { index[number] }
 
     mutating func add(_ session: OwningSession) {
-        let slot: Int32
+        let slot: OwningSlot
         if let reused = free.popLast() {
             slot = reused
-            slots[Int(slot)] = session
+            slots[slot.offset] = session
         } else {
-            slot = Int32(slots.count)
+            slot = OwningSlot(slots.count)
             slots.append(session)
         }
         index[session.number] = slot
@@ -41,35 +40,35 @@ struct OwningSessions: Sendable {
     }
 
     /// Removes a session that owns no claim any more, with its entities.
-    mutating func remove(_ slot: Int32) {
-        let session = slots[Int(slot)]
+    mutating func remove(_ slot: OwningSlot) {
+        let session = slots[slot.offset]
         guard session.claims.isEmpty else { fatalError("session \(session.number) ends and owns claims") }
         index[session.number] = nil
         keys[session.key] = nil
         numbers.remove(session.number)
         bytes -= session.accountedBytes
         for entity in session.entities { forget(entity) }
-        slots[Int(slot)] = .vacant
+        slots[slot.offset] = .vacant
         free.append(slot)
         ended.append(session.key)
     }
 
-    mutating func claimed(_ job: Int32, fence: UInt64, by slot: Int32) {
-        slots[Int(slot)].add(OwningSession.Claim(fence: fence, slot: job))
+    mutating func claimed(_ job: Slot, fence: UInt64, by slot: OwningSlot) {
+        slots[slot.offset].add(OwningSession.Claim(fence: fence, slot: job))
         bytes += StateCost.ownedClaim
     }
 
     /// A claim has ended.
     mutating func released(fence: UInt64, of number: UInt64) {
-        guard let slot = index[number], slots[Int(slot)].removeClaim(fence: fence) else {
+        guard let slot = index[number], slots[slot.offset].removeClaim(fence: fence) else {
             fatalError("session \(number) does not own the claim with fence \(fence)")
         }
         bytes -= StateCost.ownedClaim
     }
 
-    mutating func register(_ entity: Entity, in slot: Int32) {
-        if let old = slots[Int(slot)].entity(entity.content.kind, entity.content.name) { forget(old) }
-        slots[Int(slot)].add(entity)
+    mutating func register(_ entity: Entity, in slot: OwningSlot) {
+        if let old = slots[slot.offset].entity(entity.content.kind, entity.content.name) { forget(old) }
+        slots[slot.offset].add(entity)
         entityCount += 1
         entityBytes += entity.content.textBytes
         bytes += StateCost.entity + entity.content.textBytes

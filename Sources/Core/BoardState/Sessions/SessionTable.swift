@@ -10,21 +10,21 @@ struct SessionTable: Sendable {
 
     /// The next older and newer sessions in the order of last use; -1 if there is none.
     private struct Neighbours {
-        var older: Int32 = -1
-        var newer: Int32 = -1
+        var older = SessionSlot.nowhere
+        var newer = SessionSlot.nowhere
     }
 
     private var slots = Pages<Session>()
     /// By slot. Stored apart from the sessions, since each command changes some of them: the array is small enough to be copied
     /// as a whole.
     private var neighbours: [Neighbours] = []
-    private var free: [Int32] = []
-    private var index = SplitDictionary<UInt64, Int32>()
-    private var keys = SplitDictionary<SessionKey, Int32>()
+    private var free: [SessionSlot] = []
+    private var index = SplitDictionary<UInt64, SessionSlot>()
+    private var keys = SplitDictionary<SessionKey, SessionSlot>()
     var lastID: UInt64 = 0
     /// The first and last session in the order of last use.
-    private var oldest: Int32 = -1
-    private var newest: Int32 = -1
+    private var oldest = SessionSlot.nowhere
+    private var newest = SessionSlot.nowhere
     /// The accounted size of the outcomes that all sessions keep.
     private(set) var keptBytes = 0
     private var retention = RetentionOrder()
@@ -37,28 +37,28 @@ struct SessionTable: Sendable {
 
     var count: Int { index.count }
 
-    subscript(slot: Int32) -> Session {
-        @inline(__always) get { slots[Int(slot)] }
-        @inline(__always) _modify { yield &slots[Int(slot)] }
+    subscript(slot: SessionSlot) -> Session {
+        @inline(__always) get { slots[slot.offset] }
+        @inline(__always) _modify { yield &slots[slot.offset] }
     }
 
-    func slot(of key: SessionKey) -> Int32? { keys[key] }
+    func slot(of key: SessionKey) -> SessionSlot? { keys[key] }
 
-    func slot(of id: UInt64) -> Int32? { id == newestID && newest >= 0 ? newest : index[id] }
+    func slot(of id: UInt64) -> SessionSlot? { id == newestID && newest != .nowhere ? newest : index[id] }
 
-    mutating func open(_ key: SessionKey, ttlMilliseconds: UInt32, now: JobTimestamp) -> Int32 {
+    mutating func open(_ key: SessionKey, ttlMilliseconds: UInt32, now: JobTimestamp) -> SessionSlot {
         lastID += 1
         return add(Session(id: lastID, key: key, ttlMilliseconds: ttlMilliseconds, lastUsed: now))
     }
 
     /// Adds a session that was used later than all others.
-    mutating func add(_ session: Session) -> Int32 {
-        let slot: Int32
+    mutating func add(_ session: Session) -> SessionSlot {
+        let slot: SessionSlot
         if let reused = free.popLast() {
             slot = reused
-            slots[Int(slot)] = session
+            slots[slot.offset] = session
         } else {
-            slot = Int32(slots.count)
+            slot = SessionSlot(slots.count)
             slots.append(session)
             neighbours.append(Neighbours())
         }
@@ -68,108 +68,108 @@ struct SessionTable: Sendable {
         return slot
     }
 
-    mutating func close(_ slot: Int32) {
+    mutating func close(_ slot: SessionSlot) {
         unlink(slot)
-        let id = slots[Int(slot)].id
+        let id = slots[slot.offset].id
         index[id] = nil
-        keys[slots[Int(slot)].key] = nil
-        keptBytes -= slots[Int(slot)].kept.bytes
-        retention.move(id, from: slots[Int(slot)].retentionClass, to: 0)
-        slots[Int(slot)] = Session(
+        keys[slots[slot.offset].key] = nil
+        keptBytes -= slots[slot.offset].kept.bytes
+        retention.move(id, from: slots[slot.offset].retentionClass, to: 0)
+        slots[slot.offset] = Session(
             id: 0, key: SessionKey(high: 0, low: 0), ttlMilliseconds: 0, lastUsed: JobTimestamp(milliseconds: 0))
         free.append(slot)
     }
 
     /// Renews the session.
-    mutating func touch(_ slot: Int32, now: JobTimestamp) {
-        slots[Int(slot)].lastUsed = now
+    mutating func touch(_ slot: SessionSlot, now: JobTimestamp) {
+        slots[slot.offset].lastUsed = now
         becomeNewest(slot)
     }
 
     /// Records that a command arrived in a session, and returns whether the command should be applied.
     ///
     /// Each access to a slot checks whether its page is shared with a copy. So a command makes only two: this one and `keep`.
-    mutating func admit(_ slot: Int32, _ sequence: UInt64, acknowledgedBelow: UInt64, now: JobTimestamp) -> Bool {
-        let (isNew, change) = slots[Int(slot)].admit(sequence, acknowledgedBelow: acknowledgedBelow, now: now)
+    mutating func admit(_ slot: SessionSlot, _ sequence: UInt64, acknowledgedBelow: UInt64, now: JobTimestamp) -> Bool {
+        let (isNew, change) = slots[slot.offset].admit(sequence, acknowledgedBelow: acknowledgedBelow, now: now)
         becomeNewest(slot)
         account(change, of: slot)
         return isNew
     }
 
     /// Whether a command must be applied. If not, `admission` says what to do with it.
-    func isNew(_ slot: Int32, _ call: SessionCommand) -> Bool {
-        slots[Int(slot)].isNew(call.sequence, acknowledgedBelow: call.acknowledgedBelow)
+    func isNew(_ slot: SessionSlot, _ call: SessionCommand) -> Bool {
+        slots[slot.offset].isNew(call.sequence, acknowledgedBelow: call.acknowledgedBelow)
     }
 
     /// What to do with a command. A valid command does not acknowledge itself, so the result is the same before and after
     /// `admit`.
-    func admission(_ slot: Int32, _ call: RepeatedRequest) -> Admission {
-        if slots[Int(slot)].isNew(call.sequence, acknowledgedBelow: call.acknowledgedBelow) { return .new }
+    func admission(_ slot: SessionSlot, _ call: RepeatedRequest) -> Admission {
+        if slots[slot.offset].isNew(call.sequence, acknowledgedBelow: call.acknowledgedBelow) { return .new }
         guard call.sequence > 0, call.acknowledgedBelow <= call.sequence else {
             return .refused(JobboardError(.invalidArgument, "request numbers count from 1 and can't acknowledge themselves"))
         }
-        let offset = slots[Int(slot)].kept.offset(of: call.sequence)
-        if offset.isKept { return .answered(slots[Int(slot)].kept[offset.index].outcome) }
+        let offset = slots[slot.offset].kept.offset(of: call.sequence)
+        if offset.isKept { return .answered(slots[slot.offset].kept[offset.index].outcome) }
         return .refused(SessionCommand.acknowledgedBefore(call.sequence))
     }
 
     /// Keeps an outcome, and forgets others if the limits of the session or of all sessions are exceeded.
-    mutating func keep(_ outcome: RetainedOutcome, sequence: UInt64, in slot: Int32, _ bounds: RetentionBounds) {
-        account(slots[Int(slot)].keep(outcome, sequence: sequence, bounds), of: slot)
+    mutating func keep(_ outcome: RetainedOutcome, sequence: UInt64, in slot: SessionSlot, _ bounds: RetentionBounds) {
+        account(slots[slot.offset].keep(outcome, sequence: sequence, bounds), of: slot)
         while keptBytes > bounds.allBytes, let slot = retention.first.flatMap({ index[$0] }),
-            let lowest = slots[Int(slot)].kept.first
+            let lowest = slots[slot.offset].kept.first
         {
-            account(slots[Int(slot)].forget(below: lowest + 1), of: slot)
+            account(slots[slot.offset].forget(below: lowest + 1), of: slot)
         }
     }
 
-    private mutating func account(_ change: RetentionChange, of slot: Int32) {
+    private mutating func account(_ change: RetentionChange, of slot: SessionSlot) {
         keptBytes += change.bytes
         if !change.isOfClass { reclassify(slot) }
     }
 
     /// Updates the session's class after the size of its outcomes has changed.
-    private mutating func reclassify(_ slot: Int32) {
-        let (old, new) = (slots[Int(slot)].retentionClass, RetentionOrder.class(of: slots[Int(slot)].kept.bytes))
-        slots[Int(slot)].retentionClass = new
-        retention.move(slots[Int(slot)].id, from: old, to: new)
+    private mutating func reclassify(_ slot: SessionSlot) {
+        let (old, new) = (slots[slot.offset].retentionClass, RetentionOrder.class(of: slots[slot.offset].kept.bytes))
+        slots[slot.offset].retentionClass = new
+        retention.move(slots[slot.offset].id, from: old, to: new)
     }
 
     /// The accounted size of all sessions.
     var accountedBytes: Int { keptBytes + count * StateCost.session }
 
     /// The slots of the live sessions, the least recently used first.
-    var byLastUse: [Int32] {
-        var order: [Int32] = []
+    var byLastUse: [SessionSlot] {
+        var order: [SessionSlot] = []
         var slot = oldest
-        while slot >= 0 {
+        while slot != .nowhere {
             order.append(slot)
-            slot = neighbours[Int(slot)].newer
+            slot = neighbours[slot.offset].newer
         }
         return order
     }
 
-    private mutating func becomeNewest(_ slot: Int32) {
+    private mutating func becomeNewest(_ slot: SessionSlot) {
         guard slot != newest else { return }
         unlink(slot)
         link(slot)
     }
 
-    private mutating func link(_ slot: Int32) {
-        neighbours[Int(slot)] = Neighbours(older: newest)
-        if newest >= 0 { neighbours[Int(newest)].newer = slot } else { oldest = slot }
+    private mutating func link(_ slot: SessionSlot) {
+        neighbours[slot.offset] = Neighbours(older: newest)
+        if newest != .nowhere { neighbours[newest.offset].newer = slot } else { oldest = slot }
         setNewest(slot)
     }
 
-    private mutating func setNewest(_ slot: Int32) {
+    private mutating func setNewest(_ slot: SessionSlot) {
         newest = slot
-        newestID = slot >= 0 ? slots[Int(slot)].id : 0
+        newestID = slot != .nowhere ? slots[slot.offset].id : 0
     }
 
-    private mutating func unlink(_ slot: Int32) {
-        let (older, newer) = (neighbours[Int(slot)].older, neighbours[Int(slot)].newer)
-        if older >= 0 { neighbours[Int(older)].newer = newer } else { oldest = newer }
-        if newer >= 0 { neighbours[Int(newer)].older = older } else { setNewest(older) }
+    private mutating func unlink(_ slot: SessionSlot) {
+        let (older, newer) = (neighbours[slot.offset].older, neighbours[slot.offset].newer)
+        if older != .nowhere { neighbours[older.offset].newer = newer } else { oldest = newer }
+        if newer != .nowhere { neighbours[newer.offset].older = older } else { setNewest(older) }
     }
 }
 

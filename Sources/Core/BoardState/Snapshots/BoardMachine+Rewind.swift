@@ -35,7 +35,7 @@ extension BoardMachine {
     }
 
     private mutating func delayJobsThatBecameReadyEarly() {
-        for slot in 0..<slots.capacity where slots[slot].isReady && slots[slot].notBefore ?? now > now {
+        for slot in slots.indices where slots[slot].isReady && slots[slot].notBefore ?? now > now {
             leaveReady(slot)
             becomeReadyOrWait(slot)
         }

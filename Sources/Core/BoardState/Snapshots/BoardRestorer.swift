@@ -13,7 +13,7 @@ package struct BoardRestorer: Sendable {
     /// The position of the last job in the required order: board, priority, whether trashed, posting position.
     private var lastPlace: (UInt32, UInt8, UInt8, UInt64) = (0, 0, 0, 0)
     /// The slot of the last session that was added.
-    private var session: Int32 = -1
+    private var session = SessionSlot.nowhere
     /// The number of the last session that owns claims.
     private var lastOwningSession: UInt64 = 0
     /// The last batch, and the last complete job of the shared memory.
@@ -68,31 +68,31 @@ package struct BoardRestorer: Sendable {
         // Each consumed job had an event.
         let room = machine.lastPosition - UInt64(machine.boards.totals.complete)
         try require(board.complete <= room, "board \(board.name) has more complete jobs than there were events")
-        let index = Int(machine.boardForPost(board.name))
+        let index = machine.boardForPost(board.name)
         try requireWithinCount()
         machine.boards[index].counts.complete = Int(board.complete)
         if board.hasNames { machine.boards[index].names = .complete() }
         machine.boards[index].lastClaim = board.lastClaim
         machine.boards.totals.complete += Int(board.complete)
-        if let policy = board.policy { try restore(policy, of: Int32(index)) }
+        if let policy = board.policy { try restore(policy, of: index) }
     }
 
-    private mutating func restore(_ saved: SavedPolicy, of board: Int32) throws(BrokenInvariant) {
+    private mutating func restore(_ saved: SavedPolicy, of board: BoardIndex) throws(BrokenInvariant) {
         var values = BoardPolicy.Values(position: saved.position)
         (values.pauses, values.settings, values.hasOwnMemory) = (saved.pauses, saved.settings, saved.hasOwnMemory)
         values.groups = saved.groups
         try require(!values.isEmpty, "a board has a policy that says nothing")
         try require(machine.boards.policies.boards < machine.limits.boardsWithPolicy, "too many boards have a policy")
-        try check(values, of: machine.boards[Int(board)].name)
+        try check(values, of: machine.boards[board].name)
         let policy = BoardPolicy(values)
         machine.boards.policies.count(policy, 1, machine.limits)
-        machine.boards[Int(board)].policy = policy
+        machine.boards[board].policy = policy
         try requireWithinCount()
         if !policy.unclaimableNames.isEmpty {
-            machine.boards[Int(board)].unpaused = .complete(without: policy.unclaimableNames)
+            machine.boards[board].unpaused = .complete(without: policy.unclaimableNames)
         }
         for pause in values.pauses { machine.arm(pause, of: board) }
-        machine.boards[Int(board)].completed.isOwn = values.hasOwnMemory
+        machine.boards[board].completed.isOwn = values.hasOwnMemory
         for end in [saved.memoryEnd, saved.sweep?.due] {
             if let end { try require(end >= 0 && end < .max, "a board forgets jobs at an impossible time") }
         }
@@ -122,7 +122,7 @@ package struct BoardRestorer: Sendable {
 
     /// Adds a key that is held until a certain time to the last board.
     package mutating func add(_ saved: SavedTimedKey) throws(BrokenInvariant) {
-        guard let board = machine.boards.indices.last.map({ Int32($0) }) else { throw BrokenInvariant("a key without a board") }
+        guard let board = machine.boards.indices.last else { throw BrokenInvariant("a key without a board") }
         let most = machine.withReserve(machine.limits.timedKeys)
         try require(machine.timedKeys.count < most, "too many keys are held until a certain time")
         try require((1...machine.limits.nameBytes).contains(saved.key.utf8.count), "a key is longer than the limits allow")
@@ -165,7 +165,7 @@ package struct BoardRestorer: Sendable {
     }
 
     /// Arms the job's timers, or makes it ready.
-    private mutating func arm(_ slot: Int32, _ saved: SavedJob) throws(BrokenInvariant) {
+    private mutating func arm(_ slot: Slot, _ saved: SavedJob) throws(BrokenInvariant) {
         let job = saved.job
         if job.state == .claimed {
             try require(!saved.isReady, "\(job.id) is claimed and ready")
@@ -192,7 +192,7 @@ package struct BoardRestorer: Sendable {
         try start(.expiry, moment, slot)
     }
 
-    private mutating func start(_ kind: Timer.Kind, _ deadline: JobTimestamp, _ slot: Int32) throws(BrokenInvariant) {
+    private mutating func start(_ kind: Timer.OfJob, _ deadline: JobTimestamp, _ slot: Slot) throws(BrokenInvariant) {
         try require(deadline.milliseconds < .max, "a deadline is out of range")
         machine.timers.insert(machine.timer(kind, deadline, of: slot))
     }
@@ -204,7 +204,7 @@ package struct BoardRestorer: Sendable {
         try require(
             job.state == .complete && !saved.isReady && !saved.expiryArmed && !saved.hasLostKey, "\(job.id) is not complete")
         let slot = try insert(saved)
-        let board = Int(machine.slots[slot].board)
+        let board = machine.slots[slot].board
         machine.boards[board].remembered += 1
         machine.lanes[machine.lane(of: slot)].complete.insert(machine.ordered(slot))
         machine.enterKin(slot)
@@ -213,11 +213,11 @@ package struct BoardRestorer: Sendable {
         let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
         try require(isShared ? lastShared < entry.consumed : last ?? 0 < entry.consumed, "the remembered jobs are out of order")
         if isShared { lastShared = entry.consumed }
-        if isPinned { machine.boards[board].pinned.insert(entry) } else { machine.enterMemory(entry, of: Int32(board)) }
+        if isPinned { machine.boards[board].pinned.insert(entry) } else { machine.enterMemory(entry, of: board) }
         try require(!machine.completed.isOver(machine.limits.sharedMemory), "too many complete jobs are remembered")
     }
 
-    private mutating func insert(_ saved: SavedJob) throws(BrokenInvariant) -> Int32 {
+    private mutating func insert(_ saved: SavedJob) throws(BrokenInvariant) -> Slot {
         let job = saved.job
         try require(Int(saved.board) < machine.boards.count, "\(job.id) is on an unknown board")
         try require(machine.slots.count < machine.limits.jobs, "there are too many jobs")
@@ -225,7 +225,7 @@ package struct BoardRestorer: Sendable {
         try require(
             (job.position...machine.lastPosition).contains(saved.lastEvent), "\(job.id): bad position of its last event")
         try require(machine.limits.allow(job), "\(job.id) has a text longer than the limits allow")
-        let board = Int32(saved.board)
+        let board = BoardIndex(Int(saved.board))
         try require(machine.slots.find(job.id, on: board) == nil, "there are two jobs \(job.id)")
         try require(!job.isPartial, "\(job.id) is marked as partial")
         // A record can't express these faults, so `inspect` would not find them.
@@ -290,7 +290,7 @@ package struct BoardRestorer: Sendable {
 
     /// Adds an outcome to the last session.
     package mutating func add(_ saved: SavedOutcome) throws(BrokenInvariant) {
-        try require(session >= 0, "an outcome without a session")
+        try require(session != .nowhere, "an outcome without a session")
         let kept = machine.sessions[session].kept
         try require(kept.count < machine.limits.sessionWindow, "session \(machine.sessions[session].id) keeps too much")
         let isNext = saved.sequence >= max(1, machine.sessions[session].floor) && kept.last ?? 0 < saved.sequence

@@ -9,11 +9,11 @@ import DequeModule
 package struct BoardSaver: Sendable {
     private let machine: BoardMachine
     /// The indexes of the boards, sorted by name. The position in this array is the board's number in the snapshot.
-    private let boards: [Int32]
+    private let boards: [BoardIndex]
     /// The number of each board in the snapshot, by index.
     private let numbers: [UInt32]
     /// The slots of the sessions, by last use.
-    private let sessions: [Int32]
+    private let sessions: [SessionSlot]
     /// The complete jobs in the order in which they are saved.
     private let completed: [CompletedMemory]
     /// How many of these memories were saved.
@@ -26,7 +26,7 @@ package struct BoardSaver: Sendable {
     private var (boardsDone, sessionsDone, outcomesDone) = (0, 0, 0)
     /// Where the sessions that own claims continue, the slot of the current one, and how many of its entities were returned.
     private var owningLocation = SortedPages<UInt64>.Location(page: 0, index: 0)
-    private var (owningSlot, entitiesDone) = (-1 as Int32, 0)
+    private var (owningSlot, entitiesDone) = (OwningSlot.nowhere, 0)
     private var (keysDone, operationsDone) = (0, 0)
     /// The parts of groups, schedules and dependencies that are left.
     private var flow: ArraySlice<SavedFlow>
@@ -36,9 +36,9 @@ package struct BoardSaver: Sendable {
 
     package init(_ machine: BoardMachine) {
         self.machine = machine.forSaving
-        boards = machine.boards.indexes.unorderedIndexes.sorted { machine.boards[Int($0)].name < machine.boards[Int($1)].name }
+        boards = machine.boards.indexes.unorderedIndexes.sorted { machine.boards[$0].name < machine.boards[$1].name }
         var numbers = Array(repeating: 0 as UInt32, count: machine.boards.count)
-        for (number, index) in boards.enumerated() { numbers[Int(index)] = UInt32(number) }
+        for (number, index) in boards.enumerated() { numbers[index.offset] = UInt32(number) }
         self.numbers = numbers
         sessions = machine.sessions.byLastUse
         completed = machine.rememberedInOrder
@@ -68,7 +68,7 @@ package struct BoardSaver: Sendable {
 
     package mutating func nextBoard() -> SavedBoard? {
         guard boardsDone < boards.count else { return nil }
-        let board = machine.boards[Int(boards[boardsDone])]
+        let board = machine.boards[boards[boardsDone]]
         keyLocation = machine.timedKeys.location(after: 0, on: boards[boardsDone])
         boardsDone += 1
         var saved = SavedBoard(
@@ -128,10 +128,10 @@ package struct BoardSaver: Sendable {
         return nil
     }
 
-    private func saved(_ slot: Int32) -> SavedJob {
+    private func saved(_ slot: Slot) -> SavedJob {
         let record = machine.slots[slot]
         return SavedJob(
-            board: numbers[Int(record.board)], job: machine.job(in: slot), content: record.content, isReady: record.isReady,
+            board: numbers[record.board.offset], job: machine.job(in: slot), content: record.content, isReady: record.isReady,
             expiryArmed: record.expiryArmed, hasLostKey: record.hasLostKey, lastEvent: record.lastEvent)
     }
 
@@ -151,7 +151,7 @@ package struct BoardSaver: Sendable {
 
     /// The next entity of the current session.
     package mutating func nextEntity() -> SavedEntity? {
-        guard owningSlot >= 0 else { return nil }
+        guard owningSlot != .nowhere else { return nil }
         let entities = machine.owningSessions[owningSlot].entities
         guard entitiesDone < entities.count else { return nil }
         defer { entitiesDone += 1 }

@@ -7,15 +7,15 @@ package enum SavedFlow: Sendable, Equatable {
     case group(board: UInt32, name: String, serial: UInt64, passes: SIMD8<UInt64>, GroupPace)
     case clock(board: UInt32, GroupClock)
     case schedule(board: UInt32, ScheduleStatus)
-    /// Its board is a number, too.
-    case ending(DependencyEnding)
+    /// Under the old formats it has no board.
+    case ending(board: UInt32?, DependencyEnding)
     case result(SavedResult)
 }
 
 extension BoardMachine {
     /// For each board its groups, its clock and its schedules; then the endings, by the turns of their boards; then what
     /// results need. `order`: the indexes of the boards by name.
-    func savedFlow(of order: [Int32]) -> [SavedFlow] {
+    func savedFlow(of order: [BoardIndex]) -> [SavedFlow] {
         var parts: [SavedFlow] = []
         for (number, board) in zip(UInt32(0)..., order) {
             for entry in groups.names.on(board) {
@@ -29,11 +29,12 @@ extension BoardMachine {
                 }
             }
         }
-        let numbers = Dictionary(uniqueKeysWithValues: zip(order, Int32(0)...))
+        let numbers = Dictionary(uniqueKeysWithValues: zip(order, UInt32(0)...))
         let endings = Dictionary(grouping: dependencies.endings.all, by: \.board)
         for var ending in ([DependencyEnding.anyBoard] + dependencies.turns).flatMap({ endings[$0] ?? [] }) {
-            ending.board = numbers[ending.board] ?? DependencyEnding.anyBoard
-            parts.append(.ending(ending))
+            let number = numbers[ending.board]
+            ending.board = DependencyEnding.anyBoard
+            parts.append(.ending(board: number, ending))
         }
         return parts + savedResults(of: order, numbers).map { .result($0) }
     }
@@ -59,7 +60,7 @@ extension BoardRestorer {
             if let timer = machine.timer(ofGroup: index) { machine.timers.insert(timer) }
         case .clock(let number, let clock):
             let board = try board(number)
-            try require(machine.boards[Int(board)].flow.groups > 0, "a board without groups has their clock")
+            try require(machine.boards[board].flow.groups > 0, "a board without groups has their clock")
             try require(Self.arePasses(clock.now) && Self.arePasses(clock.ungrouped), "a board has an impossible turn")
             try require(machine.groups.clocks.updateValue(clock, forKey: board) == nil, "a board has two clocks")
         case .schedule(let number, let status):
@@ -71,11 +72,10 @@ extension BoardRestorer {
             try require(isStored && status.due.milliseconds >= 0, "schedule \(key.key) is not as a board stores it")
             try require(status.revision >= 1 && status.revision <= machine.lastPosition, "schedule \(key.key) was never set")
             machine.schedules[key] = status
-            machine.boards[Int(key.board)].flow.schedules += 1
-        case .ending(let ending):
-            let isOld = ending.board == DependencyEnding.anyBoard
-            try require(isOld == machine.follows(.hasPlainCascades), "the end of a dependency is of another format")
-            if !isOld { _ = try board(UInt32(truncatingIfNeeded: ending.board)) }
+            machine.boards[key.board].flow.schedules += 1
+        case .ending(let number, var ending):
+            try require((number == nil) == machine.follows(.hasPlainCascades), "the end of a dependency is of another format")
+            if let number { ending.board = try board(number) }
             try require(
                 machine.dependencies.nextEnding(on: ending.board).map { $0 < ending } ?? true,
                 "the ends of dependencies are out of order")
@@ -98,7 +98,7 @@ extension BoardRestorer {
     /// Checks what the flow of a job refers to, before the job is added to any index.
     func checkFlow(of saved: SavedJob) throws(BrokenInvariant) {
         guard let values = saved.job.flow?.values else { return }
-        let (job, board) = (saved.job, Int32(saved.board))
+        let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkKin(of: job)
         try require(machine.format >= .two && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
@@ -118,9 +118,9 @@ extension BoardRestorer {
         try require(pass != nil && (pass != 0 || !saved.isReady), "the group of \(job.id) is missing, or has no turn")
     }
 
-    func board(_ number: UInt32) throws(BrokenInvariant) -> Int32 {
+    func board(_ number: UInt32) throws(BrokenInvariant) -> BoardIndex {
         try require(Int(number) < machine.boards.count, "a group or schedule is on an unknown board")
-        return Int32(number)
+        return BoardIndex(Int(number))
     }
 
     private static func arePasses(_ passes: SIMD8<UInt64>) -> Bool { passes.max() <= 1 << 63 }

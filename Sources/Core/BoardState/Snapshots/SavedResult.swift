@@ -15,11 +15,11 @@ package enum SavedResult: Sendable, Equatable {
 
 extension BoardMachine {
     /// `order`: the indexes of the boards by name. `numbers`: the reverse.
-    func savedResults(of order: [Int32], _ numbers: [Int32: Int32]) -> [SavedResult] {
+    func savedResults(of order: [BoardIndex], _ numbers: [BoardIndex: UInt32]) -> [SavedResult] {
         var counted: [(key: GroupKey, batch: Batch)] = []
         batches.records.forEach { counted.append(($0, $1)) }
         var parts: [SavedResult] = counted.sorted { $0.batch.series < $1.batch.series }.map {
-            .batch(board: UInt32(numbers[$0.key.board] ?? 0), group: $0.key.name, $0.batch)
+            .batch(board: numbers[$0.key.board] ?? 0, group: $0.key.name, $0.batch)
         }
         for (number, board) in zip(UInt32(0)..., order) {
             if let losses = batches.losses[board] { parts.append(.losses(board: number, losses)) }
@@ -59,7 +59,7 @@ extension BoardRestorer {
             guard let index = machine.groups.indexes[try board(number), name] else {
                 throw BrokenInvariant("a rule without a group")
             }
-            try check(rule.map { [$0] } ?? [], of: machine.boards[Int(number)].name)
+            try check(rule.map { [$0] } ?? [], of: machine.boards[try board(number)].name)
             machine.groups[index].rule = rule.map(Group.Rule.init)
         case .positions(let old, let stored, let floor):
             try require(old <= last && stored <= last && times.contains(floor), "format 3 began at an impossible time")

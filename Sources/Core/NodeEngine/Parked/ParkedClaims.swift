@@ -22,7 +22,7 @@ struct ParkedClaims: Sendable {
         /// The tickets of all its claims.
         var tickets = SortedPages<UInt64>()
         /// Slots of jobs that became ready and were not yet offered to a claim, in that order.
-        var openings: Deque<Int32> = []
+        var openings: Deque<Slot> = []
         /// Tickets of overtaken claims: the jobs for them are ready already, so no event will announce them.
         var overtaken = SortedPages<UInt64>()
         /// The tickets that are still to be tried again since the board was reopened, as if their claims were overtaken.
@@ -56,7 +56,7 @@ struct ParkedClaims: Sendable {
     private var index = ClientIndex()
     private var boards = SplitDictionary<String, Board>()
     /// By claim in flight, the job that it was taken out for. The claim may get another job and leave this one.
-    private var offers: [ClientReference: Int32] = [:]
+    private var offers: [ClientReference: Slot] = [:]
     /// The tickets of claims with an idempotency key, by its name.
     private var keyed = SplitDictionary<IdempotencyKey.Name, SortedPages<UInt64>>()
     private var sessions = SessionIndex()
@@ -119,7 +119,7 @@ struct ParkedClaims: Sendable {
         if boards[job.board]!.openings.count > 1024,
             boards[job.board]!.openings.count > 2 * machine.claimableCount(board: job.board)
         {
-            var kept: Set<Int32> = []
+            var kept: Set<Slot> = []
             boards[job.board]!.openings.removeAll { machine.readyJob($0) == nil || !kept.insert($0).inserted }
         }
         mark(job.board)

@@ -28,12 +28,12 @@ extension ByteWriter {
         case .schedule(let board, let status):
             begin(.schedule, on: board)
             scheduleStatus(status)
-        case .ending(let ending):
-            if ending.board < 0 { u8(SavedFlowTag.ending.rawValue) } else { begin(.boardEnding, on: UInt32(ending.board)) }
+        case .ending(let board, let ending):
+            if let board { begin(.boardEnding, on: board) } else { u8(SavedFlowTag.ending.rawValue) }
             varint(ending.source.rawValue)
             u8(ending.kind.rawValue)
             varint(ending.cursor)
-            guard ending.board >= 0 else { return }
+            guard board != nil else { return }
             varint(ending.end)
             string(ending.name)
             bool(ending.revives)
@@ -72,12 +72,12 @@ extension ByteReader {
         case .ending:
             let ending = try ending()
             guard [.complete, .check, .revive].contains(ending.kind) else { throw WireError("an ending without its board") }
-            return .ending(ending)
+            return .ending(board: nil, ending)
         case .boardEnding:
-            guard let board = Int32(exactly: try varint()) else { throw WireError("an ending on an impossible board") }
+            let board = try varint32()
             var ending = try ending()
-            (ending.board, ending.end, ending.name, ending.revives) = (board, try varint(), try string(), try bool())
-            return .ending(ending)
+            (ending.end, ending.name, ending.revives) = (try varint(), try string(), try bool())
+            return .ending(board: board, ending)
         case .result: return .result(try savedResult())
         }
     }
