@@ -17,6 +17,6 @@ extension BoardMachine {
 
     private var flowBytes: Int {
         format == .one
-            ? 0 : groups.bytes + schedules.bytes + dependencies.endings.count * StateCost.ending + batches.bytes + deletions.bytes
+            ? 0 : groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
     }
 }

@@ -20,7 +20,8 @@ package struct BoardMachine: Sendable {
         var groups = GroupTable()
         var schedules = ScheduleTable()
         var dependencies = Dependencies()
-        var kin = Kin()
+        var deferred = DeferredQueue()
+        var parentIndex = ParentIndex()
         var batches = BatchTable()
         var deletions = Deletions()
         var format = DataFormat.one
@@ -43,7 +44,7 @@ package struct BoardMachine: Sendable {
     var lastFence: UInt64 = 0
 
     var slots = JobSlots()
-    var completed = SharedMemory()
+    var completed = SharedRetention()
     var boards = BoardTable()
     /// The slots of the jobs that hold a key while they are on the board.
     var keys = SplitDictionary<BoardKey, Slot>()
@@ -82,9 +83,9 @@ package struct BoardMachine: Sendable {
         set { rare[0].lastPositionOfOldFormats = newValue }
     }
 
-    var kin: Kin {
-        _read { yield rare[0].kin }
-        _modify { yield &rare[0].kin }
+    var parentIndex: ParentIndex {
+        _read { yield rare[0].parentIndex }
+        _modify { yield &rare[0].parentIndex }
     }
 
     var batches: BatchTable {
@@ -97,7 +98,7 @@ package struct BoardMachine: Sendable {
         _modify { yield &rare[0].deletions }
     }
 
-    /// The sessions that own claims. Their numbers are out of the same row as those of the sessions that number requests.
+    /// The sessions that own claims. Both kinds of session share one sequence of ids.
     var owningSessions: OwningSessions {
         get { rare[0].owningSessions }
         _modify { yield &rare[0].owningSessions }
@@ -128,6 +129,11 @@ package struct BoardMachine: Sendable {
         _modify { yield &rare[0].dependencies }
     }
 
+    var deferred: DeferredQueue {
+        get { rare[0].deferred }
+        _modify { yield &rare[0].deferred }
+    }
+
     /// Starts a block of the log: advances the log time, which never goes back, and fires up to `timersPerBlock` due timers.
     package mutating func beginBlock(at time: JobTimestamp, events: inout [JobEvent]) {
         spareSessions(until: time)
@@ -136,8 +142,8 @@ package struct BoardMachine: Sendable {
         if !rare[0].owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
-        if rare[0].dependencies.visited > 0 { dependencies.visited = 0 }
-        if !rare[0].dependencies.endings.isEmpty { continueEndings(into: &events) }
+        if rare[0].deferred.stepsInBlock > 0 { deferred.beginBlock() }
+        if !rare[0].deferred.isEmpty { continueDeferredWork(into: &events) }
     }
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
@@ -156,7 +162,7 @@ package struct BoardMachine: Sendable {
 
     @inline(__always)
     private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
-        defer { if !rare[0].dependencies.endings.isEmpty { continueEndings(into: &events) } }
+        defer { if !rare[0].deferred.isEmpty { continueDeferredWork(into: &events) } }
         switch call.command {
         case .openSession(let key, let ttl): return .other(openSession(key, ttlMilliseconds: ttl, call))
         case .expireSession(let number): return .other(expireOwningSession(number, events: &events))

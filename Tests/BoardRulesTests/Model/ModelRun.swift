@@ -105,7 +105,7 @@ struct ModelRun {
             events += fixture.events
             announced.formUnion(fixture.machine.newlyReady.map { Kind(board: $0.board, name: $0.name, priority: $0.priority) })
             reopened.formUnion(fixture.machine.takeReopened())
-            if fixture.machine.dependencies.endings.isEmpty { return }
+            if fixture.machine.deferred.isEmpty { return }
             fixture.wait(0)
         }
     }

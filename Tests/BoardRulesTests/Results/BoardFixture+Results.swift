@@ -15,7 +15,7 @@ extension BoardFixture {
     @discardableResult
     mutating func settle() -> Int {
         var blocks = 0
-        while !machine.dependencies.endings.isEmpty, blocks < 10_000 {
+        while !machine.deferred.isEmpty, blocks < 10_000 {
             wait(1)
             blocks += 1
         }

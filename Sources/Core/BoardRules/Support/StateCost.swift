@@ -13,16 +13,20 @@ package enum StateCost {
     /// A parent of a job, and a job's number in its group, each with its entries in the indexes.
     static let parent = 128
     static let part = 32
-    /// The count of a group's parts, without its name; a purged job; and a board that has such.
+    /// The count of a group's parts, without its name.
     package static let batch = 256
+    /// What is kept of a purged job.
     package static let tombstone = 192
+    /// A board's record of its deleted jobs, without the tombstones.
     package static let deletions = 384
-    /// A group, a pattern with its policy, and a schedule; the first and the last without their texts.
+    /// A group without its name.
     package static let group = 512
+    /// A pattern with its policy.
     package static let groupRule = 512
+    /// A schedule without its texts.
     static let schedule = 768
-    /// A job whose dependants have yet to learn of its end.
-    package static let ending = 32
+    /// Work that a board has left for later blocks.
+    package static let deferredWork = 32
     package static let session = 320
     package static let owningSession = 384
     /// A claim that such a session owns, besides its job.

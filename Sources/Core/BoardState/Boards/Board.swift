@@ -27,8 +27,8 @@ struct Board: Sendable {
     var policy: BoardPolicy?
     /// Its complete jobs: those within its own or the shared limits, and those that only their dependants keep.
     var (completed, pinned) = (CompletedMemory(), CompletedMemory())
-    /// The board is in `Dependencies.turns`.
-    var hasEndings = false
+    /// The board has a turn in `DeferredQueue`.
+    var hasDeferredWork = false
     /// When a board with its own memory forgets some, in milliseconds of log time; nil if there is no reason yet.
     var memoryEnd: Int64?
     /// Nil if nothing is in the trash, or if it stays there for good.
@@ -42,7 +42,7 @@ struct Board: Sendable {
     /// it.
     var isEmpty: Bool {
         remembered == 0 && counts.unclaimed == 0 && counts.claimed == 0 && counts.trashed == 0
-            && timedKeys == 0 && !hasEndings && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
+            && timedKeys == 0 && !hasDeferredWork && flow.schedules == 0 && !(policy?.values.keepsBoard ?? false)
     }
 
     /// The value at an unused index. No board has an empty name.

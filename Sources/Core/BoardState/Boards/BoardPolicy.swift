@@ -78,7 +78,7 @@ struct CompletedLimits: Sendable, Equatable {
 
 extension BoardLimits {
     /// The limits of all boards without a memory of their own together.
-    var sharedMemory: CompletedLimits { CompletedLimits(jobs: completedJobs, bytes: completedBytes) }
+    var sharedRetention: CompletedLimits { CompletedLimits(jobs: completedJobs, bytes: completedBytes) }
 
     /// Those of a board with a memory of its own.
     func memory(of settings: BoardSettings) -> CompletedLimits {

@@ -26,25 +26,24 @@ extension BoardMachine {
     /// A new job whose dependency is in the trash already is treated as if that had failed just now.
     mutating func link(_ slot: Slot, isNew: Bool) {
         for source in sources(of: slot) {
-            dependencies.edges.insert(edge(from: source, to: slot))
-            guard isNew, fate(of: source, for: slot) != .pending, ending(of: source, on: slots[slot].board) == nil else {
+            dependencies.insert(edge(from: source, to: slot))
+            guard isNew, fate(of: source, for: slot) != .pending, pendingVisit(of: source, on: slots[slot].board) == nil else {
                 continue
             }
-            ended(source, on: slots[slot].board, .check, after: slots[slot].position - 1)
+            scheduleVisit(of: source, on: slots[slot].board, .check, after: slots[slot].position - 1)
         }
         if slots[slot].isExposed { countExposed(slot, 1) }
     }
 
     /// Does nothing unless the job waits for a group.
     mutating func countExposed(_ slot: Slot, _ step: Int) {
-        guard step != 0, slots[slot].isWaitingForGroup, let key = sources(of: slot).last?.rawValue else { return }
-        let count = dependencies.exposed[key, default: 0] + step
-        dependencies.exposed[key] = count == 0 ? nil : count
+        guard step != 0, slots[slot].isWaitingForGroup, let source = sources(of: slot).last else { return }
+        dependencies.countExposed(to: source, step)
     }
 
     /// The job no longer waits for this source.
     mutating func unlink(_ slot: Slot, from source: DependencySource) {
-        dependencies.edges.remove(edge(from: source, to: slot))
+        dependencies.remove(edge(from: source, to: slot))
         if source.isGroup, slots[slot].isExposed { countExposed(slot, -1) }
         let (board, awaited) = (slots[slot].board, slots[slot].flow?.values.afterGroup)
         changeFlow(of: slot) { values in
@@ -58,7 +57,7 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
     }
 
-    // MARK: Endings
+    // MARK: Visits
 
     func fate(of source: DependencySource, for dependant: Slot) -> Fate {
         let (board, values) = (slots[dependant].board, slots[dependant].flow?.values)
@@ -78,16 +77,16 @@ extension BoardMachine {
     }
 
     /// Visits the next dependant of a source that has ended, or was restored.
-    mutating func visitDependant(_ ending: DependencyEnding, into events: inout [JobEvent]) {
-        guard let edge = dependencies.edge(of: ending.source, after: ending.cursor) else { return }
-        let fate = ending.kind == .complete ? .complete : fate(of: ending.source, for: edge.slot)
-        let revives = ending.kind == .revive || ending.revives
+    mutating func visitDependant(_ work: DeferredWork, into events: inout [JobEvent]) {
+        guard let edge = dependencies.edge(of: work.source, after: work.cursor) else { return }
+        let fate = work.kind == .complete ? .complete : fate(of: work.source, for: edge.slot)
+        let revives = work.kind == .revive || work.revives
         guard revives || fate != .pending else { return }
-        var rest = ending
+        var rest = work
         rest.cursor = edge.position
-        if dependencies.edge(of: ending.source, after: edge.position) != nil { begin(rest) }
+        if dependencies.edge(of: work.source, after: edge.position) != nil { schedule(rest) }
         if revives, mayRevive(edge, fate) { _ = revive(edge.slot, into: &events) }
-        if ending.kind != .revive, fate != .pending { visit(edge, fate, into: &events) }
+        if work.kind != .revive, fate != .pending { visit(edge, fate, into: &events) }
     }
 
     private mutating func visit(_ edge: Dependencies.Edge, _ fate: Fate, into events: inout [JobEvent]) {
@@ -108,9 +107,9 @@ extension BoardMachine {
     /// Restores a job, and later the dependants that were trashed because of it.
     mutating func revive(_ slot: Slot, into events: inout [JobEvent]) -> Job {
         let (job, board) = (restore(slot, into: &events), slots[slot].board)
-        ended(.job(slots[slot].position), on: board, .revive)
+        scheduleVisit(of: .job(slots[slot].position), on: board, .revive)
         if let index = group(of: slot), groups[index].trashed == 0 || follows(.hasPlainCascades) {
-            ended(.group(groups[index].serial), on: board, .revive)
+            scheduleVisit(of: .group(groups[index].serial), on: board, .revive)
         }
         return job
     }
@@ -127,7 +126,7 @@ extension BoardMachine {
         guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil else { return false }
         return follows(.hasPlainCascades)
             || sources(of: edge.slot).allSatisfy { source in
-                if source != edge.source, ending(of: source, on: slots[edge.slot].board)?.kind == .complete { return true }
+                if source != edge.source, pendingVisit(of: source, on: slots[edge.slot].board)?.kind == .complete { return true }
                 if case .failed = source == edge.source ? fate : self.fate(of: source, for: edge.slot) { return false }
                 return !source.isGroup || !hasTrashedPart(awaitedBy: edge.slot)
             }

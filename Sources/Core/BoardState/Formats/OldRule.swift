@@ -32,12 +32,10 @@ extension BoardMachine {
     mutating func enterFormatThree() {
         (lastPositionOfOldFormats, deletions.storedAfter) = (lastPosition, lastPosition)
         for board in boards.indexes.unorderedIndexes { noteSharedChange(of: board) }
-        let endings = dependencies.endings.all
-        dependencies.endings = SortedPages()
-        for var ending in endings {
-            guard let edge = dependencies.edge(of: ending.source, after: ending.cursor) else { continue }
-            ending.board = slots[edge.slot].board
-            begin(ending)
+        for var work in deferred.removeAll() {
+            guard let edge = dependencies.edge(of: work.source, after: work.cursor) else { continue }
+            work.board = slots[edge.slot].board
+            schedule(work)
         }
     }
 }

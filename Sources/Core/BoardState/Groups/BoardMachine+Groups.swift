@@ -50,8 +50,8 @@ extension BoardMachine {
         // While a large batch is restored, its workers empty it again and again. That is no news to dependants in the trash.
         let isNews =
             groups[index].trashed == 0 || follows(.hasPlainCascades)
-            || new != nil && (dependencies.exposed[source.rawValue] != nil || ending(of: source, on: board)?.kind == .revive)
-        if isNews { ended(source, on: board, .check) }
+            || new != nil && (dependencies.hasExposed(source) || pendingVisit(of: source, on: board)?.kind == .revive)
+        if isNews { scheduleVisit(of: source, on: board, .check) }
         dropGroupIfUnused(index)
     }
 
@@ -138,7 +138,7 @@ extension BoardMachine {
         let most = follows(.sharesLimitsFreely) ? .max : limits.groupsAtOnce
         let matches = matching(pattern, on: board, limit: most)
         for entry in matches { followPolicy(entry) }
-        if matches.count == most { begin(DependencyEnding(.whole, .regroup, on: board)) }
+        if matches.count == most { schedule(DeferredWork(.whole, .regroup, on: board)) }
         reopen(board)
         dropIfEmpty(board)
     }
@@ -149,8 +149,8 @@ extension BoardMachine {
     }
 
     /// Gives the next group of a board the policy that now applies to it. Returns what is left to do.
-    mutating func regroup(_ ending: DependencyEnding) -> DependencyEnding? {
-        let entries = matching("*", on: ending.board, from: ending.name, limit: 2)
+    mutating func regroup(_ work: DeferredWork) -> DeferredWork? {
+        let entries = matching("*", on: work.board, from: work.name, limit: 2)
         guard let entry = entries.first else { return nil }
         let rule = sharedRule(for: entry.name, on: entry.board)
         if groups[entry.index].rule?.value != rule?.value {
@@ -158,7 +158,7 @@ extension BoardMachine {
             reconsider(group: entry.index)
             reopen(entry.board)
         }
-        var rest = ending
+        var rest = work
         rest.name = entries[entries.count - 1].name
         return entries.count > 1 ? rest : nil
     }

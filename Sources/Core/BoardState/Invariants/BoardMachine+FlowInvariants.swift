@@ -4,7 +4,7 @@ extension BoardMachine {
         var members: [GroupIndex: [Slot]] = [:]
         var counted = Array(repeating: Board.FlowCounts(), count: boards.count)
         var live: [BoardKey: Set<Slot>] = [:]
-        var (edges, exposed) = ([Dependencies.Edge](), [UInt64: Int]())
+        var (edges, exposed) = ([Dependencies.Edge](), [DependencySource]())
         for slot in slots.indices where slots[slot].position != 0 && slots[slot].state != .complete {
             guard let values = slots[slot].flow?.values else { continue }
             let job = slots[slot]
@@ -17,7 +17,7 @@ extension BoardMachine {
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
             if job.state == .unclaimed { counted[job.board.offset].dependent += 1 }
             edges += sources(of: slot).map { edge(from: $0, to: slot) }
-            if job.isExposed { exposed[edges[edges.count - 1].source.rawValue, default: 0] += 1 }
+            if job.isExposed { exposed.append(edges[edges.count - 1].source) }
         }
         var (open, serials, queues, listings) = ([GroupTurn](), Set<UInt64>(), 0, 0)
         for index in groups.names.all.map(\.index) {
@@ -39,8 +39,7 @@ extension BoardMachine {
         try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
         let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
         try require(isLive && live.count == schedules.live.count, "the live jobs of a schedule differ from a recount")
-        try require(dependencies.edges.all == edges.sorted(), "the dependencies differ from what the jobs wait for")
-        try require(dependencies.exposed == exposed, "the exposed dependants differ from a recount")
+        try dependencies.check(edges: edges, exposed: exposed)
         if isWhole { for edge in edges { try checkWillEnd(edge) } }
     }
 
@@ -57,7 +56,7 @@ extension BoardMachine {
             && Self.slots(of: group.claimed) == Set(jobs.filter { slots[$0].state == .claimed })
             && group.trashed == jobs.count { slots[$0].state == .trashed } && group.ready == jobs.count { slots[$0].isReady }
         try require(isRight && group.offered == offerable(in: index), "the jobs of group \(group.name) differ from a recount")
-        let next = dependencies.ending(like: DependencyEnding(.whole, .regroup, on: group.board))?.name
+        let next = deferred.work(like: DeferredWork(.whole, .regroup, on: group.board))?.name
         let isDue = next.map { !group.name.utf8.lexicographicallyPrecedes($0.utf8) } ?? false
         try require(
             isDue || group.rule?.value == rule(for: group.name, on: group.board), "group \(group.name) has the wrong policy")
@@ -104,7 +103,7 @@ extension BoardMachine {
 
     /// No job waits for something that is complete or gone, unless it is about to be visited.
     private func checkWillEnd(_ edge: Dependencies.Edge) throws(BrokenInvariant) {
-        if let ending = ending(of: edge.source, on: slots[edge.slot].board), ending.cursor < edge.position { return }
+        if let work = pendingVisit(of: edge.source, on: slots[edge.slot].board), work.cursor < edge.position { return }
         let fate = fate(of: edge.source, for: edge.slot)
         try require(fate == .pending || fate == .failed(isFinal: false), "\(slots[edge.slot].id) would wait forever")
     }

@@ -23,7 +23,7 @@ extension BoardMachine {
         try checkSessions()
         try checkOwningSessions()
         try checkCompleted()
-        if format >= .three { try checkKin(isWhole: isWhole) }
+        if format >= .three { try checkParentIndex(isWhole: isWhole) }
         try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
         try checkBulkOperations()
     }

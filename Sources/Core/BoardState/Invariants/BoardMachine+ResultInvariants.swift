@@ -1,9 +1,7 @@
-import DequeModule
-
 /// Recounts from the jobs which complete ones are remembered, and what keeps them.
 extension BoardMachine {
     func checkCompleted() throws(BrokenInvariant) {
-        try require(!completed.isOver(limits.sharedMemory), "too many complete jobs are remembered")
+        try require(!completed.isOver(limits.sharedRetention), "too many complete jobs are remembered")
         var (remembered, shared) = (0, CompletedLimits())
         for index in boards.indices {
             let (memory, pinned) = (boards[index].completed, boards[index].pinned)
@@ -34,41 +32,30 @@ extension BoardMachine {
         try require(Set(entries.map(\.slot)).count == memory.count, "a complete job is remembered twice")
     }
 
-    func checkKin(isWhole: Bool) throws(BrokenInvariant) {
-        var (ties, pins, parts, trashed) = ([Kin.Tie](), [Kin.Tie](), [Kin.Part](), 0)
-        for slot in slots.indices {
-            guard let values = slots[slot].flow?.values else { continue }
-            if let part = values.part { parts.append(Kin.Part(part: part, slot: slot)) }
-            if isWhole, values.marks.contains(.isPinned) { try checkWillBeReleased(slot) }
-            guard values.parents != nil else { continue }
-            ties += self.ties(of: slot)
-            guard slots[slot].state != .complete, !values.marks.contains(.hasLostPins) else { continue }
-            pins += self.ties(of: slot)
-            if slots[slot].state == .trashed { trashed += 1 }
-            let isOpen = values.parents?.batch.map { $0.through == nil } ?? false
-            try require(!isOpen || batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
+    func checkParentIndex(isWhole: Bool) throws(BrokenInvariant) {
+        try parentIndex.check(against: slots)
+        for slot in slots.indices where slots[slot].flow != nil {
+            if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
+            guard slots[slot].hasPins, let range = slots[slot].flow?.values.parents?.batch, range.through == nil else { continue }
+            try require(batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
         }
-        try require(kin.ties.all == ties.sorted() && kin.parts.all == parts.sorted(), "ties or parts differ from a recount")
-        try require(kin.pins.all == pins.sorted() && kin.trashed.count == trashed, "the pins differ from a recount")
         var areRight = true
         batches.records.forEach { key, batch in
             areRight = areRight && (batch.idleSince == nil) == (groups.indexes[key] != nil)
             areRight = areRight && batches.idleCount(on: key.board) <= limits.idleBatches
         }
         try require(areRight, "a batch is idle although its group exists, or the reverse, or too many are")
-        let busy = Set(dependencies.endings.all.map(\.board)).sorted()
-        let marked = boards.indices.filter { boards[$0].hasEndings }
-        try require(dependencies.turns.sorted() == busy && marked == busy, "a board with endings has no turn, or two")
+        try deferred.check(marked: boards.indices.filter { boards[$0].hasDeferredWork })
     }
 
     /// No job stays pinned without a dependant that needs it.
     private func checkWillBeReleased(_ slot: Slot) throws(BrokenInvariant) {
-        func release(of source: DependencySource) -> DependencyEnding? {
-            dependencies.ending(like: DependencyEnding(source, .release, on: slots[slot].board))
+        func release(of source: DependencySource) -> DeferredWork? {
+            deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
         }
-        if isNeeded(slot, most: .max) || release(of: .job(slots[slot].position)) != nil { return }
-        if let part = slots[slot].flow?.values.part, let ending = release(of: .group(part.series)) {
-            if ending.cursor < part.number, part.number <= ending.end { return }
+        if parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
+        if let part = slots[slot].flow?.values.part, let work = release(of: .group(part.series)) {
+            if work.cursor < part.number, part.number <= work.end { return }
         }
         throw BrokenInvariant("\(slots[slot].id) would stay pinned forever")
     }

@@ -35,11 +35,11 @@ extension Mixer {
             combine(UInt64(outcome.kind.rawValue))
             combine(outcome.job)
             for time in [outcome.time, status.lastSuccess] { combine(time) }
-        case .ending(let board, let ending):
-            for number in [ending.source.rawValue, UInt64(ending.kind.rawValue), ending.cursor] { combine(number) }
+        case .work(let board, let work):
+            for number in [work.source.rawValue, UInt64(work.kind.rawValue), work.cursor] { combine(number) }
             guard let board else { return }
-            for number in [UInt64(board), ending.end, ending.revives ? 1 : 0] { combine(number) }
-            combine(ending.name)
+            for number in [UInt64(board), work.end, work.revives ? 1 : 0] { combine(number) }
+            combine(work.name)
         case .result(let result): combine(result)
         }
     }

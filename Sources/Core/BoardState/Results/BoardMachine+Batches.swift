@@ -106,12 +106,8 @@ extension BoardMachine {
     mutating func endBatch(of slot: Slot) {
         guard let last = batch(awaitedBy: slot)?.batch.posted else { return }
         closeBatch(of: slot)
-        let old = batchTie(of: slot)
+        parentIndex.closeRange(of: slots[slot], in: slot, at: last)
         changeFlow(of: slot) { $0.parents?.batch?.through = last }
-        guard let old, let new = batchTie(of: slot) else { return }
-        kin.ties.remove(old)
-        kin.ties.insert(new)
-        if kin.pins.removeIfPresent(old) { kin.pins.insert(new) }
     }
 
     /// A part is purged from the trash.

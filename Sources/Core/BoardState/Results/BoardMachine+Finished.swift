@@ -48,7 +48,7 @@ extension BoardMachine {
     mutating func bury(_ slot: Slot, hidesEarlier: Bool) {
         let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
         if !isComplete { losePart(slot) }
-        guard isComplete || hidesEarlier || record.flow?.values.part != nil || isNeeded(slot) else { return }
+        guard isComplete || hidesEarlier || record.flow?.values.part != nil || parentIndex.isNeeded(slots[slot]) else { return }
         let stone = Tombstone(
             job: record.id, position: record.position, part: record.flow?.values.part,
             completedOn: isComplete ? record.lastModified.milliseconds : nil)

@@ -128,7 +128,7 @@ extension BoardMachine {
             switch parent {
             case .job(let wanted): job(wanted.id, on: board)
             case .part(let part):
-                kin.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
+                parentIndex.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
             }
         if let near, fits(near.id, near.position, near.flow?.values.part) { return near }
         let onDisk = stored.first { fits($0.id, $0.position, $0.flow?.values.part) }
@@ -149,18 +149,14 @@ extension BoardMachine {
         let start = try Self.number(in: cursor)
         var page = RelatedJobs(jobs: [], cursor: nil)
         guard let board = boards.indexes[job.board] else { return page }
-        let ranges = job.flow?.values.part.map { kin.ties.ranges(with: $0, on: board, most: .max) } ?? []
-        var heads = (ranges + [Kin.Tie(board: board, source: .job(job.position))])
-            .compactMap { kin.ties.next(after: $0.with(position: start)) }
         var bytes = 0
-        while let next = heads.min(by: { $0.position < $1.position }) {
+        for next in parentIndex.dependants(of: job, on: board, after: start) {
             guard page.jobs.count < limit, bytes < limits.pageBytes else {
                 page.cursor = "\(next.position - 1)"
                 break
             }
             page.jobs.append(self.job(in: next.slot))
             bytes += page.jobs[page.jobs.count - 1].answerBytes
-            heads = heads.compactMap { $0.position == next.position ? kin.ties.next(after: $0) : $0 }
         }
         return page
     }

@@ -6,7 +6,7 @@ extension BoardMachine {
         boards[board].remembered += 1
         enterMemory(slots.completedEntry(slot), of: board)
         guard !boards[board].completed.isOwn else { return _ = tendMemory(of: board) }
-        while completed.isOver(limits.sharedMemory) { forgetOldest(on: greatestHolder(likely: board)) }
+        while completed.isOver(limits.sharedRetention) { forgetOldest(on: greatestHolder(likely: board)) }
     }
 
     @inline(__always)
@@ -33,7 +33,7 @@ extension BoardMachine {
     private mutating func forgetOldest(on board: BoardIndex) {
         guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
-        if !kin.pins.isEmpty, isNeeded(entry.slot) { pin(entry.slot) } else { forgetComplete(entry.slot) }
+        if parentIndex.hasPins, parentIndex.isNeeded(slots[entry.slot]) { pin(entry.slot) } else { forgetComplete(entry.slot) }
     }
 
     /// Forgets a complete job out of turn.

@@ -13,7 +13,7 @@ struct CompletedMemory: Sendable {
     private(set) var bytes = 0
     /// The board has limits of its own, and takes nothing of the memory that boards share.
     var isOwn = false
-    /// The board is in `SharedMemory.changed`.
+    /// The board is in `SharedRetention.changed`.
     var isChanged = false
 
     var count: Int { entries.count }

@@ -45,7 +45,7 @@ extension BoardMachine {
         let step = (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0)
         if values.isWaiting { boards[board].flow.dependent += step }
         if old != nil, values.afterFailed == .trash { countExposed(slot, step) }
-        if old == nil { enterKin(slot) }
+        if old == nil { parentIndex.insert(slots[slot], in: slot) }
         if values.parents != nil { movePins(of: slot, from: old, to: new) }
         let (wasLive, isLive) = (old == .unclaimed || old == .claimed, new == .unclaimed || new == .claimed)
         if let name = values.schedule, wasLive != isLive {

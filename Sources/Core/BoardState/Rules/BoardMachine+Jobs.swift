@@ -49,8 +49,8 @@ extension BoardMachine {
         boards[slots[slot].board].counts.move(from: old, to: new)
         boards.totals.move(from: old, to: new)
         if slots[slot].flow != nil { moveInFlow(slot, from: old, to: new) }
-        guard old != nil, new == .complete || new == .trashed, !dependencies.edges.isEmpty else { return }
-        ended(.job(slots[slot].position), on: slots[slot].board, new == .complete ? .complete : .check)
+        guard old != nil, new == .complete || new == .trashed, !dependencies.isEmpty else { return }
+        scheduleVisit(of: .job(slots[slot].position), on: slots[slot].board, new == .complete ? .complete : .check)
     }
 
     /// The job in the orders of its lane.
@@ -156,7 +156,7 @@ extension BoardMachine {
 
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Slot) {
-        if slots[slot].flow != nil { leaveKin(slot) }
+        if slots[slot].flow != nil { parentIndex.remove(slots[slot], in: slot) }
         slots.bytes -= slots.cost(of: slot)
         slots.remove(slot)
     }

@@ -3,7 +3,7 @@ extension BoardMachine {
     /// later entry, since no client waits for that, unless the sessions take much room. So an idle cluster writes nothing for
     /// idle clients.
     package var nextDeadline: JobTimestamp? {
-        guard dependencies.endings.isEmpty else { return now }
+        guard deferred.isEmpty else { return now }
         return firstTimer(withSessions: hasManySessions).map { JobTimestamp(milliseconds: $0.deadline) }
     }
 

@@ -135,7 +135,7 @@ extension BoardMachine {
             let board = slots[slot].board
             lanes[lane(of: slot)].trash.remove(ordered(slot))
             moveInFlow(slot, from: .trashed, to: nil)
-            ended(.job(job.position), on: board, .check)
+            scheduleVisit(of: .job(job.position), on: board, .check)
             if format >= .two, !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
             boards[board].counts.trashed -= 1

@@ -207,14 +207,14 @@ package struct BoardRestorer: Sendable {
         let board = machine.slots[slot].board
         machine.boards[board].remembered += 1
         machine.lanes[machine.lane(of: slot)].complete.insert(machine.ordered(slot))
-        machine.enterKin(slot)
+        machine.parentIndex.insert(machine.slots[slot], in: slot)
         let (entry, isPinned) = (machine.slots.completedEntry(slot), machine.slots[slot].has(.isPinned))
         let isShared = !isPinned && !machine.boards[board].completed.isOwn
         let last = (isPinned ? machine.boards[board].pinned : machine.boards[board].completed).entries.last?.consumed
         try require(isShared ? lastShared < entry.consumed : last ?? 0 < entry.consumed, "the remembered jobs are out of order")
         if isShared { lastShared = entry.consumed }
         if isPinned { machine.boards[board].pinned.insert(entry) } else { machine.enterMemory(entry, of: board) }
-        try require(!machine.completed.isOver(machine.limits.sharedMemory), "too many complete jobs are remembered")
+        try require(!machine.completed.isOver(machine.limits.sharedRetention), "too many complete jobs are remembered")
     }
 
     private mutating func insert(_ saved: SavedJob) throws(BrokenInvariant) -> Slot {

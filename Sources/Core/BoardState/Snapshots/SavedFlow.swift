@@ -1,4 +1,3 @@
-import DequeModule
 import Primitives
 
 /// A part of the state of groups, schedules and dependencies in a snapshot. Queues, counters and edges follow from the jobs.
@@ -8,12 +7,12 @@ package enum SavedFlow: Sendable, Equatable {
     case clock(board: UInt32, GroupClock)
     case schedule(board: UInt32, ScheduleStatus)
     /// Under the old formats it has no board.
-    case ending(board: UInt32?, DependencyEnding)
+    case work(board: UInt32?, DeferredWork)
     case result(SavedResult)
 }
 
 extension BoardMachine {
-    /// For each board its groups, its clock and its schedules; then the endings, by the turns of their boards; then what
+    /// For each board its groups, its clock and its schedules; then the deferred work, by the turns of their boards; then what
     /// results need. `order`: the indexes of the boards by name.
     func savedFlow(of order: [BoardIndex]) -> [SavedFlow] {
         var parts: [SavedFlow] = []
@@ -30,11 +29,10 @@ extension BoardMachine {
             }
         }
         let numbers = Dictionary(uniqueKeysWithValues: zip(order, UInt32(0)...))
-        let endings = Dictionary(grouping: dependencies.endings.all, by: \.board)
-        for var ending in ([DependencyEnding.anyBoard] + dependencies.turns).flatMap({ endings[$0] ?? [] }) {
-            let number = numbers[ending.board]
-            ending.board = DependencyEnding.anyBoard
-            parts.append(.ending(board: number, ending))
+        for var work in deferred.inOrder {
+            let number = numbers[work.board]
+            work.board = DeferredWork.anyBoard
+            parts.append(.work(board: number, work))
         }
         return parts + savedResults(of: order, numbers).map { .result($0) }
     }
@@ -73,13 +71,13 @@ extension BoardRestorer {
             try require(status.revision >= 1 && status.revision <= machine.lastPosition, "schedule \(key.key) was never set")
             machine.schedules[key] = status
             machine.boards[key.board].flow.schedules += 1
-        case .ending(let number, var ending):
-            try require((number == nil) == machine.follows(.hasPlainCascades), "the end of a dependency is of another format")
-            if let number { ending.board = try board(number) }
+        case .work(let number, var work):
+            try require((number == nil) == machine.follows(.hasPlainCascades), "deferred work is of another format")
+            if let number { work.board = try board(number) }
             try require(
-                machine.dependencies.nextEnding(on: ending.board).map { $0 < ending } ?? true,
-                "the ends of dependencies are out of order")
-            machine.begin(ending)
+                machine.deferred.next(on: work.board).map { $0 < work } ?? true,
+                "deferred work is out of order")
+            machine.schedule(work)
         case .result(let part): try add(part)
         }
         try requireWithinCount()
@@ -99,7 +97,7 @@ extension BoardRestorer {
     func checkFlow(of saved: SavedJob) throws(BrokenInvariant) {
         guard let values = saved.job.flow?.values else { return }
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
-        try checkKin(of: job)
+        try checkParents(of: job)
         try require(machine.format >= .two && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")

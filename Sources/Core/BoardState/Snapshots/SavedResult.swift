@@ -1,6 +1,6 @@
 import DequeModule
 
-/// A part of the state that format 3 has added. Ties, pins and the index of parts follow from the jobs.
+/// A part of the state that format 3 has added. The `ParentIndex` follows from the jobs.
 package enum SavedResult: Sendable, Equatable {
     /// `board`: the number of the board in the snapshot.
     case batch(board: UInt32, group: String, Batch)
@@ -23,7 +23,7 @@ extension BoardMachine {
         }
         for (number, board) in zip(UInt32(0)..., order) {
             if let losses = batches.losses[board] { parts.append(.losses(board: number, losses)) }
-            guard dependencies.ending(like: DependencyEnding(.whole, .regroup, on: board)) != nil else { continue }
+            guard deferred.work(like: DeferredWork(.whole, .regroup, on: board)) != nil else { continue }
             for entry in groups.names.on(board) where groups[entry.index].rule?.value != rule(for: entry.name, on: board) {
                 parts.append(.formerRule(board: number, group: entry.name, groups[entry.index].rule?.value))
             }
@@ -78,7 +78,7 @@ extension BoardRestorer {
     }
 
     /// Checks what format 3 has added to the flow of a job.
-    func checkKin(of job: Job) throws(BrokenInvariant) {
+    func checkParents(of job: Job) throws(BrokenInvariant) {
         guard let values = job.flow?.values else { return }
         let isPlain = values.maxRunMilliseconds == nil && values.checkpoint == nil && values.parents == nil && values.part == nil
         try require(isPlain && values.marks.isEmpty || !machine.follows(.keepsNoParents), "\(job.id) is of a later format")
@@ -91,7 +91,7 @@ extension BoardRestorer {
         if let part = values.part {
             let before = BatchPart(series: part.series, number: part.number &- 1)
             let isPossible = part.number >= 1 && part.number <= machine.lastPosition && part.series >> 1 <= job.position
-            try require(isPossible && machine.kin.part(after: before)?.part != part, "\(job.id) has an impossible number")
+            try require(isPossible && machine.parentIndex.part(after: before)?.part != part, "\(job.id) has an impossible number")
         }
         guard let parents = values.parents else { return }
         let positions = parents.jobs.map(\.position) + [parents.poster?.position ?? 1, (parents.batch?.series ?? 0) >> 1 | 1]

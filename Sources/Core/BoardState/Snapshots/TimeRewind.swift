@@ -73,7 +73,7 @@ struct TimeRewind {
             status.lastOutcome = status.lastOutcome.map { ScheduleOutcome($0.kind, of: $0.job, at: moved($0.time)) }
             return .schedule(board: board, status)
         case .result(let result): return .result(moved(result))
-        case .clock, .ending: return part
+        case .clock, .work: return part
         }
     }
 

@@ -5,8 +5,8 @@ private enum SavedFlowTag: UInt8 {
     case group = 1
     case clock = 2
     case schedule = 3
-    case ending = 4
-    case boardEnding = 5
+    case work = 4
+    case boardWork = 5
     case result = 6
 }
 
@@ -28,15 +28,15 @@ extension ByteWriter {
         case .schedule(let board, let status):
             begin(.schedule, on: board)
             scheduleStatus(status)
-        case .ending(let board, let ending):
-            if let board { begin(.boardEnding, on: board) } else { u8(SavedFlowTag.ending.rawValue) }
-            varint(ending.source.rawValue)
-            u8(ending.kind.rawValue)
-            varint(ending.cursor)
+        case .work(let board, let work):
+            if let board { begin(.boardWork, on: board) } else { u8(SavedFlowTag.work.rawValue) }
+            varint(work.source.rawValue)
+            u8(work.kind.rawValue)
+            varint(work.cursor)
             guard board != nil else { return }
-            varint(ending.end)
-            string(ending.name)
-            bool(ending.revives)
+            varint(work.end)
+            string(work.name)
+            bool(work.revives)
         case .result(let result):
             u8(SavedFlowTag.result.rawValue)
             saved(result)
@@ -69,23 +69,23 @@ extension ByteReader {
             (clock.now, clock.ungrouped) = (try passes(), try passes())
             return .clock(board: board, clock)
         case .schedule: return .schedule(board: try varint32(), try scheduleStatus())
-        case .ending:
-            let ending = try ending()
-            guard [.complete, .check, .revive].contains(ending.kind) else { throw WireError("an ending without its board") }
-            return .ending(board: nil, ending)
-        case .boardEnding:
+        case .work:
+            let work = try work()
+            guard [.complete, .check, .revive].contains(work.kind) else { throw WireError("deferred work without its board") }
+            return .work(board: nil, work)
+        case .boardWork:
             let board = try varint32()
-            var ending = try ending()
-            (ending.end, ending.name, ending.revives) = (try varint(), try string(), try bool())
-            return .ending(board: board, ending)
+            var work = try work()
+            (work.end, work.name, work.revives) = (try varint(), try string(), try bool())
+            return .work(board: board, work)
         case .result: return .result(try savedResult())
         }
     }
 
-    private mutating func ending() throws(WireError) -> DependencyEnding {
-        var ending = DependencyEnding(DependencySource(rawValue: try varint()), try tag("end of a dependency"))
-        ending.cursor = try varint()
-        return ending
+    private mutating func work() throws(WireError) -> DeferredWork {
+        var work = DeferredWork(DependencySource(rawValue: try varint()), try tag("end of a dependency"))
+        work.cursor = try varint()
+        return work
     }
 
     private mutating func passes() throws(WireError) -> SIMD8<UInt64> {

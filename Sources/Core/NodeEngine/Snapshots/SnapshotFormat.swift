@@ -9,8 +9,8 @@
 ///                   posting positions of their jobs
 ///       6 owning    sessions that own claims, by number; each with the number of its entities, which follow it
 ///       8 bulk      operations, by id; the section is left out if there are none
-///       9 flow      by board: its groups by name, their clock, its schedules by name; then the ends of dependencies that are
-///                   not yet applied; then batches and deletions; left out if there are none
+///       9 flow      by board: its groups by name, their clock, its schedules by name; then the deferred work; then batches
+///                   and deletions; left out if there are none
 ///       2 jobs      on a board or in the trash: by board, priority, and posting order
 ///       3 complete  jobs, in the order in which they will be forgotten; after them those of each board with a memory of its
 ///                   own; then each board's pinned ones

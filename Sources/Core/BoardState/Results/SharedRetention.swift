@@ -1,5 +1,5 @@
 /// The sums over the complete jobs of all boards without a memory of their own, and which of these boards must forget one first.
-struct SharedMemory: Sendable {
+struct SharedRetention: Sendable {
     /// A board's place in an order: the one that holds the most first, and of equals the one with the oldest job.
     struct Holder: Sendable, Comparable {
         let amount: Int
