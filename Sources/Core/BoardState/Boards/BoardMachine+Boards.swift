@@ -45,7 +45,7 @@ extension BoardMachine {
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.mostExaminedForAge
-            _ = groups.open.first(index, priority) { turn in
+            _ = groups.firstTurn(on: index, priority) { turn in
                 if let slot = next(in: turn.group, priority, named: nil) {
                     summary.readySince = min(summary.readySince ?? slots[slot].readySince, slots[slot].readySince)
                 }

@@ -15,7 +15,7 @@ extension BoardMachine {
     /// What a job still waits for.
     func sources(of slot: Slot) -> [DependencySource] {
         guard let values = slots[slot].flow?.values else { return [] }
-        let group = values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }
+        let group = values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }
         return values.after.map { .job($0.position) } + (group.map { [.group(groups[$0].serial)] } ?? [])
     }
 
@@ -50,7 +50,7 @@ extension BoardMachine {
             if source.isGroup { values.afterGroup = nil } else { values.after.removeAll { $0.position == source.position } }
             if !values.isWaiting { values.afterFailed = .trash }
         }
-        if source.isGroup, let index = awaited.flatMap({ groups.indexes[board, $0] }) { dropGroupIfUnused(index) }
+        if source.isGroup, let index = awaited.flatMap({ groups.find($0, on: board) }) { dropGroupIfUnused(index) }
         guard slots[slot].state == .unclaimed, !slots[slot].isDependent else { return }
         boards[board].flow.dependent -= 1
         slots[slot].lastModified = now
@@ -72,7 +72,7 @@ extension BoardMachine {
     }
 
     func fate(ofGroup name: String, on board: BoardIndex) -> Fate {
-        guard let index = groups.indexes[board, name] else { return .complete }
+        guard let index = groups.find(name, on: board) else { return .complete }
         return groups[index].jobCount > 0 ? .pending : groups[index].trashed > 0 ? .failed(isFinal: false) : .complete
     }
 
@@ -133,7 +133,7 @@ extension BoardMachine {
     }
 
     private func hasTrashedPart(awaitedBy slot: Slot) -> Bool {
-        slots[slot].flow?.values.afterGroup.flatMap { groups.indexes[slots[slot].board, $0] }.map { groups[$0].trashed > 0 }
+        slots[slot].flow?.values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }.map { groups[$0].trashed > 0 }
             ?? false
     }
 
@@ -146,7 +146,7 @@ extension BoardMachine {
             reasons.append(WaitReason(.after))
             reasons[0].waitsFor = values.after.map(\.id)
         }
-        if let name = values.afterGroup, let index = groups.indexes[slots[slot].board, name] {
+        if let name = values.afterGroup, let index = groups.find(name, on: slots[slot].board) {
             var reason = WaitReason(.after, text: name, jobs: groups[index].jobCount)
             reason.waitsFor = ids(of: groups[index].unclaimed ?? groups[index].claimed)
             reasons.append(reason)

@@ -16,34 +16,23 @@ extension BoardMachine {
         return GroupRule.index(in: policy.values.groups, for: group).map { policy.groupRules[$0] }
     }
 
-    mutating func addGroup(_ name: String, on board: BoardIndex, serial: UInt64) -> GroupIndex {
-        var group = Group(name: name, board: board, serial: serial)
-        group.rule = sharedRule(for: name, on: board)
-        boards[board].flow.groups += 1
-        return groups.add(group)
+    /// Adds a group, under the policy that applies to it.
+    mutating func add(_ group: Group) -> GroupIndex {
+        let index = groups.add(group)
+        groups.setRule(sharedRule(for: group.name, on: group.board), of: index)
+        boards[group.board].flow.groups += 1
+        return index
     }
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
     mutating func move(_ slot: Slot, inGroup name: String, from old: JobState?, to new: JobState?) {
         let (board, position) = (slots[slot].board, slots[slot].position)
         if old == nil {
-            let group = groups.indexes[board, name] ?? addGroup(name, on: board, serial: position)
+            let group = groups.find(name, on: board) ?? add(Group(name: name, board: board, serial: position))
             groups.assign(job: slot, named: slots.name(of: slot), to: group)
         }
+        groups.move(job: slot, postedAt: position, from: old, to: new)
         let index = groups.index(ofJob: slot)
-        let entry = NamedEntry(position: position, slot: slot, priority: .normal)
-        switch old {
-        case .unclaimed: groups[index].unclaimed.remove(entry)
-        case .claimed: groups[index].claimed.remove(entry)
-        case .trashed: groups[index].trashed -= 1
-        case .complete, nil: break
-        }
-        switch new {
-        case .unclaimed: groups[index].unclaimed.insert(entry)
-        case .claimed: groups[index].claimed.insert(entry)
-        case .trashed: groups[index].trashed += 1
-        case .complete, nil: break
-        }
         offer(index)
         guard old != nil, groups[index].jobCount == 0 else { return }
         let source = DependencySource.group(groups[index].serial)
@@ -67,9 +56,8 @@ extension BoardMachine {
         if !follows(.keepsNoParents) {
             batches.rest(GroupKey(board: board, name: groups[index].name), at: now, most: limits.idleBatches)
         }
-        groups.remove(index)
         boards[board].flow.groups -= 1
-        if boards[board].flow.groups == 0 { groups.clocks[board] = nil }
+        groups.remove(index, isLast: boards[board].flow.groups == 0)
     }
 
     // MARK: Rates
@@ -79,12 +67,9 @@ extension BoardMachine {
     }
 
     mutating func updatePace(of index: GroupIndex, countingClaim: Bool = false) {
-        let rates = groups[index].rule?.value.policy.rates ?? []
-        guard !rates.isEmpty || groups[index].pace.due != nil else { return }
+        guard !groups[index].rates.isEmpty || groups[index].pace.due != nil else { return }
         if let timer = timer(ofGroup: index) { timers.remove(timer) }
-        let now = now
-        if countingClaim { groups[index].pace.count(claimAt: now, rates) }
-        groups[index].pace.update(at: now, rates)
+        groups.updatePace(of: index, at: now, countingClaim: countingClaim)
         if let timer = timer(ofGroup: index) { timers.insert(timer) }
     }
 
@@ -144,7 +129,7 @@ extension BoardMachine {
     }
 
     private mutating func followPolicy(_ entry: SortedName) {
-        groups[entry.index].rule = sharedRule(for: entry.name, on: entry.board)
+        groups.setRule(sharedRule(for: entry.name, on: entry.board), of: entry.index)
         reconsider(group: entry.index)
     }
 
@@ -154,7 +139,7 @@ extension BoardMachine {
         guard let entry = entries.first else { return nil }
         let rule = sharedRule(for: entry.name, on: entry.board)
         if groups[entry.index].rule?.value != rule?.value {
-            groups[entry.index].rule = rule
+            groups.setRule(rule, of: entry.index)
             reconsider(group: entry.index)
             reopen(entry.board)
         }
@@ -166,7 +151,7 @@ extension BoardMachine {
     /// The groups that a pattern matches, by name.
     func matching(_ pattern: String, on board: BoardIndex, from start: String = "", limit: Int = .max) -> [SortedName] {
         guard let prefix = GroupRule.prefix(of: pattern) else {
-            return groups.indexes[board, pattern].map { [SortedName(board: board, name: groups[$0].name, index: $0)] } ?? []
+            return groups.find(pattern, on: board).map { [SortedName(board: board, name: groups[$0].name, index: $0)] } ?? []
         }
         var found: [SortedName] = []
         for entry in groups.names.on(board, from: start.utf8.lexicographicallyPrecedes(prefix.utf8) ? prefix : start) {

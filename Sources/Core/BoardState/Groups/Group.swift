@@ -43,6 +43,12 @@ struct Group: Sendable {
     var isOpen: Bool { freeSlots > 0 && !pace.isBlocked }
     /// The virtual time that a claim takes.
     var stride: UInt64 { GroupTurn.fullStride / UInt64(rule?.value.policy.weight ?? 1) }
+    var rates: [GroupPolicy.Rate] { rule?.value.policy.rates ?? [] }
+    /// What `offered` should be.
+    var offerable: Int {
+        guard listed != 0 else { return 0 }
+        return isFIFO ? 1 : rates.reduce(min(ready, freeSlots)) { min($0, $1.effectiveBurst) }
+    }
     var cost: Int { StateCost.group + name.utf8.count }
 
     func turn(_ priority: JobPriority, index: GroupIndex) -> GroupTurn {

@@ -13,11 +13,3 @@ struct GroupKey: Hashable, Sendable {
         name.withUTF8 { hasher.combine(bytes: UnsafeRawBufferPointer($0)) }
     }
 }
-
-extension SplitDictionary<GroupKey, GroupIndex> {
-    /// The number of the group; nil if there is none.
-    subscript(board: BoardIndex, name: String) -> GroupIndex? {
-        get { self[GroupKey(board: board, name: name)] }
-        set { self[GroupKey(board: board, name: name)] = newValue }
-    }
-}

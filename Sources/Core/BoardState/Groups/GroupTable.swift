@@ -1,6 +1,7 @@
-/// The groups of all boards, in numbered places that are reused. Numbers differ between nodes: outcomes, events and orders must
-/// not depend on them. `Docs/Design/Flow.md` explains the indexes.
+/// The groups of all boards, and the indexes by which claims find them. `Docs/Design/Flow.md` explains the indexes.
 struct GroupTable: Sendable {
+    /// This many queues of a group leave `byName` while it is closed. Claims by name skip the others.
+    static var hiddenQueues: Int { 16 }
     private static var jobsPerPage: Int { 256 }
 
     private var records = Pages<Group>()
@@ -8,44 +9,56 @@ struct GroupTable: Sendable {
     /// The group of each job and the hash of the job's name, by slot, to save searches and hashing. A page is empty until one of
     /// its slots gets a job with a group.
     private var ofJobs: [[(group: GroupIndex, nameHash: UInt32)]] = []
-    private(set) var indexes = SplitDictionary<GroupKey, GroupIndex>()
+    private var indexes = SplitDictionary<GroupKey, GroupIndex>()
     private(set) var names = SortedPages<SortedName>()
     /// The accounted size.
     private(set) var bytes = 0
     /// Exactly the groups from which a claim of any name can get a job.
-    var open = SortedPages<GroupTurn>()
+    private var open = SortedPages<GroupTurn>()
     /// The queues that are not in their group's record.
     private var otherQueues = SplitDictionary<GroupQueue.Key, GroupQueue>()
     /// For each board and job name, at least the groups from which a claim of that name can get a job.
-    var byName = SplitDictionary<BoardKey, SortedPages<GroupTurn>>()
+    private var byName = SplitDictionary<BoardKey, SortedPages<GroupTurn>>()
     /// For the boards on which a job was claimed while they had groups.
-    var clocks: [BoardIndex: GroupClock] = [:]
+    private var clocks: [BoardIndex: GroupClock] = [:]
     /// The turn of the group whose job is being changed. Nil between commands.
-    var heldTurn: GroupTurn?
+    private var heldTurn: GroupTurn?
 
     var count: Int { names.count }
 
-    subscript(index: GroupIndex) -> Group {
+    private(set) subscript(index: GroupIndex) -> Group {
         @inline(__always) get { records[index.offset] }
         @inline(__always) _modify { yield &records[index.offset] }
     }
 
+    func find(_ name: String, on board: BoardIndex) -> GroupIndex? { indexes[GroupKey(board: board, name: name)] }
+
     mutating func add(_ group: Group) -> GroupIndex {
         let index = free.popLast() ?? GroupIndex(records.count)
-        if index.offset < records.count { records[index.offset] = group } else { records.append(group) }
-        indexes[group.board, group.name] = index
+        if index.offset < records.count { self[index] = group } else { records.append(group) }
+        indexes[GroupKey(board: group.board, name: group.name)] = index
         names.insert(SortedName(board: group.board, name: group.name, index: index))
         bytes += group.cost
         return index
     }
 
-    mutating func remove(_ index: GroupIndex) {
+    /// `isLast`: its board has no other group.
+    mutating func remove(_ index: GroupIndex, isLast: Bool) {
         let group = self[index]
-        indexes[group.board, group.name] = nil
+        indexes[GroupKey(board: group.board, name: group.name)] = nil
         names.remove(SortedName(board: group.board, name: group.name))
         bytes -= group.cost
-        records[index.offset] = .vacant
+        self[index] = .vacant
         free.append(index)
+        if isLast { clocks[group.board] = nil }
+    }
+
+    mutating func setRule(_ rule: Group.Rule?, of index: GroupIndex) { self[index].rule = rule }
+
+    mutating func updatePace(of index: GroupIndex, at now: JobTimestamp, countingClaim: Bool) {
+        let rates = self[index].rates
+        if countingClaim { self[index].pace.count(claimAt: now, rates) }
+        self[index].pace.update(at: now, rates)
     }
 
     // MARK: Jobs
@@ -62,17 +75,51 @@ struct GroupTable: Sendable {
         ofJobs[page][offset] = (index, HashedText(name).hash)
     }
 
-    // MARK: Queues
+    /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
+    mutating func move(job slot: Slot, postedAt position: UInt64, from old: JobState?, to new: JobState?) {
+        let (index, entry) = (index(ofJob: slot), NamedEntry(position: position, slot: slot, priority: .normal))
+        switch old {
+        case .unclaimed: self[index].unclaimed.remove(entry)
+        case .claimed: self[index].claimed.remove(entry)
+        case .trashed: self[index].trashed -= 1
+        case .complete, nil: break
+        }
+        switch new {
+        case .unclaimed: self[index].unclaimed.insert(entry)
+        case .claimed: self[index].claimed.insert(entry)
+        case .trashed: self[index].trashed += 1
+        case .complete, nil: break
+        }
+    }
 
-    /// The number of queues, by a recount.
-    var queueCount: Int { otherQueues.count + records.count { $0.queueKey != nil } }
+    // MARK: Queues
 
     func queue(_ key: GroupQueue.Key) -> GroupQueue? {
         self[key.group].queueKey == key ? self[key.group].queue : otherQueues[key]
     }
 
+    /// Adds a job that has become ready to its queue, or removes one that no longer is.
+    mutating func updateQueue(_ key: GroupQueue.Key, _ entry: NamedEntry, isReady: Bool) {
+        var (old, new): (NamedEntry?, NamedEntry?) = (nil, nil)
+        changeQueue(key) { queue in
+            old = queue.jobs?.first(key.priority)
+            if isReady { queue.jobs.insert(entry) } else { queue.jobs.remove(entry) }
+            new = queue.jobs?.first(key.priority)
+        }
+        self[key.group].ready += isReady ? 1 : -1
+        guard new != old else { return }
+        if let new { self[key.group].heads.insert(new) }
+        if let old { self[key.group].heads.remove(old) }
+        startOrEndTurns(of: key.group, key.priority)
+        if new == nil {
+            removeQueue(key)
+        } else if self[key.group].heads?.count ?? 0 > Self.hiddenQueues {
+            setListed(key, true)
+        }
+    }
+
     /// Changes a queue, which is created if there is none.
-    mutating func changeQueue(_ key: GroupQueue.Key, _ change: (inout GroupQueue) -> Void) {
+    private mutating func changeQueue(_ key: GroupQueue.Key, _ change: (inout GroupQueue) -> Void) {
         if self[key.group].queueKey == nil, otherQueues[key] == nil { self[key.group].queueKey = key }
         if self[key.group].queueKey == key {
             change(&self[key.group].queue)
@@ -82,13 +129,90 @@ struct GroupTable: Sendable {
     }
 
     /// Precondition: the queue has no jobs.
-    mutating func removeQueue(_ key: GroupQueue.Key) {
+    private mutating func removeQueue(_ key: GroupQueue.Key) {
         list(key, as: nil)
         if self[key.group].queueKey == key { self[key.group].queueKey = nil } else { otherQueues[key] = nil }
     }
 
+    // MARK: Turns
+
+    func clock(of board: BoardIndex) -> GroupClock? { clocks[board] }
+
+    /// For a board that is restored from a snapshot.
+    mutating func setClock(_ clock: GroupClock, of board: BoardIndex) { clocks[board] = clock }
+
+    /// Until `releaseTurn`, the group keeps its turn even if it has no ready job for a moment.
+    mutating func holdTurn(of index: GroupIndex, _ priority: JobPriority) { heldTurn = self[index].turn(priority, index: index) }
+
+    mutating func releaseTurn() { heldTurn = nil }
+
+    /// Counts the claim of a job of a group, or if `index` is nil, of one without a group.
+    mutating func charge(_ index: GroupIndex?, on board: BoardIndex, _ priority: JobPriority) {
+        let lane = Int(priority.rawValue)
+        var clock = clocks[board] ?? GroupClock()
+        if let index {
+            setPass(of: index, priority, to: clock.serve(self[index].passes[lane], priority, stride: self[index].stride))
+        } else {
+            let pass = clock.serve(clock.ungrouped[lane], priority, stride: GroupTurn.fullStride)
+            clock.ungrouped[lane] = pass
+        }
+        clocks[board] = clock
+    }
+
+    /// A group that becomes busy goes behind those that wait for their turn, and before those that have just had it.
+    private mutating func startOrEndTurns(of index: GroupIndex, _ priority: JobPriority) {
+        let lane = Int(priority.rawValue)
+        if self[index].heads?.first(priority) == nil {
+            setPass(of: index, priority, to: 0)
+        } else if self[index].passes[lane] == 0 {
+            let now = clocks[self[index].board]?.now[lane] ?? 0
+            let held = heldTurn.flatMap { $0.group == index && $0.priority == priority ? $0.pass : nil }
+            setPass(of: index, priority, to: held ?? now &+ self[index].stride - 1)
+        }
+    }
+
+    /// Closes the group, so `BoardMachine.offer` must follow.
+    private mutating func setPass(of index: GroupIndex, _ priority: JobPriority, to pass: UInt64) {
+        setOpen(index, priority, false)
+        self[index].passes[Int(priority.rawValue)] = pass
+    }
+
+    // MARK: The indexes for claims
+
+    /// The first turn that meets a condition: of the open groups, or with a name, of those that are listed under it.
+    func firstTurn(
+        on board: BoardIndex, _ priority: JobPriority, named name: String? = nil, where fits: (GroupTurn) -> Bool = { _ in true }
+    ) -> GroupTurn? {
+        guard let name else { return open.first(board, priority, where: fits) }
+        return byName[BoardKey(board: board, key: name)]?.first(board, priority, where: fits)
+    }
+
+    mutating func setOpen(_ index: GroupIndex, _ priority: JobPriority, _ isOpen: Bool) {
+        let bit: UInt8 = 1 << priority.rawValue
+        guard (self[index].listed & bit != 0) != isOpen else { return }
+        let turn = self[index].turn(priority, index: index)
+        if isOpen { open.insert(turn) } else { open.remove(turn) }
+        self[index].listed ^= bit
+    }
+
+    /// Counts again how many of the group's jobs claims may get.
+    mutating func updateOffered(of index: GroupIndex) { self[index].offered = self[index].offerable }
+
+    mutating func setListed(_ key: GroupQueue.Key, _ isListed: Bool) {
+        guard (queue(key)?.listing != nil) != isListed else { return }
+        list(key, as: isListed ? self[key.group].turn(key.priority, index: key.group) : nil)
+    }
+
+    /// Gives an entry of `byName` its group's current pass. False if it had that already.
+    mutating func refresh(_ turn: GroupTurn, named name: String) -> Bool {
+        let current = self[turn.group].turn(turn.priority, index: turn.group)
+        guard current != turn else { return false }
+        list(GroupQueue.Key(hashedName: HashedText(name), group: turn.group, priority: turn.priority), as: current)
+        return true
+    }
+
     /// Replaces a queue's entry in `byName`.
-    mutating func list(_ key: GroupQueue.Key, as turn: GroupTurn?) {
+    private mutating func list(_ key: GroupQueue.Key, as turn: GroupTurn?) {
         let old = queue(key)?.listing
         guard let board = (turn ?? old)?.board else { return }
         Self.replace(old, by: turn, in: &byName[BoardKey(board: board, hashed: key.hashedName)])
@@ -104,21 +228,14 @@ struct GroupTable: Sendable {
             turns = nil
         }
     }
-}
 
-/// The virtual time of a board with groups, by priority.
-package struct GroupClock: Sendable, Equatable {
-    /// The latest pass at which a job was claimed. No group saves up turns from before it.
-    package var now = SIMD8<UInt64>()
-    /// The pass of the jobs without a group, which take turns like one group of weight 1.
-    package var ungrouped = SIMD8<UInt64>()
-
-    package init() {}
-
-    /// Counts a claim of a group with this pass, and returns its next one.
-    mutating func serve(_ pass: UInt64, _ priority: JobPriority, stride: UInt64) -> UInt64 {
-        let start = max(pass, now[Int(priority.rawValue)])
-        now[Int(priority.rawValue)] = start
-        return start &+ stride
+    /// Compares the indexes with what the jobs say: the turns of the open groups, and the number of listed queues.
+    func check(open expected: [GroupTurn], listings: Int) throws(BrokenInvariant) {
+        try require(open.all == expected.sorted(), "the open groups differ from those that have a job to claim")
+        let queues = otherQueues.count + records.count { $0.queueKey != nil }
+        var listed = 0
+        byName.forEach { listed += $1.count }
+        let heads = records.reduce(0) { $0 + ($1.heads?.count ?? 0) }
+        try require(queues == heads && listed == listings, "the queues of the groups differ from a recount")
     }
 }

@@ -9,7 +9,7 @@ extension BoardMachine {
             guard let values = slots[slot].flow?.values else { continue }
             let job = slots[slot]
             if let name = values.group {
-                try require(groups.indexes[job.board, name] == group(of: slot), "\(job.id) is in another group than \(name)")
+                try require(groups.find(name, on: job.board) == group(of: slot), "\(job.id) is in another group than \(name)")
                 members[groups.index(ofJob: slot), default: []].append(slot)
             }
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
@@ -19,7 +19,7 @@ extension BoardMachine {
             edges += sources(of: slot).map { edge(from: $0, to: slot) }
             if job.isExposed { exposed.append(edges[edges.count - 1].source) }
         }
-        var (open, serials, queues, listings) = ([GroupTurn](), Set<UInt64>(), 0, 0)
+        var (open, serials, listings) = ([GroupTurn](), Set<UInt64>(), 0)
         for index in groups.names.all.map(\.index) {
             let (board, jobs) = (groups[index].board.offset, members.removeValue(forKey: index) ?? [])
             try require(serials.insert(groups[index].serial).inserted, "two groups were created by one job")
@@ -27,14 +27,11 @@ extension BoardMachine {
             try checkMembers(of: index, jobs)
             listings += try checkQueues(of: index, jobs.filter { slots[$0].isReady }, isWhole: isWhole)
             open += try expectedTurns(of: index, jobs)
-            queues += groups[index].heads?.count ?? 0
             counted[board].groups += 1
             counted[board].limited += groups[index].ready - groups[index].offered
         }
         try require(members.isEmpty, "the group of a job is missing")
-        try require(groups.open.all == open.sorted(), "the open groups differ from those that have a job to claim")
-        groups.byName.forEach { listings -= $1.count }
-        try require(queues == groups.queueCount && listings == 0, "the queues of the groups differ from a recount")
+        try groups.check(open: open, listings: listings)
         for name in schedules.names.all { counted[name.board.offset].schedules += 1 }
         try require(counted == boards.map(\.flow), "the counters of groups, dependants or schedules differ from a recount")
         let isLive = live.allSatisfy { Self.slots(of: schedules.live[$0.key]) == $0.value }
@@ -55,7 +52,7 @@ extension BoardMachine {
             Self.slots(of: group.unclaimed) == Set(jobs.filter { slots[$0].state == .unclaimed })
             && Self.slots(of: group.claimed) == Set(jobs.filter { slots[$0].state == .claimed })
             && group.trashed == jobs.count { slots[$0].state == .trashed } && group.ready == jobs.count { slots[$0].isReady }
-        try require(isRight && group.offered == offerable(in: index), "the jobs of group \(group.name) differ from a recount")
+        try require(isRight && group.offered == group.offerable, "the jobs of group \(group.name) differ from a recount")
         let next = deferred.work(like: DeferredWork(.whole, .regroup, on: group.board))?.name
         let isDue = next.map { !group.name.utf8.lexicographicallyPrecedes($0.utf8) } ?? false
         try require(

@@ -41,7 +41,7 @@ extension BoardMachine {
         }
         var areRight = true
         batches.records.forEach { key, batch in
-            areRight = areRight && (batch.idleSince == nil) == (groups.indexes[key] != nil)
+            areRight = areRight && (batch.idleSince == nil) == (groups.find(key.name, on: key.board) != nil)
             areRight = areRight && batches.idleCount(on: key.board) <= limits.idleBatches
         }
         try require(areRight, "a batch is idle although its group exists, or the reverse, or too many are")

@@ -50,7 +50,7 @@ extension BoardMachine {
     package func hasClaimableJob(board: String) -> Bool {
         guard claimableCount(board: board) > 0, let board = boards.indexes[board] else { return false }
         guard let unpaused = boards[board].unpaused, unpaused.isComplete else { return true }
-        return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.open.first(board, $0) != nil }
+        return !unpaused.names.isEmpty || JobPriority.allCases.contains { groups.firstTurn(on: board, $0) != nil }
     }
 
     /// The names of all boards, sorted.

@@ -21,7 +21,7 @@ extension BoardMachine {
     /// Takes an unclaimed job out of all orders, so that its priority and delay can be changed.
     mutating func leavePlace(_ slot: Slot) {
         if slots[slot].isReady, let index = group(of: slot), !follows(.losesTurns) {
-            groups.heldTurn = groups[index].turn(slots[slot].priority, index: index)
+            groups.holdTurn(of: index, slots[slot].priority)
         }
         if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
         lanes[lane(of: slot)].onBoard.remove(ordered(slot))
@@ -37,6 +37,6 @@ extension BoardMachine {
         lanes[lane(of: slot)].onBoard.insert(ordered(slot))
         slots[slot].lastModified = now
         becomeReadyOrWait(slot)
-        if slots[slot].flow != nil { groups.heldTurn = nil }
+        if slots[slot].flow != nil { groups.releaseTurn() }
     }
 }

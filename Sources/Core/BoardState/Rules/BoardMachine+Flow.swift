@@ -115,7 +115,7 @@ extension BoardMachine {
             }
             earlier.insert(job.id)
             guard let group = job.group else { continue }
-            let (key, found) = (GroupKey(board: .nowhere, name: group), board.flatMap { groups.indexes[$0, group] })
+            let (key, found) = (GroupKey(board: .nowhere, name: group), board.flatMap { groups.find(group, on: $0) })
             if found == nil, added[key] == nil { newGroups += 1 }
             added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }

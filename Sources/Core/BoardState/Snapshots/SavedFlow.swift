@@ -21,7 +21,7 @@ extension BoardMachine {
                 let group = groups[entry.index]
                 parts.append(.group(board: number, name: group.name, serial: group.serial, passes: group.passes, group.pace))
             }
-            if let clock = groups.clocks[board] { parts.append(.clock(board: number, clock)) }
+            if let clock = groups.clock(of: board) { parts.append(.clock(board: number, clock)) }
             for entry in schedules.names.on(board) {
                 if let status = schedules[BoardKey(board: board, key: entry.name)] {
                     parts.append(.schedule(board: number, status))
@@ -47,20 +47,21 @@ extension BoardRestorer {
             let board = try board(number)
             try Self.accept { [machine] () throws(JobboardError) in try machine.check(group: name, "group") }
             try require(machine.groups.count < machine.withReserve(machine.limits.groups), "there are too many groups")
-            try require(machine.groups.indexes[board, name] == nil, "there are two groups \(name)")
+            try require(machine.groups.find(name, on: board) == nil, "there are two groups \(name)")
             try require(serial >= 1 && serial <= machine.lastPosition, "group \(name) was never created")
             try require(Self.arePasses(passes), "group \(name) has an impossible turn")
             let isPaced = pace.paidAt.min() >= 0 && pace.paidAt.max() <= 1 << 62 && pace.paidAt[GroupPace.mostRates] == 0
             try require(isPaced && (pace.due.map { $0 > 0 && $0 < .max } ?? (pace == GroupPace())), "group \(name): bad rate")
-            let index = machine.addGroup(name, on: board, serial: serial)
-            machine.groups[index].passes = passes
-            machine.groups[index].pace = pace
+            var group = Group(name: name, board: board, serial: serial)
+            (group.passes, group.pace) = (passes, pace)
+            let index = machine.add(group)
             if let timer = machine.timer(ofGroup: index) { machine.timers.insert(timer) }
         case .clock(let number, let clock):
             let board = try board(number)
             try require(machine.boards[board].flow.groups > 0, "a board without groups has their clock")
             try require(Self.arePasses(clock.now) && Self.arePasses(clock.ungrouped), "a board has an impossible turn")
-            try require(machine.groups.clocks.updateValue(clock, forKey: board) == nil, "a board has two clocks")
+            try require(machine.groups.clock(of: board) == nil, "a board has two clocks")
+            machine.groups.setClock(clock, of: board)
         case .schedule(let number, let status):
             let key = BoardKey(board: try board(number), key: status.schedule.name)
             try Self.accept { [machine] () throws(JobboardError) in try machine.check(status.schedule) }
@@ -109,10 +110,10 @@ extension BoardRestorer {
         let mayWait = !saved.isReady && (job.state == .unclaimed || job.state == .trashed)
         try require(mayWait || !values.isWaiting, "\(job.id) has not waited for its dependencies")
         if let name = values.afterGroup {
-            try require(machine.groups.indexes[board, name] != nil, "\(job.id) waits for no group")
+            try require(machine.groups.find(name, on: board) != nil, "\(job.id) waits for no group")
         }
         guard let name = values.group, job.state != .complete else { return }
-        let pass = machine.groups.indexes[board, name].map { machine.groups[$0].passes[Int(job.priority.rawValue)] }
+        let pass = machine.groups.find(name, on: board).map { machine.groups[$0].passes[Int(job.priority.rawValue)] }
         try require(pass != nil && (pass != 0 || !saved.isReady), "the group of \(job.id) is missing, or has no turn")
     }
 

@@ -56,11 +56,11 @@ extension BoardRestorer {
             try require(times.contains(losses.open) && times.contains(losses.any), "a batch was lost at an impossible time")
             machine.batches.losses[try board(number)] = losses
         case .formerRule(let number, let name, let rule):
-            guard let index = machine.groups.indexes[try board(number), name] else {
+            guard let index = machine.groups.find(name, on: try board(number)) else {
                 throw BrokenInvariant("a rule without a group")
             }
             try check(rule.map { [$0] } ?? [], of: machine.boards[try board(number)].name)
-            machine.groups[index].rule = rule.map(Group.Rule.init)
+            machine.groups.setRule(rule.map(Group.Rule.init), of: index)
         case .positions(let old, let stored, let floor):
             try require(old <= last && stored <= last && times.contains(floor), "format 3 began at an impossible time")
             (machine.lastPositionOfOldFormats, machine.deletions.storedAfter, machine.deletions.floor) = (old, stored, floor)
