@@ -1,5 +1,3 @@
-import Primitives
-
 extension BoardMachine {
     /// The accounted size of the outcomes that sessions keep.
     package var retainedBytes: Int { sessions.keptBytes }
@@ -16,7 +14,7 @@ extension BoardMachine {
     }
 
     private var flowBytes: Int {
-        format == .one
+        follows(.hasNoFlow)
             ? 0 : groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
     }
 }

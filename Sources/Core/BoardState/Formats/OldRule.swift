@@ -1,8 +1,29 @@
 import Primitives
 
-/// What formats 1 and 2 did differently. Their logs are replayed under these rules, and a cluster keeps them until it is
+/// What earlier formats did differently. Their logs are replayed under these rules, and a cluster keeps them until it is
 /// finalized. `Docs/Compatibility.md` describes each for users.
 enum OldRule {
+    /// There are no groups, schedules or dependencies.
+    case hasNoFlow
+    /// A board's name must begin with a letter or digit.
+    case restrictsBoardNames
+    /// A board must exist to be paused.
+    case pausesOnlyExistingBoards
+    /// A second pause replaces the end of the first, even by an earlier one.
+    case takesLastEndOfPause
+    /// A backoff is not randomly shortened.
+    case backsOffWithoutJitter
+    /// A job that is replaced or delayed by its key keeps its expiry, its failures and its progress.
+    case keepsPastOfReplacedJob
+    /// A key may stand twice in a post only if `on_conflict` is `same`.
+    case refusesKeyTwiceInPost
+    /// A timed key whose job was purged from the trash takes the job for complete.
+    case takesPurgedJobForComplete
+    /// Every complete job names the claim that consumed it.
+    case needsOwnerOfCompleteJob
+    /// The format is not part of the fingerprint.
+    case hashesNoFormat
+
     /// The oldest complete job of any board is forgotten first, and none is pinned or stored on disk.
     case forgetsOldestResult
     /// Jobs keep no parents, groups count no parts, and a purged part is no longer a failure.
@@ -18,11 +39,24 @@ enum OldRule {
     case sharesLimitsFreely
     /// Schedules keep no outcome, and wait for a failing job forever.
     case ignoresRunOutcomes
+
+    /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
+    var lastFormat: DataFormat {
+        switch self {
+        case .hasNoFlow, .restrictsBoardNames, .pausesOnlyExistingBoards, .takesLastEndOfPause, .backsOffWithoutJitter,
+            .keepsPastOfReplacedJob, .refusesKeyTwiceInPost, .takesPurgedJobForComplete, .needsOwnerOfCompleteJob,
+            .hashesNoFormat:
+            .one
+        case .forgetsOldestResult, .keepsNoParents, .hasPlainCascades, .losesTurns, .ignoresKeyHolders, .sharesLimitsFreely,
+            .ignoresRunOutcomes:
+            .two
+        }
+    }
 }
 
 extension BoardMachine {
     @inline(__always)
-    func follows(_ rule: OldRule) -> Bool { format < .three }
+    func follows(_ rule: OldRule) -> Bool { format <= rule.lastFormat }
 
     static let needsFormatThree = JobboardError(
         .unsupported,

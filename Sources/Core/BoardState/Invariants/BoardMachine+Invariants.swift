@@ -1,4 +1,3 @@
-import Primitives
 import DequeModule
 
 extension BoardMachine {
@@ -18,12 +17,12 @@ extension BoardMachine {
     func inspect(isWhole: Bool = true) throws(BrokenInvariant) {
         try checkJobs()
         try checkBoards(isWhole: isWhole)
-        if format >= .two { try checkFlow(isWhole: isWhole) }
+        if !follows(.hasNoFlow) { try checkFlow(isWhole: isWhole) }
         try checkTimers()
         try checkSessions()
         try checkOwningSessions()
         try checkCompleted()
-        if format >= .three { try checkParentIndex(isWhole: isWhole) }
+        if !follows(.keepsNoParents) { try checkParentIndex(isWhole: isWhole) }
         try idempotencyKeys.check(at: now, most: (withReserve(limits.idempotencyKeys), withReserve(limits.idempotencyBytes)))
         try checkBulkOperations()
     }
@@ -40,7 +39,7 @@ extension BoardMachine {
             try require(job.lastModified >= job.createdOn && job.lastModified <= now, "\(job.id): bad times")
             let isClaimed = job.state == .claimed
             // A complete job still names the claim that consumed it, unless it was converted from a version that forgot that.
-            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || format == .one))
+            let hasOwner = isClaimed || (job.state == .complete && (job.hasOwner || follows(.needsOwnerOfCompleteJob)))
             try require(job.hasOwner == hasOwner, "\(job.id): owner and state differ")
             try require(job.progress == nil || isClaimed, "\(job.id) is not claimed and has the progress of an owner")
             try require((job.claimEnd != nil) == isClaimed, "\(job.id): lease and state differ")

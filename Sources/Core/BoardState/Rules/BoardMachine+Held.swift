@@ -1,5 +1,3 @@
-import Primitives
-
 /// The operations that need a claim.
 extension BoardMachine {
     /// The slot of a job whose current claim matches. Throws `not_found`, `not_claimed`, `not_owner` or `stale_fence`.
@@ -87,7 +85,7 @@ extension BoardMachine {
         let first = settings?.firstBackoffMilliseconds ?? 1000
         let doublings = min(Int(failures) - 1, first.leadingZeroBitCount)
         let pause = min(settings?.longestBackoffMilliseconds ?? max(300_000, first), first << doublings)
-        guard format >= .two else { return pause }
+        guard !follows(.backsOffWithoutJitter) else { return pause }
         var jitter = Mixer()
         jitter.combine(slots[slot].id)
         jitter.combine(UInt64(failures))

@@ -1,5 +1,3 @@
-import Primitives
-
 /// Keys, of which one job on a board can hold each.
 extension BoardMachine {
     /// Who holds a key.
@@ -92,7 +90,7 @@ extension BoardMachine {
         leavePlace(slot)
         slots.replaceDetails(of: slot, with: new.details)
         slots[slot].priority = new.priority
-        if format >= .two {
+        if !follows(.keepsPastOfReplacedJob) {
             slots[slot].failureCount = 0
             changeRare(of: slot) {
                 ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
@@ -114,7 +112,7 @@ extension BoardMachine {
     /// `replace` removes it.
     private mutating func takeTimes(of new: NewJob, _ slot: Slot) {
         takePlace(slot, from: new.moment(at: now, firstPosted: slots[slot].createdOn))
-        guard format >= .two, new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
+        guard !follows(.keepsPastOfReplacedJob), new.onConflict == .replace || new.expiresAfterMilliseconds != nil else { return }
         disarmExpiry(slot)
         changeRare(of: slot) { [expiry = new.expiry(at: now)] in $0.expiresOn = expiry }
         armExpiry(slot)

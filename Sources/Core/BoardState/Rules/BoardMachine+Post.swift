@@ -1,5 +1,3 @@
-import Primitives
-
 extension BoardMachine {
     /// What a post does with one of its jobs.
     enum PostStep {
@@ -138,7 +136,7 @@ extension BoardMachine {
             var step = try plan(job, on: name, board: board, leaving: leaving, index, of: jobs.count)
             let key = step.isNew ? job.key.map { HashedText($0) } : nil
             if let key, let earlier = seenKeys[key] {
-                guard job.onConflict == .same || format >= .two && job.onConflict != .refuse else {
+                guard job.onConflict == .same || !follows(.refusesKeyTwiceInPost) && job.onConflict != .refuse else {
                     throw JobboardError(
                         .duplicate, "\(Self.which(index, of: jobs.count))its key is that of job \(earlier + 1) of the same post")
                 }

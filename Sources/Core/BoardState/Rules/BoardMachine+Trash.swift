@@ -1,5 +1,3 @@
-import Primitives
-
 /// The way to the trash, back, and out of it.
 extension BoardMachine {
     /// The slot of a job that the caller may trash: an unclaimed one, or its own. Throws `not_found`, `not_claimed`,
@@ -136,7 +134,7 @@ extension BoardMachine {
             lanes[lane(of: slot)].trash.remove(ordered(slot))
             moveInFlow(slot, from: .trashed, to: nil)
             scheduleVisit(of: .job(job.position), on: board, .check)
-            if format >= .two, !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
+            if !follows(.takesPurgedJobForComplete), !timedKeys.isEmpty { timedKeys.notePurge(ofJobAt: job.position, on: board) }
             free(slot)
             boards[board].counts.trashed -= 1
             boards.totals.trashed -= 1

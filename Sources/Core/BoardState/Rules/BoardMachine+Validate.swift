@@ -14,7 +14,7 @@ extension BoardMachine {
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
         if format < .three, command.needsFormatThree { throw Self.needsFormatThree }
-        if format == .one, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
+        if format < .two, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
         case .openSession(_, let ttl):
             guard limits.sessionTTLMilliseconds.contains(ttl) else {
@@ -190,7 +190,7 @@ extension BoardMachine {
                 .invalidArgument,
                 "a board's name has 1 to \(limits.boardNameBytes) characters out of A-Z, a-z, 0-9, '.', '_', '-'")
         }
-        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), format == .one {
+        if let first = board.utf8.first, first < UInt8(ascii: "0") || first == UInt8(ascii: "_"), follows(.restrictsBoardNames) {
             throw Self.nameNeedsFormatTwo
         }
     }

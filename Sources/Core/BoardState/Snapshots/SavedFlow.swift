@@ -1,5 +1,3 @@
-import Primitives
-
 /// A part of the state of groups, schedules and dependencies in a snapshot. Queues, counters and edges follow from the jobs.
 package enum SavedFlow: Sendable, Equatable {
     /// `board`: the number of the board in the snapshot.
@@ -41,7 +39,7 @@ extension BoardMachine {
 extension BoardRestorer {
     /// These parts must all be added before the jobs.
     package mutating func add(_ part: SavedFlow) throws(BrokenInvariant) {
-        try require(machine.format >= .two && machine.slots.count == 0, "groups or schedules are out of place")
+        try require(!machine.follows(.hasNoFlow) && machine.slots.count == 0, "groups or schedules are out of place")
         switch part {
         case .group(let number, let name, let serial, let passes, let pace):
             let board = try board(number)
@@ -99,7 +97,7 @@ extension BoardRestorer {
         guard let values = saved.job.flow?.values else { return }
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkParents(of: job)
-        try require(machine.format >= .two && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
+        try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
         let positions = Set(values.after.map(\.position))
