@@ -5,9 +5,18 @@ import Testing
 
 extension BoardFixture {
     @discardableResult
-    mutating func flow(_ command: FlowCommand) -> Outcome {
+    mutating func flow(_ command: FlowCommand) -> Outcome { runAndCheck(.flow(board: "default", command)) }
+
+    @discardableResult
+    mutating func revive(_ job: JobID) -> Outcome { runAndCheck(.revive(board: "default", job: job)) }
+
+    mutating func cancel(_ job: JobID) -> Outcome { runAndCheck(.cancel(board: "default", job: job)) }
+
+    mutating func purgeFinished(_ job: FinishedJob) -> Outcome { runAndCheck(.purgeFinished(board: "default", job)) }
+
+    private mutating func runAndCheck(_ command: Command) -> Outcome {
         defer { machine.checkInvariants() }
-        return run(.flow(board: "default", command))
+        return run(command)
     }
 
     mutating func setPolicy(_ pattern: String, _ policy: GroupPolicy, _ location: SourceLocation = #_sourceLocation) {

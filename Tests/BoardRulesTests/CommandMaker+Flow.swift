@@ -93,9 +93,9 @@ extension CommandMaker {
 
     private mutating func tendTrash() -> Command {
         let jobs = random.chance(70) ? awaited(among: trash) : trash
-        guard let job = jobs.randomElement(using: &random) else { return .flow(board: board(), .revive(any())) }
+        guard let job = jobs.randomElement(using: &random) else { return .revive(board: board(), job: any()) }
         switch random.below(10) {
-        case 0..<3: return .flow(board: job.board, .revive(job.id))
+        case 0..<3: return .revive(board: job.board, job: job.id)
         case 3..<5: return .restore(board: job.board, job: job.id)
         default: return .purge(board: job.board, job: job.id)
         }

@@ -56,7 +56,7 @@ import Testing
         board.trash(1)
         #expect(board.run(.restore(board: "default", job: jobID(1))).error == nil && board.job(2)?.state == .trashed)
         board.trash(1)
-        board.flow(.revive(jobID(1)))
+        board.revive(jobID(1))
         #expect([2, 3, 4].map { board.job($0)?.state } == [.unclaimed, .unclaimed, .trashed] && board.take() == [1])
         board.finish(1)
         #expect(board.run(.restore(board: "default", job: jobID(4))).error == nil && board.take() == [2, 4])

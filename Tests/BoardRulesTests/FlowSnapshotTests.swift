@@ -56,7 +56,7 @@ import Testing
             case 7...11: return .consume(claim, result: nil, followUps: random.chance(10) ? [job()] : [])
             case 12: return .abandon(claim, delayMilliseconds: nil, failure: "no")
             case 13: return .trash(claim, reason: nil)
-            case 14: return random.pick([.restore(board: board, job: claim.job), .flow(board: board, .revive(claim.job))])
+            case 14: return random.pick([.restore(board: board, job: claim.job), .revive(board: board, job: claim.job)])
             case 15: return random.pick([.purge(board: board, job: claim.job), .set(board: board, job: claim.job, changes)])
             case 16:
                 let pattern = random.pick(["*", "a*", "a"])

@@ -21,7 +21,7 @@ import WireFormat
         try #require(await others.next()).answer(.job(job))
         let purge = try #require(await requests.next())
         let outline = FinishedJob(job, consumed: 0).outline
-        #expect(purge.command?.command == Command.flow(board: "b", .purgeFinished(outline)))
+        #expect(purge.command?.command == Command.purgeFinished(board: "b", outline))
         purge.answer(.outcome(.changed(job)))
         let answer = try await purged
         #expect(answer.id == id)

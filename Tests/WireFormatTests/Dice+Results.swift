@@ -33,8 +33,8 @@ extension Dice {
         restore.includesDependants = true
         let claim = ClaimCredential(board: text(), job: jobID(), who: text(), fence: maybe { $0.number() })
         let all: [Command] = [
-            .post(board: text(), jobs: [post]), .flow(board: text(), .cancel(jobID())),
-            .flow(board: text(), .purgeFinished(FinishedJob(relatedJob(), consumed: number()))),
+            .post(board: text(), jobs: [post]), .cancel(board: text(), job: jobID()),
+            .purgeFinished(board: text(), FinishedJob(relatedJob(), consumed: number())),
             .extend(claim, leaseMilliseconds: maybe { $0.small() }, progress: maybe { $0.bytes() }, checkpoint: bytes()),
             .startBulk(restore), .startBulk(BulkRequest(board: text(), filter: filter(), action: .cancel)),
         ]

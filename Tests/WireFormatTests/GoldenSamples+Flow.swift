@@ -86,7 +86,7 @@ extension GoldenSamples {
         ("deleteSchedule", .flow(board: "d", .deleteSchedule("s")), "3200ac0205010164040173"),
         ("pauseSchedule", .flow(board: "d", .pauseSchedule("s", isPaused: true)), "3200ac020501016405017301"),
         ("runSchedule", .flow(board: "d", .runSchedule("s")), "3200ac0205010164060173"),
-        ("revive", .flow(board: "d", .revive(id)), "3200ac02050101640700112233445546778899aabbccddeeff"),
+        ("revive", .revive(board: "d", job: id), "3200ac02050101640700112233445546778899aabbccddeeff"),
         ("stepSchedule", .stepSchedule(step), "8e00ac0205010164017303d00fd20f0401d00f"),
     ]
 

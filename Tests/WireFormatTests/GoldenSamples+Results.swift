@@ -48,11 +48,11 @@ extension GoldenSamples {
 
     static let resultCommands: [(name: String, value: Command, golden: String)] = [
         (
-            "cancel", .flow(board: "d", .cancel(id)),
+            "cancel", .cancel(board: "d", job: id),
             "3200ac02050101640800112233445546778899aabbccddeeff"
         ),
         (
-            "purgeFinished", .flow(board: "d", .purgeFinished(FinishedJob(bareJob, consumed: 300))),
+            "purgeFinished", .purgeFinished(board: "d", FinishedJob(bareJob, consumed: 300)),
             "3200ac020501016409ac0200000200112233445546778899aabbccddeeff0164016e00d00f01070000"
         ),
         (

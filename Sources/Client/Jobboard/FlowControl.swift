@@ -11,14 +11,19 @@ import WireFormat
 ///
 /// Changes throw `unsupported` until the cluster has format 2.
 public struct FlowControl: Sendable {
-    private let write: @Sendable (FlowCommand) async throws(JobboardError) -> Outcome
+    private let board: String
+    private let send: @Sendable (Command) async throws(JobboardError) -> Outcome
     private let read: @Sendable (FlowQuery) async throws(JobboardError) -> FlowAnswer
 
     package init(
-        write: @escaping @Sendable (FlowCommand) async throws(JobboardError) -> Outcome,
+        board: String, send: @escaping @Sendable (Command) async throws(JobboardError) -> Outcome,
         read: @escaping @Sendable (FlowQuery) async throws(JobboardError) -> FlowAnswer
     ) {
-        (self.write, self.read) = (write, read)
+        (self.board, self.send, self.read) = (board, send, read)
+    }
+
+    private func write(_ command: FlowCommand) async throws(JobboardError) -> Outcome {
+        try await send(.flow(board: board, command))
     }
 
     // MARK: Groups
@@ -120,7 +125,9 @@ public struct FlowControl: Sendable {
     /// - Throws: the errors of `JobboardClient.restore`.
     @discardableResult
     public func restoreWithDependants(_ id: JobID) async throws(JobboardError) -> Job {
-        guard case .changed(let job) = try await write(.revive(id)) else { throw JobboardClient.unexpectedResponse }
+        guard case .changed(let job) = try await send(.revive(board: board, job: id)) else {
+            throw JobboardClient.unexpectedResponse
+        }
         return job
     }
 }
@@ -135,8 +142,8 @@ extension JobboardClient {
         board: String? = nil, consistency: ReadConsistency = .linearizable, timeout: Duration? = nil
     ) -> FlowControl {
         let board = board ?? self.board
-        return FlowControl { command throws(JobboardError) in
-            try await self.outcome(of: .flow(board: board, command), timeout: timeout)
+        return FlowControl(board: board) { command throws(JobboardError) in
+            try await self.outcome(of: command, timeout: timeout)
         } read: { query throws(JobboardError) in
             guard case .flow(let answer) = try await self.read(.flow(board: board, query), consistency, timeout) else {
                 throw Self.unexpectedResponse

@@ -22,7 +22,7 @@ extension JobboardClient {
     public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
         let board = board ?? self.board
         do throws(JobboardError) {
-            return try await change(.flow(board: board, .cancel(id)), timeout: timeout)
+            return try await change(.cancel(board: board, job: id), timeout: timeout)
         } catch {
             // The rules don't see the jobs that are only on disk.
             guard error.code == .notFound, (try? await job(id, board: board, timeout: timeout))?.state == .complete else {
@@ -54,7 +54,7 @@ extension JobboardClient {
                 found.state == .complete
             else { throw error }
             let finished = FinishedJob(found, consumed: 0).outline
-            return try await change(.flow(board: board, .purgeFinished(finished)), timeout: timeout)
+            return try await change(.purgeFinished(board: board, finished), timeout: timeout)
         }
     }
 

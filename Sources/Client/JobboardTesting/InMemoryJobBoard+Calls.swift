@@ -67,7 +67,7 @@ extension InMemoryJobBoard {
     /// Moves a job to the trash, whether it waits or runs; see `JobBoard`.
     @discardableResult
     public func cancel(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
-        try change(Command.flow(board: board ?? name, .cancel(id)))
+        try change(Command.cancel(board: board ?? name, job: id))
     }
 
     /// Gives a claimed job back; see `JobBoard`.

@@ -12,8 +12,8 @@ extension InMemoryJobBoard {
     /// - Parameter board: nil for the board that was named at the start.
     public func flowControl(board: String? = nil) -> FlowControl {
         let board = board ?? name
-        return FlowControl { command throws(JobboardError) in
-            try self.run(.flow(board: board, command))
+        return FlowControl(board: board) { command throws(JobboardError) in
+            try self.run(command)
         } read: { query throws(JobboardError) in
             try self.change { $0.answer(query, on: board) }.get()
         }

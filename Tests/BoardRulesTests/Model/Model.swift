@@ -128,12 +128,12 @@ final class Model {
         case .flow(let name, .setGroup(let pattern, let policy, let resets)):
             try setPolicy(policy, for: pattern, on: board(name), resets: resets)
         case .flow(let name, .deleteGroup(let pattern)): try deletePolicy(for: pattern, on: board(name))
-        case .flow(let name, .revive(let id)):
+        case .revive(let name, let id):
             let item = try restorable(id, on: name)
             restore(item)
             reviveDependants(of: [item], order: jobs(.restored))
-        case .flow(let name, .cancel(let id)): try cancel(try find(id, on: name))
-        case .flow(_, .purgeFinished): preconditionFailure("the model has no disks")
+        case .cancel(let name, let id): try cancel(try find(id, on: name))
+        case .purgeFinished: preconditionFailure("the model has no disks")
         case .flow(let name, .setSchedule(let schedule)): setSchedule(schedule, on: board(name))
         case .flow(let name, .deleteSchedule(let schedule)): try deleteSchedule(schedule, on: board(name))
         case .flow(let name, .pauseSchedule(let schedule, let isPaused)): try pauseSchedule(schedule, on: board(name), isPaused)
@@ -147,7 +147,7 @@ final class Model {
 
     private func usesFlow(_ command: Command) -> Bool {
         switch command {
-        case .flow: true
+        case .flow, .revive, .cancel, .purgeFinished: true
         case .post(_, let jobs), .consume(_, _, let jobs):
             jobs.contains { $0.group != nil || !$0.after.isEmpty || $0.afterGroup != nil || $0.maxDelay != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil

@@ -57,18 +57,18 @@ import Testing
         var parents: [UInt64: [UInt64]] = [1: [], 18: Array(10...17), 19: [2, 1]]
         for number in 2...17 as ClosedRange<UInt64> { parents[number] = number <= 9 ? [1] : Array(2...9) }
         try node.run(.post(board: "default", jobs: jobs))
-        try node.run(.flow(board: "default", .cancel(jobID(1))))
+        try node.run(.cancel(board: "default", job: jobID(1)))
         var (held, cancelled, done): ([JobID], [JobID], [UInt64]) = ([], [jobID(1)], [])
         var cancels = 3
         for _ in 0..<1000 where done.count < jobs.count {
             if random.chance(10) { try node.reload(&random) }
             var command = Command.claimNext(ClaimNext(board: "default", who: "w", count: UInt32(1 + random.below(3))))
             if !cancelled.isEmpty, random.chance(15) {
-                command = .flow(board: "default", .revive(cancelled.removeFirst()))
+                command = .revive(board: "default", job: cancelled.removeFirst())
             } else if !held.isEmpty, cancels > 0, random.chance(10) {
                 let id = held.removeLast()
                 cancelled.append(id)
-                (command, cancels) = (.flow(board: "default", .cancel(id)), cancels - 1)
+                (command, cancels) = (.cancel(board: "default", job: id), cancels - 1)
             } else if !held.isEmpty, random.chance(70) {
                 let id = held.remove(at: random.below(held.count))
                 done.append(id.low)
@@ -93,7 +93,7 @@ import Testing
         board.trash(1)
         var blocks = board.settle()
         #expect(board.machine.count(board: "default", state: .trashed) == 301)
-        board.flow(.revive(jobID(1)))
+        board.revive(jobID(1))
         while board.machine.count(board: "default", state: .complete) < 301, blocks < 1000 {
             for job in board.next(1000) { _ = board.consume(job.id) }
             board.wait(1)
@@ -107,7 +107,7 @@ import Testing
         var board = BoardFixture()
         board.post(newJob(1, "root"), newJob(2, after: [1]), newJob(3, after: [2]), newJob(4, after: [1]))
         board.trash(1)
-        board.flow(.cancel(jobID(4)))
+        board.cancel(jobID(4))
         var want = BulkRequest(board: "default", filter: JobFilter([.name("root")]), action: .retry)
         want.includesDependants = includesDependants
         let operation = try #require(board.run(.startBulk(want)).bulk)
@@ -124,7 +124,7 @@ import Testing
         try node.run(.claim(job: jobID(1), who: "w", leaseMilliseconds: nil))
         try node.run(.consume(ClaimCredential(job: jobID(1), who: "w"), result: nil, followUps: []))
         let cases: [(Command, StoredRefusal.Kind)] = [
-            (.flow(board: "default", .cancel(jobID(1))), .cancelComplete),
+            (.cancel(board: "default", job: jobID(1)), .cancelComplete),
             (.post(board: "default", jobs: [newJob(3)]), .tooManyPins),
         ]
         for (command, kind) in cases {

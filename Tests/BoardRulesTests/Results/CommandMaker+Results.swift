@@ -20,9 +20,9 @@ extension CommandMaker {
         let jobs: [Job] = random.pick([live, live.filter { $0.state == .claimed }, failed, []])
         guard let job = jobs.randomElement(using: &random) else {
             let done = live.compactMap(\.postedBy).randomElement(using: &random)
-            return .flow(board: board(), .cancel(done ?? any()))
+            return .cancel(board: board(), job: done ?? any())
         }
-        return .flow(board: job.board, .cancel(job.id))
+        return .cancel(board: job.board, job: job.id)
     }
 
     /// A flow whose first step may be another flow's already.
@@ -37,7 +37,7 @@ extension CommandMaker {
     private mutating func failPart() -> Command {
         if let job = trash.first(where: { $0.group == "c" && $0.board == "y" }) { return .purge(board: "y", job: job.id) }
         if let job = live.first(where: { $0.group == "c" && $0.board == "y" }) {
-            guard job.state == .claimed else { return .flow(board: "y", .cancel(job.id)) }
+            guard job.state == .claimed else { return .cancel(board: "y", job: job.id) }
             return .consume(ClaimCredential(board: "y", job: job.id, who: job.owner ?? "w1"), result: nil, followUps: [])
         }
         var (part, sum) = (freshJob(), freshJob())

@@ -44,7 +44,7 @@ import Testing
         board.trash(1)
         #expect(board.run(.restore(board: "default", job: jobID(2))).error == nil)
         board.trash(2)
-        #expect(board.flow(.revive(jobID(1))).error == nil)
+        #expect(board.revive(jobID(1)).error == nil)
         #expect((board.job(2)?.state == .trashed) == (format == .three))
     }
 
@@ -54,7 +54,7 @@ import Testing
         let copied = ClaimCredential(job: jobID(3), who: "w")
         #expect(board.run(.trash(copied, reason: "dependency failed")).error == nil)
         board.trash(1)
-        #expect(board.flow(.cancel(jobID(2))).error == nil && board.flow(.revive(jobID(1))).error == nil)
+        #expect(board.cancel(jobID(2)).error == nil && board.revive(jobID(1)).error == nil)
         board.settle()
         #expect(board.job(2)?.state == .trashed && board.job(3)?.state == .unclaimed)
     }
@@ -66,7 +66,7 @@ import Testing
         board.trash(2)
         #expect(board.run(.purge(board: "default", job: jobID(2))).error == nil)
         board.trash(1)
-        #expect(board.flow(.revive(jobID(1))).error == nil)
+        #expect(board.revive(jobID(1)).error == nil)
         #expect((board.job(3)?.state == .trashed) == (format == .three))
     }
 
@@ -78,7 +78,7 @@ import Testing
         board.post(newJob(1), after(2, 1), after(3, 1), after(4, 1), after(5, 1))
         board.trash(1)
         for _ in 0..<3 { board.wait(1) }
-        #expect(board.flow(.revive(jobID(1))).error == nil)
+        #expect(board.revive(jobID(1)).error == nil)
         board.finish(1)
         for _ in 0..<6 { board.wait(1) }
         let taken = board.take()
@@ -172,7 +172,7 @@ import Testing
         var restore = BulkRequest(board: "default", filter: JobFilter([JobFilter.Term]()), action: .restore)
         restore.includesDependants = true
         let commands: [Command] = [
-            .flow(board: "default", .cancel(jobID(1))), .flow(board: "default", .purgeFinished(done)),
+            .cancel(board: "default", job: jobID(1)), .purgeFinished(board: "default", done),
             .flow(board: "default", .setSchedule(Schedule("s", .every(.seconds(1)), job: limited))),
             .post(board: "default", jobs: [limited]), .consume(owner, result: nil, followUps: [limited]),
             .extend(owner, leaseMilliseconds: nil, progress: nil, checkpoint: [0x31]), .startBulk(restore),

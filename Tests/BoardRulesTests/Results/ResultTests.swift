@@ -110,10 +110,10 @@ import Testing
         func served() -> [UInt64] {
             stored.filter { board.machine.deletion(of: $0.job, at: board.machine.now) == nil }.map(\.job.id.low)
         }
-        for index in 1...2 { #expect(board.flow(.purgeFinished(stored[index].outline)).error == nil && board.kinds == [.purged]) }
+        for index in 1...2 { #expect(board.purgeFinished(stored[index].outline).error == nil && board.kinds == [.purged]) }
         #expect(served() == [1, 4, 5])
-        #expect(board.flow(.purgeFinished(stored[1].outline)).code == .notFound)
-        #expect(board.flow(.purgeFinished(stored[3].outline)).error == nil)
+        #expect(board.purgeFinished(stored[1].outline).code == .notFound)
+        #expect(board.purgeFinished(stored[3].outline).error == nil)
         #expect(served() == [5] && board.machine.deletion(of: stored[0].job, at: board.machine.now)?.reason == .forgotten)
     }
 
@@ -123,7 +123,7 @@ import Testing
         board.post(newJob(1))
         board.finish(1)
         board.post(newJob(1))
-        #expect(board.flow(.cancel(jobID(1))).error == nil)
+        #expect(board.cancel(jobID(1)).error == nil)
         let earlier = try #require(board.machine.finished?.first).job
         #expect(board.machine.deletion(of: earlier, at: board.machine.now) == nil)
         board.purge(1)

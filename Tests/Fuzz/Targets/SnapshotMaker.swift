@@ -95,7 +95,7 @@ package enum SnapshotMaker {
         settings.keepComplete = 1
         func owner(_ number: UInt64) -> ClaimCredential { ClaimCredential(board: "b", job: id(number), who: "w") }
         return inTurn([
-            .configure(board: "b", settings, resets: false), .post(board: "b", jobs: jobs), .flow(board: "b", .cancel(id(6))),
+            .configure(board: "b", settings, resets: false), .post(board: "b", jobs: jobs), .cancel(board: "b", job: id(6)),
             .claimNext(ClaimNext(board: "b", who: "w", count: 3)),
             .consume(owner(1), result: Array("1".utf8), followUps: [NewJob(id: id(8), name: "n")]),
             .consume(owner(2), result: nil, followUps: []), .purge(board: "b", job: id(2)),

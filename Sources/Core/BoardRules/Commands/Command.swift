@@ -23,8 +23,14 @@ package enum Command: Sendable, Equatable {
     indirect case trash(ClaimCredential, reason: String?)
     /// Puts a job from the trash back on the board.
     indirect case restore(board: String, job: JobID)
+    /// Restores a job, and then the jobs that were trashed because of it.
+    indirect case revive(board: String, job: JobID)
+    /// Moves a job to the trash, whether it waits or runs.
+    indirect case cancel(board: String, job: JobID)
     /// Deletes a trashed or complete job.
     indirect case purge(board: String, job: JobID)
+    /// Purges a job that only the nodes' disks have.
+    indirect case purgeFinished(board: String, FinishedJob)
     /// Changes an unclaimed job.
     indirect case set(board: String, job: JobID, JobChanges)
     /// Takes the claim of a job away from its owner. For operators.
@@ -66,8 +72,9 @@ extension Command {
             case .claimNext(let want): want.session
             case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
             // No default: a command that is left out would put its token in the log.
-            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
-                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession, .flow, .stepSchedule:
+            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
+                .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
+                .flow, .stepSchedule:
                 nil
             }
         }
@@ -82,8 +89,9 @@ extension Command {
             case .openOwningSession(_, let who, let ttl): self = .openOwningSession(newValue, who: who, ttlMilliseconds: ttl)
             case .closeOwningSession: self = .closeOwningSession(newValue)
             case .register(let entity, _): self = .register(entity, newValue)
-            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .purge, .set, .release,
-                .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession, .flow, .stepSchedule:
+            case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
+                .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
+                .flow, .stepSchedule:
                 break
             }
         }

@@ -79,7 +79,10 @@ extension Command {
             CommandFacts(consuming: credential, result, followUps)
         case .trash(let credential, let reason):
             CommandFacts(credential, textBytes: reason?.utf8.count, fixedGrowth: reason == nil ? 0 : StateCost.rareFields)
-        case .restore(let board, let job), .purge(let board, let job): CommandFacts(answer: .changed, board: board, job: job)
+        case .restore(let board, let job), .revive(let board, let job), .cancel(let board, let job), .purge(let board, let job):
+            CommandFacts(answer: .changed, board: board, job: job)
+        case .purgeFinished(let board, let finished):
+            CommandFacts(answer: .changed, board: board, job: finished.job.id, name: finished.job.name)
         case .set(let board, let job, let changes):
             CommandFacts(
                 answer: .changed, board: board, job: job, tags: changes.tags ?? [],
@@ -122,7 +125,7 @@ extension Command {
         case .expireSession, .stepBulk, .stepSchedule: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
-            .flow:
+            .revive, .cancel, .purgeFinished, .flow:
             false
         }
     }

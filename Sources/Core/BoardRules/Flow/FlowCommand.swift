@@ -1,4 +1,4 @@
-/// The commands about groups, schedules and dependencies. Each is for one board, and needs format 2.
+/// The commands about groups and schedules. Each is for one board, and needs format 2.
 package enum FlowCommand: Sendable, Equatable {
     /// What is nil stays as it is, or is removed if `resets` is true.
     case setGroup(pattern: String, GroupPolicy, resets: Bool)
@@ -8,12 +8,6 @@ package enum FlowCommand: Sendable, Equatable {
     case pauseSchedule(String, isPaused: Bool)
     /// Posts the schedule's job now.
     case runSchedule(String)
-    /// Restores a job, and then the jobs that were trashed because of it.
-    case revive(JobID)
-    /// Moves a job to the trash, whether it waits or runs. Like the next, it needs format 3.
-    case cancel(JobID)
-    /// Purges a job that only the nodes' disks have.
-    case purgeFinished(FinishedJob)
 
     func facts(on board: String) -> CommandFacts {
         var facts = CommandFacts(answer: .done, board: board)
@@ -31,9 +25,6 @@ package enum FlowCommand: Sendable, Equatable {
         case .runSchedule(let name):
             (facts.answer, facts.name, facts.onlyAddsWork) = (.posted(1), name, true)
             facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.flow
-        case .revive(let job): (facts.answer, facts.job) = (.changed, job)
-        case .cancel(let job): (facts.answer, facts.job) = (.changed, job)
-        case .purgeFinished(let finished): (facts.answer, facts.job, facts.name) = (.changed, finished.job.id, finished.job.name)
         }
         return facts
     }
@@ -115,7 +106,7 @@ extension Command {
     /// Whether the command has a tag or a field that format 1 lacks.
     package var needsFormatTwo: Bool {
         switch self {
-        case .flow, .stepSchedule: true
+        case .flow, .stepSchedule, .revive, .cancel, .purgeFinished: true
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].flow != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .group || $0.field == .schedule }
@@ -128,14 +119,14 @@ extension Command {
     /// Whether the command has a tag or a field that format 2 lacks.
     package var needsFormatThree: Bool {
         switch self {
-        case .flow(_, .cancel), .flow(_, .purgeFinished): true
+        case .cancel, .purgeFinished: true
         case .flow(_, .setSchedule(let schedule)): schedule.job.needsFormatThree
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].needsFormatThree }
         case .extend(_, _, _, let checkpoint): checkpoint != nil
         case .startBulk(let want): want.action == .cancel || want.includesDependants
         case .flow, .stepSchedule, .configure, .openSession, .closeSession, .claim, .claimNext, .abandon, .trash, .restore,
-            .purge, .set, .release, .pause, .resume, .cancelBulk, .stepBulk, .openOwningSession, .closeOwningSession, .register,
-            .expireSession:
+            .revive, .purge, .set, .release, .pause, .resume, .cancelBulk, .stepBulk, .openOwningSession, .closeOwningSession,
+            .register, .expireSession:
             false
         }
     }

@@ -59,7 +59,10 @@ extension BoardMachine {
         case .trash(let credential, let reason):
             try check(credential)
             try check(text: reason ?? "", "the reason")
-        case .restore(let board, _), .purge(let board, _): try check(board: board)
+        case .restore(let board, _), .revive(let board, _), .cancel(let board, _), .purge(let board, _): try check(board: board)
+        case .purgeFinished(let board, let finished):
+            try check(board: board)
+            try check(finished)
         case .set(let board, _, let changes):
             try check(board: board)
             try check(changes)

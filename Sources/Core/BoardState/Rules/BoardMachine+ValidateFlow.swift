@@ -14,12 +14,13 @@ extension BoardMachine {
         case .deleteGroup(let pattern): try check(pattern: pattern)
         case .setSchedule(let schedule): try check(schedule)
         case .deleteSchedule(let name), .pauseSchedule(let name, _), .runSchedule(let name): try check(schedule: name)
-        case .revive, .cancel: break
-        case .purgeFinished(let finished):
-            try check(finished.job.name, "a job's name")
-            try check(finished.job.lastModified, "the time of a finished job")
-            try Self.demand(finished == finished.outline, "a finished job is purged by its outline")
         }
+    }
+
+    func check(_ finished: FinishedJob) throws(JobboardError) {
+        try check(finished.job.name, "a job's name")
+        try check(finished.job.lastModified, "the time of a finished job")
+        try Self.demand(finished == finished.outline, "a finished job is purged by its outline")
     }
 
     func checkFlow(of job: NewJob) throws(JobboardError) {

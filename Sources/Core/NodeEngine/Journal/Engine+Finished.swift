@@ -160,7 +160,7 @@ extension Command {
         switch self {
         case .post(let board, let jobs): self = .post(board: board, jobs: jobs.map(resolved))
         case .consume(let claim, let result, let jobs): self = .consume(claim, result: result, followUps: jobs.map(resolved))
-        case .purge(let board, _): if let job = found.first { self = .flow(board: board, .purgeFinished(job)) }
+        case .purge(let board, _): if let job = found.first { self = .purgeFinished(board: board, job) }
         default: break
         }
     }

@@ -95,7 +95,9 @@ extension Command {
         case .closeOwningSession: AccessRule("close sessions", .work, .own)
         case .register(let entity, _): AccessRule("register workers", .work, entity.board.map { .board($0) } ?? .own)
         case .restore(let board, _): AccessRule("restore jobs", .admin, .board(board))
-        case .purge(let board, _): AccessRule("purge jobs", .admin, .board(board))
+        case .revive(let board, _): AccessRule("restore jobs with their dependants", .admin, .board(board))
+        case .cancel(let board, _): AccessRule("cancel jobs", .cancel, .board(board))
+        case .purge(let board, _), .purgeFinished(let board, _): AccessRule("purge jobs", .admin, .board(board))
         case .set(let board, _, _): AccessRule("change jobs", .admin, .board(board))
         case .release(let board, _, _, _): AccessRule("release jobs", .admin, .board(board))
         case .pause(let want): AccessRule("pause boards", .admin, .board(want.board))
@@ -120,17 +122,13 @@ extension FlowCommand {
         case .pauseSchedule(_, isPaused: true): "pause schedules"
         case .pauseSchedule(_, isPaused: false): "resume schedules"
         case .runSchedule: "run schedules"
-        case .revive: "restore jobs with their dependants"
-        case .cancel: "cancel jobs"
-        case .purgeFinished: "purge jobs"
         }
     }
 
     fileprivate var roles: AccessRoles {
         switch self {
         case .setSchedule, .deleteSchedule, .pauseSchedule, .runSchedule: .schedule
-        case .cancel: .cancel
-        case .setGroup, .deleteGroup, .revive, .purgeFinished: .admin
+        case .setGroup, .deleteGroup: .admin
         }
     }
 }

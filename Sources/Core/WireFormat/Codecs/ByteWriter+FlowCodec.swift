@@ -2,7 +2,8 @@ package import BoardRules
 
 // The encoding of what groups, schedules and dependencies add to jobs and to the log.
 
-private enum FlowTag: UInt8 {
+/// The second tag of the commands that share the tag `flow`. It follows their board.
+enum FlowTag: UInt8 {
     case setGroup = 1
     case deleteGroup = 2
     case setSchedule = 3
@@ -59,15 +60,6 @@ extension ByteWriter {
             tagged(.pauseSchedule, name)
             bool(isPaused)
         case .runSchedule(let name): tagged(.runSchedule, name)
-        case .revive(let job):
-            u8(FlowTag.revive.rawValue)
-            jobID(job)
-        case .cancel(let job):
-            u8(FlowTag.cancel.rawValue)
-            jobID(job)
-        case .purgeFinished(let job):
-            u8(FlowTag.purgeFinished.rawValue)
-            finished(job)
         }
     }
 
@@ -159,19 +151,21 @@ extension ByteReader {
         return JobFlow(values)
     }
 
-    mutating func flowCommand() throws(WireError) -> FlowCommand {
+    /// Any command with the tag `flow`.
+    mutating func flowCommand() throws(WireError) -> Command {
+        let board = try name()
         switch try tag("command about groups or schedules") as FlowTag {
         case .setGroup:
             let rule = try groupRule()
-            return .setGroup(pattern: rule.pattern, rule.policy, resets: try bool())
-        case .deleteGroup: return .deleteGroup(pattern: try name())
-        case .setSchedule: return .setSchedule(try schedule())
-        case .deleteSchedule: return .deleteSchedule(try name())
-        case .pauseSchedule: return .pauseSchedule(try name(), isPaused: try bool())
-        case .runSchedule: return .runSchedule(try name())
-        case .revive: return .revive(try jobID())
-        case .cancel: return .cancel(try jobID())
-        case .purgeFinished: return .purgeFinished(try finished())
+            return .flow(board: board, .setGroup(pattern: rule.pattern, rule.policy, resets: try bool()))
+        case .deleteGroup: return .flow(board: board, .deleteGroup(pattern: try name()))
+        case .setSchedule: return .flow(board: board, .setSchedule(try schedule()))
+        case .deleteSchedule: return .flow(board: board, .deleteSchedule(try name()))
+        case .pauseSchedule: return .flow(board: board, .pauseSchedule(try name(), isPaused: try bool()))
+        case .runSchedule: return .flow(board: board, .runSchedule(try name()))
+        case .revive: return .revive(board: board, job: try jobID())
+        case .cancel: return .cancel(board: board, job: try jobID())
+        case .purgeFinished: return .purgeFinished(board: board, try finished())
         }
     }
 

@@ -146,6 +146,18 @@ package enum CommandCodec {
         case .flow(let board, let command):
             writer.string(board)
             writer.flowCommand(command)
+        case .revive(let board, let job):
+            writer.string(board)
+            writer.u8(FlowTag.revive.rawValue)
+            writer.jobID(job)
+        case .cancel(let board, let job):
+            writer.string(board)
+            writer.u8(FlowTag.cancel.rawValue)
+            writer.jobID(job)
+        case .purgeFinished(let board, let job):
+            writer.string(board)
+            writer.u8(FlowTag.purgeFinished.rawValue)
+            writer.finished(job)
         case .stepSchedule(let step): writer.scheduleStep(step)
         }
     }
@@ -190,7 +202,7 @@ package enum CommandCodec {
         case .startBulk: .startBulk
         case .cancelBulk: .cancelBulk
         case .stepBulk: .stepBulk
-        case .flow: .flow
+        case .flow, .revive, .cancel, .purgeFinished: .flow
         case .stepSchedule: .stepSchedule
         }
     }
@@ -265,7 +277,7 @@ package enum CommandCodec {
         case .startBulk: return .startBulk(try reader.bulkRequest())
         case .cancelBulk: return .cancelBulk(try reader.varint())
         case .stepBulk: return .stepBulk(try reader.varint(), changes: try reader.varint32())
-        case .flow: return .flow(board: try reader.name(), try reader.flowCommand())
+        case .flow: return try reader.flowCommand()
         case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
         }
     }

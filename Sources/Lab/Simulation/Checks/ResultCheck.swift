@@ -32,7 +32,7 @@ struct ResultCheck {
         case (.consume(let claim, _, let new), .changed): for job in new { add(job, poster: claim.job) }
         case (.extend(let claim, _, _, let checkpoint?), .changed):
             jobs[claim.job]?.checkpoint = checkpoint.isEmpty ? nil : checkpoint
-        case (.flow(_, .cancel), .changed(let job)):
+        case (.cancel, .changed(let job)):
             guard job.state == .trashed else { throw Violation("job \(job.id) is \(job.state.name) after it was cancelled") }
         case (_, .claimed(let claimed)):
             for job in claimed {

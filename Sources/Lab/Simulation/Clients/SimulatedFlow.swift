@@ -86,7 +86,7 @@ struct SimulatedFlow {
         settings.retryOrder = pick(BoardSettings.RetryOrder.allCases)
         return pick([
             .trash(ClaimCredential(board: Self.board, job: job, who: who), reason: nil), .restore(board: Self.board, job: job),
-            .flow(board: Self.board, .revive(job)), .purge(board: Self.board, job: job),
+            .revive(board: Self.board, job: job), .purge(board: Self.board, job: job),
             .claim(board: Self.board, job: job, who: who, leaseMilliseconds: 800),
             .pause(PauseRequest(board: Self.board, flow: .claims, name: SimulatedClient.names[1], milliseconds: 300)),
             .configure(board: Self.board, settings, resets: false),

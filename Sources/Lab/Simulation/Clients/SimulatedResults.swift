@@ -39,8 +39,8 @@ struct SimulatedResults {
         let job = anyJob()
         switch dice {
         case ..<50: return .board(.claimNext(ClaimNext(board: Self.board, who: who, count: 2, leaseMilliseconds: 5000)))
-        case ..<57: return .board(.flow(board: Self.board, .cancel(held.last?.job ?? job)))
-        case ..<62: return .board(.flow(board: Self.board, .revive(job)))
+        case ..<57: return .board(.cancel(board: Self.board, job: held.last?.job ?? job))
+        case ..<62: return .board(.revive(board: Self.board, job: job))
         case ..<66: return .board(.purge(board: Self.board, job: job))
         case ..<83: return .result(.job(board: Self.board, job))
         default: return .result(.flow(board: Self.board, .parents(job, from: "", limit: 3)))
