@@ -163,19 +163,12 @@ package struct BoardMachine: Sendable {
     @inline(__always)
     private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
         defer { if !rare[0].deferred.isEmpty { continueDeferredWork(into: &events) } }
-        switch call.command {
-        case .openSession(let key, let ttl): return .other(openSession(key, ttlMilliseconds: ttl, call))
-        case .expireSession(let number): return .other(expireOwningSession(number, events: &events))
-        case .stepBulk(let id, let changes):
-            stepBulk(id, changes: changes, into: &events)
-            return .other(.done)
-        case .stepSchedule(let step):
-            apply(step, into: &events)
-            return .other(.done)
-        default: break
+        do throws(JobboardError) {
+            guard call.command.needsSession else { return try perform(call, isChecked: isChecked, events: &events) }
+            return applyInSession(call, try sessionSlot(of: call), isChecked: isChecked, events: &events)
+        } catch {
+            return .other(.refused(error))
         }
-        guard let slot = sessions.slot(of: call.session) else { return .other(.refused(Self.sessionExpired(call.session))) }
-        return applyInSession(call, slot, isChecked: isChecked, events: &events)
     }
 
     private mutating func applyInSession(
@@ -188,19 +181,16 @@ package struct BoardMachine: Sendable {
             }
             return .other(outcome)
         }
-        if case .closeSession = call.command {
-            closeSession(slot)
-            return .other(.sessionClosed)
-        }
         let applied: Applied
         do throws(JobboardError) {
             applied =
                 try call.key == nil
-                ? perform(call.command, isChecked: isChecked, events: &events)
+                ? perform(call, isChecked: isChecked, events: &events)
                 : performOnce(call, isChecked: isChecked, events: &events)
         } catch {
             applied = .other(.refused(error))
         }
+        if case .closeSession = call.command { return applied }
         // Don't keep the outcome of a claim that found nothing: a retry, or the parked request itself, may find a job later.
         if let retained = retained(of: applied) {
             sessions.keep(retained, sequence: call.sequence, in: slot, RetentionBounds(limits))
@@ -209,56 +199,9 @@ package struct BoardMachine: Sendable {
         return applied
     }
 
-    /// Every rule throws before it changes anything, or not at all.
-    mutating func perform(
-        _ command: Command, isChecked: Bool, events: inout [JobEvent]
-    ) throws(JobboardError) -> Applied {
-        if !isChecked { try check(command) }
-        switch command {
-        case .openSession, .closeSession, .expireSession, .stepBulk, .stepSchedule:
-            fatalError("this command is not carried out under a session")
-        case .post(let board, let jobs):
-            return try post(jobs, on: board, events: &events)
-        case .claim(let board, let id, let who, let lease, let key):
-            let session = try sessionToOwn(key)
-            let slot = try claimable(id, on: board)
-            take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)
-            return .claimed(slot, [])
-        case .claimNext(let want):
-            return try claimNext(want, events: &events)
-        case .extend(let credential, let lease, let progress, let checkpoint):
-            let slot = try held(credential)
-            if let checkpoint { changeFlow(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
-            return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))
-        case .abandon(let credential, let delay, let failure):
-            return .changed(abandon(try held(credential), delayMilliseconds: delay, failure: failure, events: &events))
-        case .consume(let credential, let result, let followUps):
-            if let job = consumedBefore(credential, followUps) { return .changed(job) }
-            return .changed(try consume(try held(credential), result: result, followUps: followUps, events: &events))
-        case .trash(let credential, let reason):
-            return .changed(trash(try trashable(credential), because: reason, into: &events))
-        case .restore(let board, let id): return .changed(restore(try restorable(id, on: board), into: &events))
-        case .purge(let board, let id): return .changed(purge(try purgeable(id, on: board), byID: true, into: &events))
-        case .set(let board, let id, let changes):
-            return .changed(change(try changeable(id, on: board), changes, into: &events))
-        case .release(let board, let id, let reason, let toTrash):
-            return .changed(release(try claimed(id, on: board), because: reason, toTrash: toTrash, into: &events))
-        case .startBulk(let want): return .other(.bulk(startBulk(want, on: try boardForBulk(want), into: &events)))
-        case .cancelBulk(let id): return .other(.bulk(cancelBulk(try knownBulk(id), into: &events)))
-        case .openOwningSession(let key, let who, let ttl):
-            return .other(try openOwningSession(key, who: who, ttlMilliseconds: ttl))
-        case .closeOwningSession(let key): return .other(closeOwningSession(key, events: &events))
-        case .register(let entity, let key): return .other(try register(entity, key))
-        case .pause(let want):
-            try checkPausable(want)
-            pause(want, into: &events)
-        case .flow(let board, let command): return try perform(command, on: board, events: &events)
-        case .resume(let board, let name, let flow):
-            if let found = try resumable(board, name: name, flow) { resume(found.board, found.pause, flow, into: &events) }
-        case .configure(let board, let settings, let resets):
-            configure(board, try settingsToBe(of: board, settings, resets: resets), into: &events)
-        }
-        return .other(.done)
+    @inline(__always)
+    mutating func perform(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) throws(JobboardError) -> Applied {
+        commit(try plan(call, isChecked: isChecked), events: &events)
     }
 
     /// Adds an event with the next position for the job in its current state.

@@ -81,7 +81,6 @@ extension BoardMachine {
 
     /// `settings`: what `settingsToBe` returned.
     mutating func configure(_ name: String, _ settings: BoardSettings, into events: inout [JobEvent]) {
-        guard settings != currentSettings(of: name) else { return }
         let board = boardForPost(name)
         if boards[board].policy != nil { setSweep(of: board, to: nil) }
         emit(.changed, ofBoard: board, into: &events)

@@ -35,12 +35,6 @@ extension BoardMachine {
         return board
     }
 
-    /// Throws `not_found`.
-    func knownBulk(_ id: UInt64) throws(JobboardError) -> BulkOperation {
-        guard let operation = bulk[id] else { throw BulkOperation.forgotten(id) }
-        return operation
-    }
-
     mutating func startBulk(_ want: BulkRequest, on board: BoardIndex, into events: inout [JobEvent]) -> BulkOperation {
         let expected = recordCount(of: want, on: board)
         emit(.bulkStarted, of: want, id: lastPosition + 1, text: want.reason, into: &events)
@@ -50,9 +44,7 @@ extension BoardMachine {
         return operation
     }
 
-    /// An operation that has ended already stays as it is.
     mutating func cancelBulk(_ operation: BulkOperation, into events: inout [JobEvent]) -> BulkOperation {
-        guard operation.isRunning else { return operation }
         var operation = operation
         operation.end(.cancelled, at: now)
         emit(.bulkDone, of: operation.request, id: operation.id, text: "cancelled", into: &events)
@@ -60,10 +52,11 @@ extension BoardMachine {
         return operation
     }
 
-    /// Looks at the next jobs of an operation, and changes those that match. Does nothing if the operation has ended, or must
-    /// wait for the sake of its rate. `changes`: the leader's limit.
-    mutating func stepBulk(_ id: UInt64, changes: UInt32, into events: inout [JobEvent]) {
-        guard var operation = bulk[id], operation.isRunning, operation.resumesOn <= now else { return }
+    /// Looks at the next jobs of an operation, and changes those that match. Does nothing if its rate makes it wait
+    /// at the time of this block. `changes`: the leader's limit.
+    mutating func stepBulk(_ operation: BulkOperation, changes: UInt32, into events: inout [JobEvent]) {
+        guard operation.resumesOn <= now else { return }
+        var operation = operation
         // The board may be gone, if its last job was purged.
         var search = BulkSearch(cursor: operation.cursor, isComplete: true)
         if let board = boards.indexes[operation.request.board] {
@@ -74,9 +67,9 @@ extension BoardMachine {
         let first = events.count
         var changed = 0
         for slot in search.slots where carryOut(operation.request, slot, into: &events) { changed += 1 }
-        for index in first..<events.count { events[index].bulk = id }
+        for index in first..<events.count { events[index].bulk = operation.id }
         operation.advance(search, changed: changed, at: now)
-        if !operation.isRunning { emit(.bulkDone, of: operation.request, id: id, text: nil, into: &events) }
+        if !operation.isRunning { emit(.bulkDone, of: operation.request, id: operation.id, text: nil, into: &events) }
         bulk.replace(operation, remembered: limits.endedBulkOperations)
     }
 

@@ -70,10 +70,9 @@ extension BoardMachine {
 
     /// Claims the first claimable jobs, by priority, the turns of groups, and posting order. Stops before `want.count` if the
     /// answer gets too large.
-    mutating func claimNext(_ want: ClaimNext, events: inout [JobEvent]) throws(JobboardError) -> Applied {
-        let session = try sessionToOwn(want.session)
-        guard let board = boards.indexes[want.board], boards[board].ready > 0 else { return .nothingClaimed }
-        if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return .nothingClaimed }
+    mutating func claimNext(_ want: ClaimNext, on board: BoardIndex, session: OwningSlot?, events: inout [JobEvent]) -> Applied {
+        // The plan does not rule this out while an index is being built.
+        guard boards[board].ready > 0 else { return .nothingClaimed }
         if want.name != nil, !boards[board].hasNames {
             let isBuilt = !hasManyJobs(board)
             startNames(of: board)

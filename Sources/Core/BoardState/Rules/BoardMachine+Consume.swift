@@ -44,12 +44,11 @@ extension BoardMachine {
     }
 
     /// Removes the job from the board for good and posts its follow-ups to the same board. The job is remembered with its result
-    /// but without its details; the answer has neither. Throws before any change if a follow-up can't be posted.
+    /// but without its details; the answer has neither. `steps`: what was planned for the follow-ups.
     mutating func consume(
-        _ slot: Slot, result: [UInt8]?, followUps: [NewJob], events: inout [JobEvent]
-    ) throws(JobboardError) -> Job {
+        _ slot: Slot, result: [UInt8]?, followUps: [NewJob], _ steps: [PostStep], events: inout [JobEvent]
+    ) -> Job {
         let (board, name) = (slots[slot].board, boardName(of: slot))
-        let steps = followUps.isEmpty ? [] : try plan(followUps, on: name, leaving: slot)
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
         let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
         let checkpoint = slots[slot].flow?.values.checkpoint

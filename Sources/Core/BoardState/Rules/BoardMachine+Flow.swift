@@ -1,43 +1,5 @@
 /// What groups, schedules and dependencies add to the other rules.
 extension BoardMachine {
-    mutating func perform(_ command: FlowCommand, on board: String, events: inout [JobEvent]) throws(JobboardError) -> Applied {
-        switch command {
-        case .setGroup(let pattern, let policy, let resets):
-            guard let rules = try rulesToBe(on: board, pattern, policy, resets: resets) else { break }
-            setRules(rules, on: board, changing: pattern, into: &events)
-        case .deleteGroup(let pattern):
-            setRules(try rules(on: board, without: pattern), on: board, changing: pattern, into: &events)
-        case .setSchedule(let schedule): if try isChange(schedule, on: board) { set(schedule, on: board, into: &events) }
-        case .deleteSchedule(let name): delete(schedule: try knownSchedule(name, on: board).key, into: &events)
-        case .pauseSchedule(let name, let isPaused):
-            pause(schedule: try knownSchedule(name, on: board).key, isPaused, into: &events)
-        case .runSchedule(let name): return .posted(try runNow(name, on: board, into: &events), [])
-        case .revive(let id): return .changed(revive(try restorable(id, on: board), into: &events))
-        case .cancel(let id): return .changed(cancel(try cancellable(id, on: board), into: &events))
-        case .purgeFinished(let job):
-            try checkPurgeable(job, on: board)
-            return .changed(purge(job, into: &events))
-        }
-        return .other(.done)
-    }
-
-    /// Whether the command would change anything. Throws what it would be refused with.
-    func hasEffect(_ command: FlowCommand, on board: String) throws(JobboardError) -> Bool {
-        switch command {
-        case .setGroup(let pattern, let policy, let resets):
-            return try rulesToBe(on: board, pattern, policy, resets: resets) != nil
-        case .deleteGroup(let pattern): _ = try rules(on: board, without: pattern)
-        case .setSchedule(let schedule): return try isChange(schedule, on: board)
-        case .deleteSchedule(let name): _ = try knownSchedule(name, on: board)
-        case .pauseSchedule(let name, let isPaused): return try knownSchedule(name, on: board).status.isPaused != isPaused
-        case .runSchedule(let name): _ = try manualRun(of: name, on: board)
-        case .revive(let id): _ = try restorable(id, on: board)
-        case .cancel(let id): _ = try cancellable(id, on: board)
-        case .purgeFinished(let job): try checkPurgeable(job, on: board)
-        }
-        return true
-    }
-
     /// Follows a change of state of a job that has a flow. `old` is nil for a new job, `new` for one that is purged.
     mutating func moveInFlow(_ slot: Slot, from old: JobState?, to new: JobState?) {
         guard let values = slots[slot].flow?.values else { return }

@@ -23,27 +23,37 @@ extension BoardMachine {
         }
     }
 
-    private static let oneDuplicate = [true]
-
-    /// Posts all jobs or none. Jobs that exist already are returned in their current state.
-    mutating func post(_ jobs: [NewJob], on name: String, events: inout [JobEvent]) throws(JobboardError) -> Applied {
+    /// A post adds all jobs or none. Jobs that exist already are returned in their current state.
+    func planPost(_ jobs: [NewJob], on name: String) throws(JobboardError) -> Plan {
+        let steps: [PostStep]
         if jobs.count == 1 {
+            // The usual post needs no list of steps.
             let (job, board) = (jobs[0], boards.indexes[name])
             let step = try plan(job, on: name, board: board, leaving: nil)
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
             if job.flow != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
             if step.hasEffect { try checkNotPaused(job.name, on: board) }
-            if step.isNew { return .posted(insert(job, on: board ?? boardForPost(name), events: &events), []) }
-            return .other(.posted([carryOut(step, job, on: name, [], &events)], duplicates: Self.oneDuplicate))
+            if step.isNew { return .postNew(jobs, on: name) }
+            steps = [step]
+        } else {
+            steps = try plan(jobs, on: name, leaving: nil)
+            try checkNotPaused(steps, jobs, on: name)
+            if steps.allSatisfy(\.isNew) { return .postNew(jobs, on: name) }
+            try checkAnswer(steps, jobs, on: name)
         }
-        let steps = try plan(jobs, on: name, leaving: nil)
-        try checkNotPaused(steps, jobs, on: name)
-        try checkAnswer(steps, jobs, on: name)
-        if steps.allSatisfy(\.isNew) {
-            let board = boardForPost(name)
-            let first = insert(jobs[0], on: board, events: &events)
-            return .posted(first, jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
-        }
+        guard !steps.contains(where: \.hasEffect) else { return .post(jobs, steps, on: name) }
+        var answers: [Job] = []
+        for (step, job) in zip(steps, jobs) { answers.append(answer(step, job, on: name, answers)) }
+        return .noOp(.posted(answers, duplicates: Array(repeating: true, count: steps.count)))
+    }
+
+    mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
+        let board = boardForPost(name)
+        let first = insert(jobs[0], on: board, events: &events)
+        return .posted(first, jobs.count == 1 ? [] : jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
+    }
+
+    mutating func post(_ jobs: [NewJob], _ steps: [PostStep], on name: String, events: inout [JobEvent]) -> Applied {
         var answers: [Job] = []
         answers.reserveCapacity(jobs.count)
         let holders = keyHolders(steps, jobs, on: name)
@@ -56,25 +66,6 @@ extension BoardMachine {
             }
         }
         return .other(.posted(answers, duplicates: steps.map { !$0.isNew }))
-    }
-
-    /// The answer to a post that changes nothing; nil if it would change something.
-    func noOpPost(_ jobs: [NewJob], on name: String) throws(JobboardError) -> Outcome? {
-        if jobs.count == 1 {
-            let step = try plan(jobs[0], on: name, board: boards.indexes[name], leaving: nil)
-            try checkCapacity(news: step.isNew ? 1 : 0, on: name)
-            if jobs[0].flow != nil || hasQuota(boards.indexes[name]) { try admit(jobs, [step], on: name, leaving: nil) }
-            guard step.hasEffect else { return .posted([answer(step, jobs[0], on: name, [])], duplicates: Self.oneDuplicate) }
-            try checkNotPaused(jobs[0].name, on: boards.indexes[name])
-            return nil
-        }
-        let steps = try plan(jobs, on: name, leaving: nil)
-        try checkNotPaused(steps, jobs, on: name)
-        try checkAnswer(steps, jobs, on: name)
-        guard !steps.contains(where: \.hasEffect) else { return nil }
-        var answers: [Job] = []
-        for (step, job) in zip(steps, jobs) { answers.append(answer(step, job, on: name, answers)) }
-        return .posted(answers, duplicates: Array(repeating: true, count: steps.count))
     }
 
     /// Whether each job of a post exists already, by its id or its key. Does not compare contents.
@@ -153,10 +144,8 @@ extension BoardMachine {
         return steps
     }
 
-    /// Checks the size of the answer: it contains every job, and jobs that exist already may be larger than what was posted.
+    /// Checks the size of the answer. New jobs alone always fit, but those that exist may be larger than what was posted.
     private func checkAnswer(_ steps: [PostStep], _ jobs: [NewJob], on name: String) throws(JobboardError) {
-        // The answer for new jobs alone always fits.
-        guard !steps.allSatisfy(\.isNew) else { return }
         var sizes: [Int] = []
         sizes.reserveCapacity(steps.count)
         // The largest details that jobs get from this post, which later answers about them contain, too.

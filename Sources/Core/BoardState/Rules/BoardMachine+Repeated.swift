@@ -19,7 +19,7 @@ extension BoardMachine {
     ) throws(JobboardError) -> Applied {
         let request = RepeatedRequest(call)
         if let earlier = try outcomeToRepeat(request) { return .other(answer(earlier, again: request)) }
-        let applied = try perform(call.command, isChecked: isChecked, events: &events)
+        let applied = try perform(call, isChecked: isChecked, events: &events)
         guard let key = call.key, let retained = retained(of: applied) else { return applied }
         var saved = SavedKey(name: key.name, content: key.content, applied: now, outcome: retained)
         saved.board = shareholder(of: request)

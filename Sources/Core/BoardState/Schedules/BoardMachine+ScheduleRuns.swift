@@ -1,7 +1,7 @@
 /// The jobs that schedules post.
 extension BoardMachine {
     /// The schedule that a step is for; nil if the step is void.
-    func schedule(of step: ScheduleStep) -> (key: BoardKey, status: ScheduleStatus)? {
+    func schedule(of step: ScheduleStep) -> BoardKey? {
         guard let (key, status) = try? knownSchedule(step.name, on: step.board), !status.isPaused,
             status.revision == step.revision, status.due == step.due, step.runs.count <= ScheduleStep.mostRuns
         else { return nil }
@@ -10,12 +10,12 @@ extension BoardMachine {
             guard time >= earliest, time <= now else { return nil }
             earliest = time.adding(milliseconds: 1)
         }
-        return step.next >= earliest ? (key, status) : nil
+        return step.next >= earliest ? key : nil
     }
 
-    mutating func apply(_ step: ScheduleStep, into events: inout [JobEvent]) {
-        if !step.runs.isEmpty, let (key, status) = schedule(of: step) { supersedeFailingRun(of: status, key, into: &events) }
-        guard case (let key, var status)? = schedule(of: step) else { return }
+    mutating func apply(_ step: ScheduleStep, to key: BoardKey, into events: inout [JobEvent]) {
+        if !step.runs.isEmpty, let status = schedules[key] { supersedeFailingRun(of: status, key, into: &events) }
+        guard var status = schedules[key] else { return }
         var (refused, skipped, refusal) = (0 as UInt64, 0 as UInt64, "")
         for time in step.runs {
             do throws(JobboardError) {
@@ -68,8 +68,7 @@ extension BoardMachine {
         return (key, job)
     }
 
-    mutating func runNow(_ name: String, on board: String, into events: inout [JobEvent]) throws(JobboardError) -> Slot {
-        let (key, job) = try manualRun(of: name, on: board)
+    mutating func runNow(_ job: NewJob, of key: BoardKey, into events: inout [JobEvent]) -> Slot {
         let now = now
         schedules[key]?.runs &+= 1
         schedules[key]?.lastRun = now

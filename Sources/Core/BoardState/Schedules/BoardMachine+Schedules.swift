@@ -33,7 +33,7 @@ extension BoardMachine {
     }
 
     mutating func pause(schedule key: BoardKey, _ isPaused: Bool, into events: inout [JobEvent]) {
-        guard var status = schedules[key], status.isPaused != isPaused else { return }
+        guard var status = schedules[key] else { return }
         status.isPaused = isPaused
         revise(key, status, restarts: true, isPaused ? "paused" : "resumed", into: &events)
     }

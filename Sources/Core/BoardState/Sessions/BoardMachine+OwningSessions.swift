@@ -34,26 +34,24 @@ extension BoardMachine {
         return owningSessions.slot(of: key).map { owningSessions[$0].claims.count < limits.sessionClaims } ?? false
     }
 
-    /// Throws `overloaded` if there are too many sessions. One with this key may exist already.
-    func checkSessionCapacity(for key: SessionKey) throws(JobboardError) {
-        guard owningSessions.slot(of: key) != nil || owningSessions.count < limits.owningSessions else {
+    /// A session with this key may exist already. Throws `overloaded`.
+    func planOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32) throws(JobboardError) -> Plan {
+        if let slot = owningSessions.slot(of: key) { return .noOp(.sessionOpened(owningSessions[slot].number)) }
+        guard owningSessions.count < limits.owningSessions else {
             throw JobboardError(.overloaded, "\(owningSessions.count) sessions own claims, which is the limit; try again later")
         }
+        return .openOwningSession(key, who: who, ttlMilliseconds: ttlMilliseconds)
     }
 
-    /// Opens a session, or returns the number of the one with this key.
-    mutating func openOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32) throws(JobboardError) -> Outcome {
-        try checkSessionCapacity(for: key)
-        if let slot = owningSessions.slot(of: key) { return .sessionOpened(owningSessions[slot].number) }
+    mutating func openOwningSession(_ key: SessionKey, who: String, ttlMilliseconds: UInt32) -> Outcome {
         sessions.lastID += 1
         owningSessions.add(
             OwningSession(number: sessions.lastID, key: key, who: who, ttlMilliseconds: ttlMilliseconds, openedOn: now))
         return .sessionOpened(sessions.lastID)
     }
 
-    /// Gives all claims of a session back, as if each was abandoned, and ends it. Ending one that is gone has no effect.
-    mutating func closeOwningSession(_ key: SessionKey, events: inout [JobEvent]) -> Outcome {
-        guard let slot = owningSessions.slot(of: key) else { return .sessionClosed }
+    /// Gives all claims of a session back, as if each was abandoned, and ends it.
+    mutating func closeOwningSession(_ slot: OwningSlot, events: inout [JobEvent]) -> Outcome {
         for claim in owningSessions[slot].claims {
             _ = abandon(claim.slot, delayMilliseconds: nil, failure: nil, events: &events)
         }
@@ -62,8 +60,7 @@ extension BoardMachine {
     }
 
     /// Ends a session that was silent for its time to live. Each of its claims counts as lost, as if its lease had expired.
-    mutating func expireOwningSession(_ number: UInt64, events: inout [JobEvent]) -> Outcome {
-        guard let slot = owningSessions.slot(of: number) else { return .refused(Self.owningSessionExpired) }
+    mutating func expireOwningSession(_ slot: OwningSlot, events: inout [JobEvent]) -> Outcome {
         for claim in owningSessions[slot].claims { endLease(claim.slot, into: &events) }
         owningSessions.remove(slot)
         return .sessionClosed
@@ -82,19 +79,10 @@ extension BoardMachine {
         return (slot, old)
     }
 
-    mutating func register(_ new: NewEntity, _ key: SessionKey) throws(JobboardError) -> Outcome {
-        let (slot, old) = try registrable(new, key)
-        let session = owningSessions[slot]
-        if old?.content != new {
-            owningSessions.register(Entity(new, session: session.number, worker: session.who, registeredOn: now), in: slot)
-        }
-        return .sessionOpened(session.number)
-    }
-
-    /// What registering would answer without a change; nil if it would change something.
-    func noOpRegister(_ new: NewEntity, _ key: SessionKey) throws(JobboardError) -> Outcome? {
-        let (slot, old) = try registrable(new, key)
-        return old?.content == new ? .sessionOpened(owningSessions[slot].number) : nil
+    mutating func register(_ new: NewEntity, in slot: OwningSlot) -> Outcome {
+        let (number, who) = (owningSessions[slot].number, owningSessions[slot].who)
+        owningSessions.register(Entity(new, session: number, worker: who, registeredOn: now), in: slot)
+        return .sessionOpened(number)
     }
 }
 

@@ -1,35 +1,33 @@
 extension BoardMachine {
+    /// Throws `session_expired`.
+    @inline(__always)
+    func sessionSlot(of call: SessionCommand) throws(JobboardError) -> SessionSlot {
+        guard let slot = sessions.slot(of: call.session) else { throw Self.sessionExpired(call.session) }
+        return slot
+    }
+
     static func sessionExpired(_ id: UInt64) -> JobboardError {
         JobboardError(.sessionExpired, "session \(id) is gone; open a new one")
     }
 
-    /// The checks of `openSession`, used by both `precheck` and `apply`.
-    func refusalToOpen(_ call: SessionCommand) -> JobboardError? {
-        if call.session != 0 {
-            return JobboardError(.invalidArgument, "a session can't be opened under another session")
+    /// If the table is full, new sessions are refused: existing ones are never evicted.
+    func planSession(_ key: SessionKey, ttlMilliseconds: UInt32, _ call: SessionCommand) throws(JobboardError) -> Plan {
+        guard call.session == 0 else { throw JobboardError(.invalidArgument, "a session can't be opened under another session") }
+        try check(call.command)
+        if let slot = sessions.slot(of: key) { return .renewSession(slot) }
+        guard sessions.count < limits.sessions else {
+            throw JobboardError(.overloaded, "the cluster has \(sessions.count) sessions, which is the limit; try again later")
         }
-        if let error = validate(call.command) { return error }
-        guard case .openSession(let key, _) = call.command else { return nil }
-        guard sessions.slot(of: key) != nil || sessions.count < limits.sessions else {
-            return JobboardError(.overloaded, "the cluster has \(sessions.count) sessions, which is the limit; try again later")
-        }
-        return nil
+        return .openSession(key, ttlMilliseconds: ttlMilliseconds)
     }
 
-    /// Opens a session, or renews the existing one with this key. If the table is full, new sessions are refused: existing ones
-    /// are never evicted.
-    mutating func openSession(_ key: SessionKey, ttlMilliseconds: UInt32, _ call: SessionCommand) -> Outcome {
-        if let error = refusalToOpen(call) { return .refused(error) }
-        if let slot = sessions.slot(of: key) {
-            sessions.touch(slot, now: now)
-            rearmSession(slot)
-            return .sessionOpened(sessions[slot].id)
-        }
+    /// Returns the id of the new session.
+    mutating func openSession(_ key: SessionKey, ttlMilliseconds: UInt32) -> UInt64 {
         let hasRoom = !hasManySessions
         let slot = sessions.open(key, ttlMilliseconds: ttlMilliseconds, now: now)
         sessions[slot].hasFullLife = hasRoom
         armSession(slot)
-        return .sessionOpened(sessions[slot].id)
+        return sessions[slot].id
     }
 
     mutating func closeSession(_ slot: SessionSlot) {

@@ -1,0 +1,146 @@
+/// The one decision about each command, for the leader before it logs the command and for every node that applies it.
+extension BoardMachine {
+    /// Throws the refusal. `isChecked`: see `apply`.
+    func plan(_ call: SessionCommand, isChecked: Bool) throws(JobboardError) -> Plan {
+        if !isChecked, call.command.needsSession { try check(call.command) }
+        switch call.command {
+        case .post(let board, let jobs): return try planPost(jobs, on: board)
+        case .claim(let board, let id, let who, let lease, let key):
+            let session = try sessionToOwn(key)
+            return .claim(try claimable(id, on: board), who: who, leaseMilliseconds: lease, session)
+        case .claimNext(let want):
+            let session = try sessionToOwn(want.session)
+            guard mayClaim(want), let board = boards.indexes[want.board] else { return .noOp(.claimed([])) }
+            return .claimNext(want, board, session)
+        case .extend(let credential, let lease, let progress, let checkpoint):
+            return .extend(try held(credential), leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)
+        case .abandon(let credential, let delay, let failure):
+            return .abandon(try held(credential), delayMilliseconds: delay, failure: failure)
+        case .consume(let credential, let result, let followUps):
+            if let job = consumedBefore(credential, followUps) { return .noOp(.changed(job)) }
+            let slot = try held(credential)
+            let steps = followUps.isEmpty ? [] : try plan(followUps, on: boardName(of: slot), leaving: slot)
+            return .consume(slot, result: result, followUps: followUps, steps)
+        case .trash(let credential, let reason): return .trash(try trashable(credential), reason: reason)
+        case .restore(let board, let id): return .restore(try restorable(id, on: board))
+        case .revive(let board, let id): return .revive(try restorable(id, on: board))
+        case .cancel(let board, let id): return .cancel(try cancellable(id, on: board))
+        case .purge(let board, let id): return .purge(try purgeable(id, on: board))
+        case .purgeFinished(let board, let job):
+            try checkPurgeable(job, on: board)
+            return .purgeFinished(job)
+        case .set(let board, let id, let changes): return .set(try changeable(id, on: board), changes)
+        case .release(let board, let id, let reason, let toTrash):
+            return .release(try claimed(id, on: board), reason: reason, toTrash: toTrash)
+
+        case .pause(let want):
+            try checkPausable(want)
+            return .pause(want)
+        case .resume(let board, let name, let flow):
+            return try resumable(board, name: name, flow).map { .resume($0.board, $0.pause, flow) } ?? .noOp(.done)
+        case .configure(let board, let settings, let resets):
+            let new = try settingsToBe(of: board, settings, resets: resets)
+            return new == currentSettings(of: board) ? .noOp(.done) : .configure(board, new)
+        case .startBulk(let want): return .startBulk(want, try boardForBulk(want))
+        case .cancelBulk(let id):
+            guard let operation = bulk[id] else { throw BulkOperation.forgotten(id) }
+            return operation.isRunning ? .cancelBulk(operation) : .noOp(.bulk(operation))
+        case .stepBulk(let id, let changes):
+            guard let operation = bulk[id], operation.isRunning else { return .noOp(.done) }
+            return .stepBulk(operation, changes: changes)
+        case .flow(let board, let command): return try plan(command, on: board)
+        case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
+
+        case .openSession(let key, let ttl): return try planSession(key, ttlMilliseconds: ttl, call)
+        case .closeSession: return .closeSession(try sessionSlot(of: call))
+        case .openOwningSession(let key, let who, let ttl): return try planOwningSession(key, who: who, ttlMilliseconds: ttl)
+        case .closeOwningSession(let key):
+            return owningSessions.slot(of: key).map { .closeOwningSession($0) } ?? .noOp(.sessionClosed)
+        case .expireSession(let number):
+            guard let slot = owningSessions.slot(of: number) else { throw Self.owningSessionExpired }
+            return .expireOwningSession(slot)
+        case .register(let entity, let key):
+            let (slot, old) = try registrable(entity, key)
+            return old?.content == entity ? .noOp(.sessionOpened(owningSessions[slot].number)) : .register(entity, slot)
+        }
+    }
+
+    private func plan(_ command: FlowCommand, on board: String) throws(JobboardError) -> Plan {
+        switch command {
+        case .setGroup(let pattern, let policy, let resets):
+            guard let rules = try rulesToBe(on: board, pattern, policy, resets: resets) else { return .noOp(.done) }
+            return .setGroupRules(rules, on: board, pattern: pattern)
+        case .deleteGroup(let pattern): return .setGroupRules(try rules(on: board, without: pattern), on: board, pattern: pattern)
+        case .setSchedule(let schedule):
+            return try isChange(schedule, on: board) ? .setSchedule(schedule, on: board) : .noOp(.done)
+        case .deleteSchedule(let name): return .deleteSchedule(try knownSchedule(name, on: board).key)
+        case .pauseSchedule(let name, let isPaused):
+            let (key, status) = try knownSchedule(name, on: board)
+            return status.isPaused == isPaused ? .noOp(.done) : .pauseSchedule(key, isPaused: isPaused)
+        case .runSchedule(let name):
+            let (key, job) = try manualRun(of: name, on: board)
+            return .runSchedule(key, job)
+        }
+    }
+
+    /// It can't throw, so a refused command never changes anything.
+    mutating func commit(_ plan: consuming Plan, events: inout [JobEvent]) -> Applied {
+        switch consume plan {
+        case .noOp(let outcome): return .other(outcome)
+        case .postNew(let jobs, let board): return post(new: jobs, on: board, events: &events)
+        case .post(let jobs, let steps, let board): return post(jobs, steps, on: board, events: &events)
+        case .claim(let slot, let who, let lease, let session):
+            take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)
+            return .claimed(slot, [])
+        case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
+        case .extend(let slot, let lease, let progress, let checkpoint):
+            if let checkpoint { changeFlow(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
+            return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))
+        case .abandon(let slot, let delay, let failure):
+            return .changed(abandon(slot, delayMilliseconds: delay, failure: failure, events: &events))
+        case .consume(let slot, let result, let followUps, let steps):
+            return .changed(consume(slot, result: result, followUps: followUps, steps, events: &events))
+        case .trash(let slot, let reason): return .changed(trash(slot, because: reason, into: &events))
+        case .restore(let slot): return .changed(restore(slot, into: &events))
+        case .revive(let slot): return .changed(revive(slot, into: &events))
+        case .cancel(let slot): return .changed(cancel(slot, into: &events))
+        case .purge(let slot): return .changed(purge(slot, byID: true, into: &events))
+        case .purgeFinished(let job): return .changed(purge(job, into: &events))
+        case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
+        case .release(let slot, let reason, let toTrash):
+            return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))
+
+        case .pause(let want): pause(want, into: &events)
+        case .resume(let board, let pause, let flow): resume(board, pause, flow, into: &events)
+        case .configure(let board, let settings): configure(board, settings, into: &events)
+        case .startBulk(let want, let board): return .other(.bulk(startBulk(want, on: board, into: &events)))
+        case .cancelBulk(let operation): return .other(.bulk(cancelBulk(operation, into: &events)))
+        case .stepBulk(let operation, let changes): stepBulk(operation, changes: changes, into: &events)
+        case .setGroupRules(let rules, let board, let pattern): setRules(rules, on: board, changing: pattern, into: &events)
+        case .setSchedule(let schedule, let board): set(schedule, on: board, into: &events)
+        case .deleteSchedule(let key): delete(schedule: key, into: &events)
+        case .pauseSchedule(let key, let isPaused): pause(schedule: key, isPaused, into: &events)
+        case .runSchedule(let key, let job): return .posted(runNow(job, of: key, into: &events), [])
+        case .stepSchedule(let key, let step): apply(step, to: key, into: &events)
+
+        case .openSession(let key, let ttl): return .other(.sessionOpened(openSession(key, ttlMilliseconds: ttl)))
+        case .renewSession(let slot):
+            sessions.touch(slot, now: now)
+            rearmSession(slot)
+            return .other(.sessionOpened(sessions[slot].id))
+        case .closeSession(let slot):
+            closeSession(slot)
+            return .other(.sessionClosed)
+        case .openOwningSession(let key, let who, let ttl): return .other(openOwningSession(key, who: who, ttlMilliseconds: ttl))
+        case .closeOwningSession(let slot): return .other(closeOwningSession(slot, events: &events))
+        case .expireOwningSession(let slot): return .other(expireOwningSession(slot, events: &events))
+        case .register(let entity, let slot): return .other(register(entity, in: slot))
+        }
+        return .other(.done)
+    }
+}
+
+extension Command {
+    /// Whether it is numbered by a session. The others have no idempotency key, and no answer to them is kept.
+    var needsSession: Bool { if case .openSession = self { false } else { !isInternal } }
+}

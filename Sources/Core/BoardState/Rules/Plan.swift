@@ -1,0 +1,52 @@
+/// What a command that is not refused will do. `BoardMachine.plan` decides it, and `commit` carries it out.
+///
+/// Valid until the machine changes. Large cases are `indirect`, so that they cost the commands of every job nothing.
+enum Plan {
+    /// The command changes nothing.
+    indirect case noOp(Outcome)
+
+    // Jobs
+    /// All of the jobs are new.
+    case postNew([NewJob], on: String)
+    case post([NewJob], [BoardMachine.PostStep], on: String)
+    case claim(Slot, who: String, leaseMilliseconds: UInt32?, OwningSlot?)
+    /// It may still find no job, since indexes by name are built step by step.
+    case claimNext(ClaimNext, BoardIndex, OwningSlot?)
+    case extend(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)
+    case abandon(Slot, delayMilliseconds: UInt64?, failure: String?)
+    case consume(Slot, result: [UInt8]?, followUps: [NewJob], [BoardMachine.PostStep])
+    case trash(Slot, reason: String?)
+    case restore(Slot)
+    case revive(Slot)
+    case cancel(Slot)
+    case purge(Slot)
+    indirect case purgeFinished(FinishedJob)
+    case set(Slot, JobChanges)
+    case release(Slot, reason: String, toTrash: Bool)
+
+    // Boards
+    indirect case pause(PauseRequest)
+    indirect case resume(BoardIndex, BoardPause, BoardFlow)
+    indirect case configure(String, BoardSettings)
+    indirect case startBulk(BulkRequest, BoardIndex)
+    indirect case cancelBulk(BulkOperation)
+    indirect case stepBulk(BulkOperation, changes: UInt32)
+
+    // Groups and schedules
+    case setGroupRules([GroupRule], on: String, pattern: String)
+    indirect case setSchedule(Schedule, on: String)
+    case deleteSchedule(BoardKey)
+    case pauseSchedule(BoardKey, isPaused: Bool)
+    indirect case runSchedule(BoardKey, NewJob)
+    indirect case stepSchedule(BoardKey, ScheduleStep)
+
+    // Sessions
+    case openSession(SessionKey, ttlMilliseconds: UInt32)
+    /// A session with that key exists. Like a no-op, this changes only the session's state.
+    case renewSession(SessionSlot)
+    case closeSession(SessionSlot)
+    case openOwningSession(SessionKey, who: String, ttlMilliseconds: UInt32)
+    case closeOwningSession(OwningSlot)
+    case expireOwningSession(OwningSlot)
+    indirect case register(NewEntity, OwningSlot)
+}
