@@ -45,10 +45,7 @@ struct SnapshotStalls {
 
     private static func read(_ load: Load) {
         var pieces: [[UInt8]] = []
-        let writing = time {
-            var encoder = SnapshotEncoder(load.state)
-            while let piece = encoder.next() { pieces.append(piece) }
-        }
+        let writing = time { SnapshotEncoder.encode(load.state) { pieces.append($0) } }
         let bytes = pieces.reduce(0) { $0 + $1.count }
         print("written alone: \(bytes) bytes in \(writing)")
         var again: AppliedState?
@@ -80,17 +77,18 @@ struct SnapshotStalls {
 private final class Writer: @unchecked Sendable {
     private let lock = NSLock()
     private var (done, text) = (false, "")
-    private var encoder: SnapshotEncoder?
+    private var state: AppliedState?
 
     init(_ state: AppliedState) {
-        encoder = SnapshotEncoder(state)
+        self.state = state.forSaving
         Thread { [self] in write() }.start()
     }
 
     private func write() {
         var bytes = 0
         let span = time {
-            while let piece = encoder?.next() { bytes += piece.count }
+            // Taken out, so that this thread frees the copy, as a node's writer does.
+            if let state = state.take() { SnapshotEncoder.encode(state) { bytes += $0.count } }
         }
         lock.withLock { (done, text) = (true, "\(bytes) bytes in \(span)") }
     }

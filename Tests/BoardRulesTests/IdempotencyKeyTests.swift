@@ -192,19 +192,7 @@ import Testing
             fixture.wait(1)
         }
         func rebuild(_ change: (inout [SavedKey]) -> Void) throws -> UInt64 {
-            var saver = BoardSaver(fixture.machine)
-            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters, format: fixture.machine.format)
-            while let board = saver.nextBoard() { try restorer.add(board) }
-            while let job = saver.nextJob() { try restorer.add(job) }
-            while let (session, outcomes) = saver.nextSession() {
-                try restorer.add(session)
-                for _ in 0..<outcomes { if let outcome = saver.nextOutcome() { try restorer.add(outcome) } }
-            }
-            var keys: [SavedKey] = []
-            while let key = saver.nextKey() { keys.append(key) }
-            change(&keys)
-            for key in keys { try restorer.add(key) }
-            return try restorer.finish().fingerprint()
+            try fixture.rebuilt(picking: { if case .key(let key) = $0 { key } else { nil } }, as: SavedPart.key, change)
         }
         #expect(try rebuild { _ in } == fixture.machine.fingerprint())
         #expect(try rebuild { $0[0].content.low = 9 } != fixture.machine.fingerprint())

@@ -86,18 +86,7 @@ import Testing
         fixture.post(newJob(1) { $0.key = "k1" }, newJob(2) { $0.key = "k2" }, newJob(3) { $0.delayMilliseconds = 50 })
         _ = fixture.next(2)
         func rebuild(_ change: (inout [SavedJob]) -> Void) throws -> UInt64 {
-            var saver = BoardSaver(fixture.machine)
-            var restorer = try BoardRestorer(limits: BoardLimits(), counters: saver.counters, format: fixture.machine.format)
-            while let board = saver.nextBoard() { try restorer.add(board) }
-            var jobs: [SavedJob] = []
-            while let job = saver.nextJob() { jobs.append(job) }
-            change(&jobs)
-            for job in jobs { try restorer.add(job) }
-            while let (session, outcomes) = saver.nextSession() {
-                try restorer.add(session)
-                for _ in 0..<outcomes { if let outcome = saver.nextOutcome() { try restorer.add(outcome) } }
-            }
-            return try restorer.finish().fingerprint()
+            try fixture.rebuilt(picking: { if case .job(let job) = $0 { job } else { nil } }, as: SavedPart.job, change)
         }
         #expect(try rebuild { _ in } == fixture.machine.fingerprint())
         let changes: [(inout [SavedJob]) -> Void] = [

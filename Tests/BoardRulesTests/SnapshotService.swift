@@ -33,9 +33,8 @@ struct SnapshotService {
     var bytes: [UInt8] { Self.bytes(state) }
 
     static func bytes(_ state: AppliedState) -> [UInt8] {
-        var encoder = SnapshotEncoder(state)
         var all: [UInt8] = []
-        while let piece = encoder.next() { all += piece }
+        SnapshotEncoder.encode(state) { all += $0 }
         return all
     }
 
@@ -101,5 +100,23 @@ struct BlockMaker {
         var call = call
         call.command = .post(board: board, jobs: jobs)
         return call
+    }
+}
+
+extension BoardFixture {
+    /// The fingerprint of the machine that is restored from this one's parts, after those of one kind were changed.
+    func rebuilt<Item>(picking pick: (SavedPart) -> Item?, as part: (Item) -> SavedPart, _ change: (inout [Item]) -> Void) throws
+        -> UInt64
+    {
+        var parts: [SavedPart] = []
+        machine.save { parts.append($0) }
+        var items = parts.compactMap(pick)
+        let start = parts.prefix { pick($0) == nil }.count
+        parts.removeSubrange(start..<start + items.count)
+        change(&items)
+        parts.insert(contentsOf: items.map(part), at: start)
+        var restorer = try BoardRestorer(limits: BoardLimits(), counters: machine.savedCounters, format: machine.format)
+        for part in parts { try restorer.add(part) }
+        return try restorer.finish().fingerprint()
     }
 }

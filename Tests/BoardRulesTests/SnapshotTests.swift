@@ -115,10 +115,8 @@ import Testing
             let post = Command.post(board: "b", jobs: [job])
             _ = fixture.apply([SessionCommand(session: 1, sequence: number, acknowledgedBelow: 1, command: post)], at: 2)
         }
-        var encoder = SnapshotEncoder(fixture.state)
         var lengths: [Int] = []
-        while let piece = encoder.next() { lengths.append(piece.count) }
-        #expect(encoder.next() == nil)
+        SnapshotEncoder.encode(fixture.state) { lengths.append($0.count) }
         #expect(lengths.dropLast().allSatisfy { $0 == SnapshotEncoder.pieceBytes } && lengths.count == 4)
         // Kept outcomes don't contain details.
         #expect(lengths.reduce(0, +) < 40 * 20_500)

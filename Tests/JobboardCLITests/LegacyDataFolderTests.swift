@@ -23,8 +23,9 @@ import WireFormat
     }
 
     private static var state: [UInt8] {
-        var encoder = SnapshotEncoder(AppliedState())
-        return encoder.next() ?? []
+        var bytes: [UInt8] = []
+        SnapshotEncoder.encode(AppliedState()) { bytes += $0 }
+        return bytes
     }
 
     /// A folder with one batch for each payload; the first block is in the segment's second page.

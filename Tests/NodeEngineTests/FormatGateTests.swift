@@ -60,9 +60,8 @@ struct FormatGateTests {
     @Test func `a new cluster starts at the newest format, which its snapshots keep`() throws {
         var node = try LoneEngine()
         #expect(try code(answer(to: { $0.post(board: ".hidden") }, &node)) == nil)
-        var encoder = SnapshotEncoder(node.engine.state)
         var decoder = SnapshotDecoder(limits: node.engine.state.machine.limits, rememberedEvents: 100)
-        while let piece = encoder.next() { try decoder.take(piece) }
+        try SnapshotEncoder.encode(node.engine.state) { try decoder.take($0) }
         let machine = try decoder.finish().machine
         #expect(machine.format == .newest && machine.fingerprint() == node.engine.state.machine.fingerprint())
     }

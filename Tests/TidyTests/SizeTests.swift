@@ -10,7 +10,6 @@ struct SizeTests {
     /// (`ParsableCommand`) are such a record too.
     private static let records = [
         "BoardLimits": "the limits of a board, as configured",
-        "BoardSaver": "how far each part of a state was saved",
         "EngineSettings": "the settings of a node, as configured",
         "FaultPlan": "how often a simulated run has which fault",
         "Job": "a job, as users see it",

@@ -40,9 +40,8 @@ package final class SnapshotService {
     /// snapshot is read from its file once more before it gets its name, and removed if no state can be restored from it.
     package func write(_ state: AppliedState, upTo last: EntrySummary) throws(EventLogError) -> EngineInput {
         let writer = try store.write(upTo: last)
-        var encoder = SnapshotEncoder(state)
         do throws(EventLogError) {
-            while let piece = encoder.next() { try writer.add(piece) }
+            try SnapshotEncoder.encode(state, to: writer.add)
             if case .failure(let fault) = try format(upTo: last.index, { try writer.readAgain($0) }) {
                 writer.cancel()
                 return .snapshotUnreadable(last.index, reason: fault.description)

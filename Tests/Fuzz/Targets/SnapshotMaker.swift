@@ -47,9 +47,8 @@ package enum SnapshotMaker {
     }()
 
     static func bytes(_ state: AppliedState) -> [UInt8] {
-        var encoder = SnapshotEncoder(state)
         var all: [UInt8] = []
-        while let piece = encoder.next() { all += piece }
+        SnapshotEncoder.encode(state) { all += $0 }
         return all
     }
 

@@ -147,6 +147,14 @@ package struct SortedPages<Element: Comparable & Sendable>: Sendable {
         return location.page > 0 ? pages[location.page - 1].last : nil
     }
 
+    /// The elements from a location on, or from the start.
+    func elements(from location: Location? = nil) -> UnfoldSequence<Element, Location> {
+        sequence(state: location ?? start) { location in
+            defer { location.moveOn() }
+            return element(from: &location)
+        }
+    }
+
     /// Calls `body` with each element, in order.
     @inlinable package func forEach(_ body: (Element) -> Void) {
         for page in pages.indices {

@@ -12,7 +12,7 @@ extension Mixer {
             combine(UInt64(bitPattern: sweep.oldest))
         }
         guard board.timedKeys > 0 else { return }
-        machine.timedKeys.forEach(on: index) { key in
+        for key in machine.timedKeys.on(index) {
             combine(key.position)
             combine(key.job)
             combine(UInt64(bitPattern: key.end))

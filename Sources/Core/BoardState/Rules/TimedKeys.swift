@@ -21,17 +21,13 @@ struct TimedKeys: Sendable {
     }
 
     /// The place of the first key of a board whose job has a greater position.
-    func location(after position: UInt64, on board: BoardIndex) -> SortedPages<TimedKey>.Location {
+    private func location(after position: UInt64, on board: BoardIndex) -> SortedPages<TimedKey>.Location {
         order.location(after: TimedKey(board: board, position: position, job: JobID(high: 0, low: 0), end: 0, key: ""))
     }
 
-    /// Calls `body` with the keys of a board, by the posting positions of their jobs.
-    func forEach(on board: BoardIndex, _ body: (TimedKey) -> Void) {
-        var location = location(after: 0, on: board)
-        while let key = order.element(from: &location), key.board == board {
-            body(key)
-            location.moveOn()
-        }
+    /// The keys of a board, by the posting positions of their jobs.
+    func on(_ board: BoardIndex) -> some Sequence<TimedKey> {
+        order.elements(from: location(after: 0, on: board)).lazy.prefix { $0.board == board }
     }
 
     mutating func insert(_ key: TimedKey) {

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// Restores a machine from the parts that a `BoardSaver` produced, in the same order.
+/// Restores a machine from the parts that `BoardMachine.save` gave out, in the same order.
 ///
 /// Accepts any input: parts that no valid machine can produce are refused, and the restored machine behaves like the saved one.
 /// Throws `BrokenInvariant`; then the restorer can't be used any more.

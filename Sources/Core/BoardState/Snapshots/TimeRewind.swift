@@ -11,11 +11,33 @@ struct TimeRewind {
 
     func moved(_ time: JobTimestamp) -> JobTimestamp { time > wrong ? time.adding(milliseconds: -lead) : min(time, right) }
 
-    func moved(milliseconds: Int64) -> Int64 { moved(JobTimestamp(milliseconds: milliseconds)).milliseconds }
+    private func moved(milliseconds: Int64) -> Int64 { moved(JobTimestamp(milliseconds: milliseconds)).milliseconds }
 
     private func moved(_ end: ClaimEnd) -> ClaimEnd { if case .lease(let time) = end { .lease(until: moved(time)) } else { end } }
 
-    func moved(_ board: SavedBoard) -> SavedBoard {
+    /// Nil for the sessions that number requests, which are left out.
+    func moved(_ part: SavedPart) -> SavedPart? {
+        switch part {
+        case .section, .session, .outcome: return nil
+        case .board(let board): return .board(moved(board))
+        case .timedKey(var key):
+            key.end = moved(milliseconds: key.end)
+            return .timedKey(key)
+        case .owningSession(var session, let entities):
+            session.openedOn = moved(session.openedOn)
+            return .owningSession(session, entities: entities)
+        case .entity(var entity):
+            entity.registeredOn = moved(entity.registeredOn)
+            return .entity(entity)
+        case .bulk(let operation): return .bulk(moved(operation))
+        case .flow(let part): return .flow(moved(part))
+        case .job(let job): return .job(moved(job))
+        case .completed(let job): return .completed(moved(job))
+        case .key(let key): return .key(moved(key))
+        }
+    }
+
+    private func moved(_ board: SavedBoard) -> SavedBoard {
         var board = board
         board.lastClaim = board.lastClaim.map { moved($0) }
         guard var policy = board.policy else { return board }
@@ -30,7 +52,7 @@ struct TimeRewind {
         return board
     }
 
-    func moved(_ saved: SavedJob) -> SavedJob {
+    private func moved(_ saved: SavedJob) -> SavedJob {
         let old = saved.job
         var job = Job(
             id: old.id, board: old.board, name: old.name, details: old.details, priority: old.priority,
@@ -59,7 +81,7 @@ struct TimeRewind {
         return job.claimCount == 0 && post.content(on: job.board) == saved.content
     }
 
-    func moved(_ part: SavedFlow) -> SavedFlow {
+    private func moved(_ part: SavedFlow) -> SavedFlow {
         switch part {
         case .group(let board, let name, let serial, let passes, var pace):
             for rate in 0..<GroupPace.mostRates {
@@ -95,14 +117,14 @@ struct TimeRewind {
         }
     }
 
-    func moved(_ old: BulkOperation) -> BulkOperation {
+    private func moved(_ old: BulkOperation) -> BulkOperation {
         var new = BulkOperation(id: old.id, old.request, startedOn: moved(old.startedOn), expected: old.expected)
         (new.state, new.endedOn, new.resumesOn) = (old.state, old.endedOn.map { moved($0) }, moved(old.resumesOn))
         (new.examined, new.changed, new.skipped, new.cursor) = (old.examined, old.changed, old.skipped, old.cursor)
         return new
     }
 
-    func moved(_ key: SavedKey) -> SavedKey {
+    private func moved(_ key: SavedKey) -> SavedKey {
         func claim(_ old: RetainedOutcome.Claimed) -> RetainedOutcome.Claimed {
             RetainedOutcome.Claimed(id: old.id, position: old.position, fence: old.fence, end: moved(old.end))
         }

@@ -12,9 +12,9 @@ package struct SnapshotDecoder: Sendable {
     private enum Stage {
         case start
         case state
-        case section(SnapshotFormat.Section)
+        case section(SavedSection)
         /// A section, with the number of items left.
-        case items(SnapshotFormat.Section, UInt64)
+        case items(SavedSection, UInt64)
         /// Keys left of the last board, then boards left.
         case keys(UInt64, boards: UInt64)
         /// Outcomes left of the last session, then sessions left.
@@ -223,7 +223,7 @@ package struct SnapshotDecoder: Sendable {
         stage = .done
     }
 
-    private mutating func readItem(_ section: SnapshotFormat.Section, left: UInt64, _ reader: inout ByteReader) throws {
+    private mutating func readItem(_ section: SavedSection, left: UInt64, _ reader: inout ByteReader) throws {
         switch section {
         case .boards:
             let board = try reader.savedBoard()
@@ -262,7 +262,7 @@ package struct SnapshotDecoder: Sendable {
         if entities > 0 { stage = .entities(entities, sessions: sessions) } else { goOn(.owningSessions, left: sessions) }
     }
 
-    private mutating func goOn(_ section: SnapshotFormat.Section, left: UInt64) {
+    private mutating func goOn(_ section: SavedSection, left: UInt64) {
         if left > 0 { stage = .items(section, left) } else { stage = section.next.map { .section($0) } ?? .end }
     }
 

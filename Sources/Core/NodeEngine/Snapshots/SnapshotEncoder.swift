@@ -2,198 +2,106 @@ import BoardState
 import Consensus
 import WireFormat
 
-/// Encodes a copy of an applied state, piece by piece, on a separate thread while the engine continues with the original. See
-/// `SnapshotFormat`.
-///
-/// The call that returns the last bytes releases the copy, so that memory held only by the copy is freed on the encoder's
-/// thread. A caller that stops earlier must release the encoder on that thread, too.
-package struct SnapshotEncoder: Sendable {
+/// Encodes an applied state as `SnapshotFormat` describes. A node does that on a separate thread, with a copy of the state.
+package struct SnapshotEncoder: ~Copyable {
     /// The length of each piece; the last one can be shorter.
     package static let pieceBytes = 256 << 10
 
-    private enum Stage {
-        case start
-        case section(SnapshotFormat.Section)
-        case items(SnapshotFormat.Section)
-        case end
-        case done
-    }
+    package typealias Sink<Failure: Error> = ([UInt8]) throws(Failure) -> Void
 
-    private var stage = Stage.start
-    private let index: UInt64
-    private let format: DataFormat
-    private let configuration: Configuration?
-    private var saver: BoardSaver
-    private var history: EventHistory
-    /// The next event.
-    private var position: UInt64
-    private var output: [UInt8] = []
+    /// The bytes that the sink has yet to get.
+    private var writer = ByteWriter()
     private var records: UInt64 = 0
-    /// The number of bytes returned.
-    private var given: UInt64 = 0
+    /// The number of bytes that the sink has got.
+    private var given = 0
 
-    package init(_ state: AppliedState) {
-        index = state.index
-        format = state.machine.format
-        configuration = state.configuration
-        saver = BoardSaver(state.machine)
-        history = state.history
-        position = state.history.oldest
+    /// Gives the bytes to `sink`, piece by piece.
+    package static func encode<Failure>(_ state: AppliedState, to sink: Sink<Failure>) throws(Failure) {
+        var encoder = SnapshotEncoder()
+        encoder.begin(state)
+        try state.machine.save { part throws(Failure) in
+            if case .section(let section, _) = part, section == SavedSection.events.next {
+                try encoder.write(state.history, to: sink)
+            }
+            encoder.write(part)
+            try encoder.givePieces(to: sink)
+        }
+        encoder.end(fingerprint: state.machine.fingerprint())
+        try encoder.givePieces(to: sink)
+        if encoder.writer.count > 0 { try sink(encoder.writer.bytes) }
     }
 
-    /// Returns the next bytes; nil at the end.
-    package mutating func next() -> [UInt8]? {
-        var writer = ByteWriter()
-        while output.count + writer.count < Self.pieceBytes {
-            if case .done = stage { break }
-            write(to: &writer)
-        }
-        writer.append(to: &output)
-        guard !output.isEmpty else { return nil }
-        var piece: [UInt8] = []
-        if output.count > Self.pieceBytes {
-            piece = Array(output[..<Self.pieceBytes])
-            output.removeFirst(Self.pieceBytes)
-        } else {
-            swap(&piece, &output)
-        }
-        given += UInt64(piece.count)
-        return piece
-    }
-
-    /// Writes one record, or moves on to the next section.
-    private mutating func write(to writer: inout ByteWriter) {
-        switch stage {
-        case .start:
-            writer.u32(SnapshotFormat.magic)
-            writer.u32(UInt32(format.rawValue))
-            let frame = begin(&writer)
+    private mutating func begin(_ state: AppliedState) {
+        writer.u32(SnapshotFormat.magic)
+        writer.u32(UInt32(state.machine.format.rawValue))
+        record { writer in
             writer.u8(SnapshotFormat.stateKind)
-            writer.varint(index)
-            writer.saved(saver.counters)
-            writer.varint(UInt64(history.bytes))
-            if let configuration { writer.raw(configuration.bytes) }
-            writer.endFrame(frame)
-            stage = .section(.boards)
-        case .section(let section) where section.isOptional && count(section) == 0:
-            stage = section.next.map { .section($0) } ?? .end
-        case .section(let section):
-            let frame = begin(&writer)
-            writer.u8(section.rawValue)
-            writer.varint(UInt64(count(section)))
-            writer.endFrame(frame)
-            stage = .items(section)
-        case .items(let section):
-            if !writeItem(section, to: &writer) { stage = section.next.map { .section($0) } ?? .end }
-        case .end:
-            let (records, bytes) = (records, given + UInt64(output.count + writer.count))
-            let frame = begin(&writer)
+            writer.varint(state.index)
+            writer.saved(state.machine.savedCounters)
+            writer.varint(UInt64(state.history.bytes))
+            if let configuration = state.configuration { writer.raw(configuration.bytes) }
+        }
+    }
+
+    private mutating func write(_ part: SavedPart) {
+        if case .section(let section, 0) = part, section.isOptional { return }
+        record { writer in
+            switch part {
+            case .section(let section, let count):
+                writer.u8(section.rawValue)
+                writer.varint(UInt64(count))
+            case .board(let board): writer.saved(board)
+            case .timedKey(let key): writer.saved(key)
+            case .owningSession(let session, let entities):
+                writer.saved(session)
+                writer.varint(UInt64(entities))
+            case .entity(let entity): writer.saved(entity)
+            case .bulk(let operation): writer.bulkOperation(operation)
+            case .flow(let part): writer.saved(part)
+            case .job(let job), .completed(let job): writer.saved(job)
+            case .session(let session, let outcomes):
+                writer.saved(session)
+                writer.varint(UInt64(outcomes))
+            case .outcome(let outcome): writer.saved(outcome)
+            case .key(let key): writer.saved(key)
+            }
+        }
+    }
+
+    private mutating func write<Failure>(_ history: EventHistory, to sink: Sink<Failure>) throws(Failure) {
+        write(.section(.events, count: history.count))
+        for position in history.oldest..<history.nextPosition {
+            record { $0.event(history[position]) }
+            try givePieces(to: sink)
+        }
+    }
+
+    private mutating func end(fingerprint: UInt64) {
+        let (records, bytes) = (records, UInt64(given + writer.count))
+        record { writer in
             writer.u8(SnapshotFormat.endKind)
             writer.varint(records)
             writer.varint(bytes)
-            writer.u64(saver.fingerprint())
-            writer.endFrame(frame)
-            stage = .done
-            saver = BoardSaver(BoardMachine())
-            history = EventHistory(capacity: 1)
-        case .done: break
+            writer.u64(fingerprint)
         }
     }
 
-    private mutating func begin(_ writer: inout ByteWriter) -> Int {
+    private mutating func record(_ body: (inout ByteWriter) -> Void) {
         records += 1
-        return writer.beginFrame()
-    }
-
-    private func count(_ section: SnapshotFormat.Section) -> Int {
-        switch section {
-        case .boards: saver.boardCount
-        case .jobs: saver.jobCount
-        case .completed: saver.completedCount
-        case .sessions: saver.sessionCount
-        case .owningSessions: saver.owningSessionCount
-        case .events: history.count
-        case .keys: saver.keyCount
-        case .bulkOperations: saver.bulkCount
-        case .flow: saver.flowCount
-        }
-    }
-
-    /// Writes the next item of a section; false if there is none.
-    private mutating func writeItem(_ section: SnapshotFormat.Section, to writer: inout ByteWriter) -> Bool {
-        switch section {
-        case .boards:
-            if let key = saver.nextTimedKey() {
-                let frame = begin(&writer)
-                writer.saved(key)
-                writer.endFrame(frame)
-                return true
-            }
-            guard let board = saver.nextBoard() else { return false }
-            let frame = begin(&writer)
-            writer.saved(board)
-            writer.endFrame(frame)
-        case .jobs, .completed:
-            guard let job = section == .jobs ? saver.nextJob() : saver.nextCompleted() else { return false }
-            let frame = begin(&writer)
-            writer.saved(job)
-            writer.endFrame(frame)
-        case .sessions:
-            return writeSessionOrOutcome(to: &writer)
-        case .owningSessions:
-            return writeOwningSessionOrEntity(to: &writer)
-        case .events:
-            guard position < history.nextPosition else { return false }
-            let frame = begin(&writer)
-            writer.event(history[position])
-            writer.endFrame(frame)
-            position += 1
-        case .keys:
-            guard let key = saver.nextKey() else { return false }
-            let frame = begin(&writer)
-            writer.saved(key)
-            writer.endFrame(frame)
-        case .bulkOperations:
-            guard let operation = saver.nextBulk() else { return false }
-            let frame = begin(&writer)
-            writer.bulkOperation(operation)
-            writer.endFrame(frame)
-        case .flow:
-            guard let part = saver.nextFlow() else { return false }
-            let frame = begin(&writer)
-            writer.saved(part)
-            writer.endFrame(frame)
-        }
-        return true
-    }
-
-    private mutating func writeOwningSessionOrEntity(to writer: inout ByteWriter) -> Bool {
-        if let entity = saver.nextEntity() {
-            let frame = begin(&writer)
-            writer.saved(entity)
-            writer.endFrame(frame)
-            return true
-        }
-        guard let (session, entities) = saver.nextOwningSession() else { return false }
-        let frame = begin(&writer)
-        writer.saved(session)
-        writer.varint(UInt64(entities))
+        let frame = writer.beginFrame()
+        body(&writer)
         writer.endFrame(frame)
-        return true
     }
 
-    private mutating func writeSessionOrOutcome(to writer: inout ByteWriter) -> Bool {
-        if let outcome = saver.nextOutcome() {
-            let frame = begin(&writer)
-            writer.saved(outcome)
-            writer.endFrame(frame)
-            return true
+    /// Gives out all whole pieces.
+    private mutating func givePieces<Failure>(to sink: Sink<Failure>) throws(Failure) {
+        while writer.count >= Self.pieceBytes {
+            var piece = writer.bytes
+            writer = ByteWriter()
+            writer.raw(Array(piece[Self.pieceBytes...]))
+            piece.removeSubrange(Self.pieceBytes...)
+            given += piece.count
+            try sink(piece)
         }
-        guard let (session, outcomes) = saver.nextSession() else { return false }
-        let frame = begin(&writer)
-        writer.saved(session)
-        writer.varint(UInt64(outcomes))
-        writer.endFrame(frame)
-        return true
     }
 }

@@ -30,36 +30,6 @@ enum SnapshotFormat {
     static let prefixLength = 4
     /// No record is longer; the longest is a job with details, a result and all other texts.
     static let longestRecord = 1 << 20
-
-    enum Section: UInt8, CaseIterable {
-        case boards = 1
-        case jobs = 2
-        case completed = 3
-        case sessions = 4
-        case events = 5
-        case owningSessions = 6
-        case keys = 7
-        case bulkOperations = 8
-        case flow = 9
-
-        /// It is left out if it has no items.
-        var isOptional: Bool { self == .keys || self == .bulkOperations || self == .flow }
-
-        /// nil after the last one.
-        var next: Section? {
-            switch self {
-            case .boards: .owningSessions
-            case .owningSessions: .bulkOperations
-            case .bulkOperations: .flow
-            case .flow: .jobs
-            case .jobs: .completed
-            case .completed: .sessions
-            case .sessions: .events
-            case .events: .keys
-            case .keys: nil
-            }
-        }
-    }
 }
 
 /// A snapshot that is no snapshot: damaged, cut off, of a version that this one does not know, or of a state that no log

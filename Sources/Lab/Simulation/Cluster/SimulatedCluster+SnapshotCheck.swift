@@ -8,10 +8,9 @@ extension SimulatedCluster {
     /// The state itself is inspected too: a pause may end before the run does, and hide what was wrong with its indexes.
     func checkLoadable(_ state: AppliedState, at node: Int) throws {
         state.machine.checkInvariants()
-        var encoder = SnapshotEncoder(state)
         var decoder = SnapshotDecoder(limits: setup.settings.limits, rememberedEvents: setup.settings.rememberedEvents)
         do throws(SnapshotError) {
-            while let piece = encoder.next() { try decoder.take(piece) }
+            try SnapshotEncoder.encode(state) { piece throws(SnapshotError) in try decoder.take(piece) }
             let loaded = try decoder.finish()
             guard loaded.machine.fingerprint() == state.machine.fingerprint() else {
                 throw SnapshotError("its state differs")

@@ -60,6 +60,7 @@ final class SnapshotWorker: @unchecked Sendable {
     func take(_ state: AppliedState, upTo last: EntrySummary) {
         let start = DispatchTime.now().uptimeNanoseconds
         unwritten.add(1, ordering: .relaxed)
+        // The closure holds the copy, so the memory that only it uses is freed on the writer's thread.
         writing.async { [self] in
             defer { unwritten.subtract(1, ordering: .relaxed) }
             do {
