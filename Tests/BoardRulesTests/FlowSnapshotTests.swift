@@ -23,7 +23,7 @@ import Testing
             (job.group, job.priority) = (random.pick(["a", "a", "a", "ab", "b", nil]), random.pick([.normal, .normal, .high]))
             if random.chance(25) { job.after = (0...random.below(2)).map { _ in recent() } }
             if random.chance(8), job.group != "b" { job.afterGroup = "b" }
-            if job.flow?.values.isWaiting == true { job.afterFailed = random.pick(FailedDependency.allCases) }
+            if job.extras?.values.isWaiting == true { job.afterFailed = random.pick(FailedDependency.allCases) }
             if random.chance(15) {
                 (job.key, job.onConflict) = ("k\(random.below(9))", random.pick([.same, .replace, .extendDelay]))
             }

@@ -14,12 +14,12 @@ import WireFormat
         let job = Job(
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
             lastModified: FieldSample.past)
-        let flow = keys(of: JobFlow.Values())
+        let extras = keys(of: JobExtras.Values())
         let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin
-        let posted = keys(of: NewJob("n"), PostOptions.Values()).union(flow).subtracting(setByBoard)
+        let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` belongs to the response.
-        let stored = keys(of: job, RareFields.Values()).union(flow).union(["duplicate"]).subtracting(["max_delay_ms"])
+        let stored = keys(of: job, RareFields.Values()).union(extras).union(["duplicate"]).subtracting(["max_delay_ms"])
         #expect(stored == Set(JobField.outputs.map(\.key)))
         #expect(Set(JobField.all.map(\.key)).count == JobField.all.count)
     }
@@ -30,7 +30,7 @@ import WireFormat
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [], "flow": [], "turn": [], "part": [], "marks": [], "parents": kin,
+            "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin,
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })

@@ -14,9 +14,9 @@ import Testing
         var job = Job(
             id: id(number), board: "b", name: "n", details: [], priority: .normal, createdOn: now, position: number, state: state,
             lastModified: now)
-        var flow = JobFlow.Values()
-        (flow.group, flow.after, flow.afterGroup) = (group, after.map { .init(id: id($0)) }, afterGroup)
-        job.changeRare { $0.flow = JobFlow(flow) }
+        var extras = JobExtras.Values()
+        (extras.group, extras.after, extras.afterGroup) = (group, after.map { .init(id: id($0)) }, afterGroup)
+        job.changeRare { $0.extras = JobExtras(extras) }
         return job
     }
 

@@ -321,7 +321,7 @@ private struct StoringNode {
         let finished = JournalOptions(maxBytes: 1 << 20)
         let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
         let missing = numbers.filter { number in
-            let query = FinishedQuery(board: "default", jobs: [JobFlow.Dependency(id: Self.id(number))])
+            let query = FinishedQuery(board: "default", jobs: [JobExtras.Dependency(id: Self.id(number))])
             guard case .finished(let found, _) = service.answer(.finished(query)) else { return true }
             return found.isEmpty
         }

@@ -3,7 +3,7 @@ import WireFormat
 
 /// What format 3 adds. It is apart from `commands()` and the like, whose values for a seed must not change.
 extension Dice {
-    private mutating func dependency() -> JobFlow.Dependency { JobFlow.Dependency(id: jobID(), position: number()) }
+    private mutating func dependency() -> JobExtras.Dependency { JobExtras.Dependency(id: jobID(), position: number()) }
 
     private mutating func parents() -> JobParents {
         var (parents, batch) = (JobParents(), BatchRange(group: text()))
@@ -16,19 +16,19 @@ extension Dice {
     }
 
     private mutating func relatedJob() -> Job {
-        var (result, values) = (job(), JobFlow.Values())
+        var (result, values) = (job(), JobExtras.Values())
         (values.maxRunMilliseconds, values.runUntil) = (maybe { $0.number() }, maybe { $0.time() })
         (values.parents, values.checkpoint) = (maybe { $0.parents() }, maybe { $0.bytes() })
         values.part = maybe { BatchPart(series: $0.number(), number: $0.number()) }
-        values.marks = JobFlow.Marks(rawValue: UInt8(below(16)))
-        result.changeRare { $0.flow = JobFlow(values) }
+        values.marks = JobExtras.Marks(rawValue: UInt8(below(16)))
+        result.changeRare { $0.extras = JobExtras(values) }
         return result
     }
 
     mutating func resultCalls() -> [SessionCommand] {
-        var (post, values) = (newJob(), JobFlow.Values())
+        var (post, values) = (newJob(), JobExtras.Values())
         (values.maxRunMilliseconds, values.parents) = (number(), maybe { $0.parents() })
-        post.flow = JobFlow(values)
+        post.extras = JobExtras(values)
         var restore = BulkRequest(board: text(), filter: filter(), action: .restore)
         restore.includesDependants = true
         let claim = ClaimCredential(board: text(), job: jobID(), who: text(), fence: maybe { $0.number() })

@@ -20,7 +20,7 @@ extension GoldenSamples {
         var job = Job(
             id: id, board: "d", name: "n", details: [], priority: .normal, createdOn: moment, position: 9, lastModified: moment)
         job.changeRare { rare in
-            rare.flow = JobFlow.changing(nil) {
+            rare.extras = JobExtras.changing(nil) {
                 ($0.group, $0.after, $0.afterGroup, $0.afterFailed) = ("g", [.init(id: id, position: 8)], "h", .wait)
                 ($0.schedule, $0.scheduledFor, $0.turn) = ("s", moment, 10)
             }

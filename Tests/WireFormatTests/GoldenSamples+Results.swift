@@ -6,7 +6,7 @@ extension GoldenSamples {
     private static var limitedPost: NewJob {
         var (job, found) = (NewJob(id: id, name: "n"), JobParents())
         found.jobs = [.init(id: id, position: 8)]
-        job.flow = JobFlow.changing(nil) { ($0.maxRunMilliseconds, $0.parents) = (1000, found) }
+        job.extras = JobExtras.changing(nil) { ($0.maxRunMilliseconds, $0.parents) = (1000, found) }
         return job
     }
 
@@ -19,12 +19,12 @@ extension GoldenSamples {
     private static var relatedJob: Job {
         var (job, found, batch) = (bareJob, JobParents(), BatchRange(group: "h"))
         (batch.series, batch.after, batch.restoredAt, batch.through, batch.isUncertain) = (2, 3, 4, 5, true)
-        found.jobs = [JobFlow.Dependency(id: id, position: 8)]
-        (found.poster, found.batch) = (JobFlow.Dependency(id: id, position: 6), batch)
-        var values = JobFlow.Values()
+        found.jobs = [JobExtras.Dependency(id: id, position: 8)]
+        (found.poster, found.batch) = (JobExtras.Dependency(id: id, position: 6), batch)
+        var values = JobExtras.Values()
         (values.maxRunMilliseconds, values.parents, values.runUntil, values.checkpoint) = (1000, found, moment, [0x31])
         (values.part, values.marks) = (BatchPart(series: 2, number: 6), .followsDependency)
-        job.changeRare { $0.flow = JobFlow(values) }
+        job.changeRare { $0.extras = JobExtras(values) }
         return job
     }
 

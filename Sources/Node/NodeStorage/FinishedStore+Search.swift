@@ -49,7 +49,7 @@ extension FinishedStore {
         var (found, last): ([(number: UInt64, job: FinishedJob)], UInt64) = ([], last)
         try search(first.runHash, after: first.series >> 1, &rebuilds) { jobs in
             for job in jobs {
-                guard let part = job.job.flow?.values.part, part.series == first.series else { continue }
+                guard let part = job.job.extras?.values.part, part.series == first.series else { continue }
                 if part.number >= first.number, part.number <= last { found.append((part.number, job)) }
             }
             found.sort { $0.number < $1.number }
@@ -125,7 +125,7 @@ extension JournalIndex {
         var runs: Set<UInt32> = []
         jobs.lendEach { finished in
             insert(finished.job.id.journalHash, at: finished.consumed)
-            guard let run = finished.job.flow?.values.part?.runHash, runs.insert(run).inserted else { return }
+            guard let run = finished.job.extras?.values.part?.runHash, runs.insert(run).inserted else { return }
             insert(run, at: finished.consumed)
         }
         skip(to: end)

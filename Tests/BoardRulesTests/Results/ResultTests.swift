@@ -84,10 +84,10 @@ import Testing
         let parent = board.post(newJob(3))[0]
         board.finish(3)
         var (child, found) = (newJob(1, after: [3]), JobParents())
-        found.jobs = [JobFlow.Dependency(id: parent.id, position: parent.position)]
-        child.flow = JobFlow.changing(child.flow) { $0.parents = found }
+        found.jobs = [JobExtras.Dependency(id: parent.id, position: parent.position)]
+        child.extras = JobExtras.changing(child.extras) { $0.parents = found }
         board.post(child, newJob(2) { $0.key = "k" }, newJob(3) { ($0.key, $0.onConflict) = ("k", .same) })
-        #expect(board.job(1)?.flow?.values.parents == found)
+        #expect(board.job(1)?.extras?.values.parents == found)
     }
 
     @Test func `a job says if its group was not known`() {

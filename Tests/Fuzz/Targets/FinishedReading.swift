@@ -15,7 +15,7 @@ package enum FinishedReading {
             var job = Job(
                 id: JobID(high: 1, low: number), board: "b", name: "n", details: Array("[]".utf8), priority: .normal,
                 createdOn: time, position: number, state: .complete, lastModified: time)
-            job.changeRare { $0.flow = JobFlow.changing(nil) { $0.part = BatchPart(series: 2, number: number) } }
+            job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = BatchPart(series: 2, number: number) } }
             writer.finished(FinishedJob(job, consumed: 4 + number))
         }
         return writer.bytes
@@ -33,7 +33,7 @@ package enum FinishedReading {
         var query = FinishedQuery(board: "b")
         (query.firstPart, query.lastPart) = (BatchPart(series: 2, number: 1), 9)
         let parts = find(query, in: store)
-        let numbers = parts.compactMap { $0.job.flow?.values.part }.filter { $0.series == 2 }.map(\.number)
+        let numbers = parts.compactMap { $0.job.extras?.values.part }.filter { $0.series == 2 }.map(\.number)
         hold(numbers.count == parts.count && numbers == numbers.sorted(), "a search for parts found \(parts)")
         hold(numbers.allSatisfy { $0 >= 1 && $0 <= query.lastPart }, "a search for parts found the numbers \(numbers)")
         return byID.count + parts.count

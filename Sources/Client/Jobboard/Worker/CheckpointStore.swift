@@ -30,7 +30,7 @@ final class CheckpointStore: Sendable {
         guard value != stored else { return job }
         let checkpoint: [UInt8]? = value.isEmpty ? nil : value
         var shown = job
-        shown.changeRare { $0.flow = JobFlow.changing($0.flow) { $0.checkpoint = checkpoint } }
+        shown.changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = checkpoint } }
         return shown
     }
 

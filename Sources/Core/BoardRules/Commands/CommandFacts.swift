@@ -70,7 +70,7 @@ extension Command {
         case .extend(let credential, _, let progress, let checkpoint?):
             CommandFacts(
                 credential, jsonBytes: (progress?.count ?? 0) + checkpoint.count,
-                fixedGrowth: StateCost.rareFields + StateCost.flow)
+                fixedGrowth: StateCost.rareFields + StateCost.extras)
         case .abandon(let credential, let delay, let failure):
             CommandFacts(
                 credential, textBytes: failure?.utf8.count, fixedGrowth: delay == nil && failure == nil ? 0 : StateCost.rareFields
@@ -148,7 +148,7 @@ extension CommandFacts {
             fixedGrowth: result == nil && followUps.isEmpty
                 ? 0
                 : StateCost.rareFields + FollowUps.bytes(of: followUps.count)
-                    + followUps.count * (StateCost.flow + StateCost.parent))
+                    + followUps.count * (StateCost.extras + StateCost.parent))
         if !followUps.isEmpty { answer = .consumed(followUps.count) }
     }
 
@@ -183,7 +183,7 @@ extension NewJob {
     /// The most bytes that the job's key and group add to the state, apart from the job.
     fileprivate var indexGrowth: Int {
         let key = hasTimedKey ? StateCost.timedKey + (key?.utf8.count ?? 0) : 0
-        guard let values = flow?.values else { return key }
+        guard let values = extras?.values else { return key }
         return key + (values.group.map { StateCost.group + StateCost.batch + StateCost.part + 2 * $0.utf8.count } ?? 0)
             + JobParents.cost(jobs: values.after.count, group: values.afterGroup)
     }

@@ -24,7 +24,7 @@ package enum FlowCommand: Sendable, Equatable {
         case .deleteGroup(let name), .deleteSchedule(let name), .pauseSchedule(let name, _): facts.name = name
         case .runSchedule(let name):
             (facts.answer, facts.name, facts.onlyAddsWork) = (.posted(1), name, true)
-            facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.flow
+            facts.fixedGrowth = StateCost.job + StateCost.rareFields + StateCost.extras
         }
         return facts
     }
@@ -107,7 +107,7 @@ extension Command {
     package var needsFormatTwo: Bool {
         switch self {
         case .flow, .stepSchedule, .revive, .cancel, .purgeFinished: true
-        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].flow != nil }
+        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].extras != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .group || $0.field == .schedule }
         case .openSession, .closeSession, .claim, .claimNext, .extend, .abandon, .trash, .restore, .purge, .set, .release, .pause,
@@ -134,6 +134,6 @@ extension Command {
 
 extension NewJob {
     fileprivate var needsFormatThree: Bool {
-        flow.map { $0.values.maxRunMilliseconds != nil || $0.values.parents != nil } ?? false
+        extras.map { $0.values.maxRunMilliseconds != nil || $0.values.parents != nil } ?? false
     }
 }

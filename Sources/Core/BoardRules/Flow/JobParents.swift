@@ -1,15 +1,15 @@
 /// What a job was posted after. See `Docs/Design/Results.md`.
 package struct JobParents: Sendable, Equatable {
-    package var jobs: [JobFlow.Dependency] = []
+    package var jobs: [JobExtras.Dependency] = []
     package var batch: BatchRange?
     /// The job whose consume posted this one.
-    package var poster: JobFlow.Dependency?
+    package var poster: JobExtras.Dependency?
 
     package init() {}
 
     /// The single jobs that count as parents. The poster does so only for a job without dependencies: a job that splits its work
     /// and posts the sum as well must not be part of that sum.
-    package var listed: [JobFlow.Dependency] { jobs.isEmpty && batch == nil ? poster.map { [$0] } ?? [] : jobs }
+    package var listed: [JobExtras.Dependency] { jobs.isEmpty && batch == nil ? poster.map { [$0] } ?? [] : jobs }
 
     /// The accounted size, with the entries in the indexes.
     package var cost: Int { Self.cost(jobs: jobs.count + (poster == nil ? 0 : 1), group: batch?.group) }

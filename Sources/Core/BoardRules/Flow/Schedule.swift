@@ -82,7 +82,7 @@ public struct Schedule: Sendable, Equatable {
 
     /// The most bytes that a run adds to the state.
     package var costOfRun: Int {
-        StateCost.job + StateCost.rareFields + StateCost.flow + StateCost.dependency + StateCost.group + StateCost.timedKey
+        StateCost.job + StateCost.rareFields + StateCost.extras + StateCost.dependency + StateCost.group + StateCost.timedKey
             + name.utf8.count + 2 * job.textBytes - job.details.count
     }
 }

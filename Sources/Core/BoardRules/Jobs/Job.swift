@@ -92,7 +92,7 @@ package final class RareFields: Sendable, Equatable {
         package var traceparent: String?
         /// Only if there are any.
         package var followUps: FollowUps?
-        package var flow: JobFlow?
+        package var extras: JobExtras?
 
         package init() {}
 
@@ -100,7 +100,7 @@ package final class RareFields: Sendable, Equatable {
         package var textBytes: Int {
             var bytes = (book?.name.utf8.count ?? 0) + (key?.utf8.count ?? 0) + (lastFailure?.utf8.count ?? 0)
             bytes += (result?.count ?? 0) + (progress?.count ?? 0) + (lastProgress?.count ?? 0) + (traceparent?.utf8.count ?? 0)
-            bytes += FollowUps.bytes(of: followUps?.jobs.count ?? 0) + (flow?.cost ?? 0)
+            bytes += FollowUps.bytes(of: followUps?.jobs.count ?? 0) + (extras?.cost ?? 0)
             return tags.isEmpty ? bytes : bytes + tags.textBytes
         }
     }

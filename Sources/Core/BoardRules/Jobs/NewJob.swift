@@ -88,9 +88,9 @@ extension NewJob {
         get { options?.values.lostClaimLimit }
         set { changeOptions { $0.lostClaimLimit = newValue } }
     }
-    package var flow: JobFlow? {
-        get { options?.values.flow }
-        set { changeOptions { $0.flow = newValue } }
+    package var extras: JobExtras? {
+        get { options?.values.extras }
+        set { changeOptions { $0.extras = newValue } }
     }
 
     private mutating func changeOptions(_ change: (inout PostOptions.Values) -> Void) {
@@ -167,7 +167,7 @@ extension NewJob {
         let bytes = name.utf8.count + details.count
         guard options != nil else { return bytes }
         return bytes + (key?.utf8.count ?? 0) + (book?.name.utf8.count ?? 0) + tags.textBytes + (traceparent?.utf8.count ?? 0)
-            + (flow?.cost ?? 0) - (flow?.values.parents?.cost ?? 0)
+            + (extras?.cost ?? 0) - (extras?.values.parents?.cost ?? 0)
     }
 
     /// Whether the job holds its key until a certain time.

@@ -14,7 +14,7 @@ package final class PostOptions: Sendable, Equatable {
         package var leaseMilliseconds: UInt32?
         package var failureLimit: UInt32?
         package var lostClaimLimit: UInt32?
-        package var flow: JobFlow?
+        package var extras: JobExtras?
 
         package init() {}
     }

@@ -62,8 +62,8 @@ package struct Mixer {
         combine(book.name)
     }
 
-    package mutating func combine(_ flow: JobFlow) {
-        let values = flow.values
+    package mutating func combine(_ extras: JobExtras) {
+        let values = extras.values
         combine(values.group)
         combine(UInt64(values.after.count) << 8 | UInt64(values.afterFailed.rawValue))
         for dependency in values.after {
@@ -125,7 +125,7 @@ extension NewJob {
         for tag in tags { mixer.combine(tag) }
         if keyUntil != .ended { mixer.combine(keyUntil) }
         if let keyMilliseconds { mixer.combine(keyMilliseconds) }
-        if let flow { mixer.combine(flow) }
+        if let extras { mixer.combine(extras) }
         return mixer.value
     }
 }

@@ -7,8 +7,8 @@ package enum StateCost {
     package static let job = 384
     /// The fields that most jobs leave empty, without their texts.
     package static let rareFields = 224
-    /// A job's group, schedule or dependencies without their texts, and each dependency.
-    static let flow = 256
+    /// A job's extras without their texts, and each dependency.
+    static let extras = 256
     static let dependency = 64
     /// A parent of a job, and a job's number in its group, each with its entries in the indexes.
     static let parent = 128

@@ -146,12 +146,12 @@ extension JobRecord {
     var maxLostClaims: Int? { rare?.values.maxLostClaims.map(Int.init) }
     var progress: [UInt8]? { rare?.values.progress }
     var lastProgress: [UInt8]? { rare?.values.lastProgress }
-    var flow: JobFlow? { rare?.values.flow }
-    func has(_ mark: JobFlow.Marks) -> Bool { flow?.values.marks.contains(mark) ?? false }
+    var extras: JobExtras? { rare?.values.extras }
+    func has(_ mark: JobExtras.Marks) -> Bool { extras?.values.marks.contains(mark) ?? false }
     /// Whether the job waits for other jobs. It then has no timer for its delay.
-    var isDependent: Bool { flow?.values.isWaiting ?? false }
+    var isDependent: Bool { extras?.values.isWaiting ?? false }
     /// The job's place among the ready ones.
-    var turn: UInt64 { flow?.values.turn ?? position }
+    var turn: UInt64 { extras?.values.turn ?? position }
     /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.
     var readySince: JobTimestamp { max(lastModified, notBefore ?? lastModified) }
 

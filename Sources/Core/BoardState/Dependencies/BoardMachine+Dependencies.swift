@@ -14,7 +14,7 @@ extension BoardMachine {
 
     /// What a job still waits for.
     func sources(of slot: Slot) -> [DependencySource] {
-        guard let values = slots[slot].flow?.values else { return [] }
+        guard let values = slots[slot].extras?.values else { return [] }
         let group = values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }
         return values.after.map { .job($0.position) } + (group.map { [.group(groups[$0].serial)] } ?? [])
     }
@@ -45,8 +45,8 @@ extension BoardMachine {
     mutating func unlink(_ slot: Slot, from source: DependencySource) {
         dependencies.remove(edge(from: source, to: slot))
         if source.isGroup, slots[slot].isExposed { countExposed(slot, -1) }
-        let (board, awaited) = (slots[slot].board, slots[slot].flow?.values.afterGroup)
-        changeFlow(of: slot) { values in
+        let (board, awaited) = (slots[slot].board, slots[slot].extras?.values.afterGroup)
+        changeExtras(of: slot) { values in
             if source.isGroup { values.afterGroup = nil } else { values.after.removeAll { $0.position == source.position } }
             if !values.isWaiting { values.afterFailed = .trash }
         }
@@ -60,7 +60,7 @@ extension BoardMachine {
     // MARK: Visits
 
     func fate(of source: DependencySource, for dependant: Slot) -> Fate {
-        let (board, values) = (slots[dependant].board, slots[dependant].flow?.values)
+        let (board, values) = (slots[dependant].board, slots[dependant].extras?.values)
         if source.isGroup {
             let fate = fate(ofGroup: values?.afterGroup ?? "", on: board)
             return fate == .complete && hasLostPart(dependant) ? .failed(isFinal: true) : fate
@@ -90,7 +90,7 @@ extension BoardMachine {
     }
 
     private mutating func visit(_ edge: Dependencies.Edge, _ fate: Fate, into events: inout [JobEvent]) {
-        let rule = slots[edge.slot].flow?.values.afterFailed
+        let rule = slots[edge.slot].extras?.values.afterFailed
         if case .failed(let isFinal) = fate, rule != .run {
             if slots[edge.slot].state == .unclaimed, rule == .trash || isFinal {
                 if edge.source.isGroup { closeBatch(of: edge.slot) }
@@ -133,14 +133,14 @@ extension BoardMachine {
     }
 
     private func hasTrashedPart(awaitedBy slot: Slot) -> Bool {
-        slots[slot].flow?.values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }.map { groups[$0].trashed > 0 }
+        slots[slot].extras?.values.afterGroup.flatMap { groups.find($0, on: slots[slot].board) }.map { groups[$0].trashed > 0 }
             ?? false
     }
 
     // MARK: Explanations
 
     func dependencyReasons(of slot: Slot) -> [WaitReason] {
-        guard let values = slots[slot].flow?.values else { return [] }
+        guard let values = slots[slot].extras?.values else { return [] }
         var reasons: [WaitReason] = []
         if !values.after.isEmpty {
             reasons.append(WaitReason(.after))
@@ -156,11 +156,11 @@ extension BoardMachine {
 }
 
 extension JobRecord {
-    var isWaitingForGroup: Bool { flow?.values.afterGroup != nil }
+    var isWaitingForGroup: Bool { extras?.values.afterGroup != nil }
 
     /// Whether it would have an effect on the job if the group that it waits for failed.
     var isExposed: Bool {
-        guard let values = flow?.values, values.afterGroup != nil else { return false }
+        guard let values = extras?.values, values.afterGroup != nil else { return false }
         return values.afterFailed == .run || values.afterFailed == .trash && state == .unclaimed
     }
 }

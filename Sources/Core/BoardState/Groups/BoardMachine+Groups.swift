@@ -5,7 +5,7 @@ extension BoardMachine {
 
     /// The group of a job that is on a board or in the trash; nil if it has none.
     @inline(__always)
-    func group(of slot: Slot) -> GroupIndex? { slots[slot].flow?.values.group == nil ? nil : groups.index(ofJob: slot) }
+    func group(of slot: Slot) -> GroupIndex? { slots[slot].extras?.values.group == nil ? nil : groups.index(ofJob: slot) }
 
     func rule(for group: String, on board: BoardIndex) -> GroupRule? {
         boards[board].policy.flatMap { GroupRule.first(of: $0.values.groups, for: group) }

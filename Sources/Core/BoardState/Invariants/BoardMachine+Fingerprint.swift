@@ -246,9 +246,9 @@ extension Mixer {
         combine(rare.lastProgress == nil ? 0 : 1 as UInt64)
         if let progress = rare.lastProgress { combine(progress) }
         combine(rare.traceparent)
-        if let flow = rare.flow {
-            combine(flow)
-            combineState(of: flow)
+        if let extras = rare.extras {
+            combine(extras)
+            combineState(of: extras)
         }
         guard let followUps = rare.followUps else { return }
         combine(followUps.content)

@@ -6,7 +6,7 @@ extension BoardMachine {
         var live: [BoardKey: Set<Slot>] = [:]
         var (edges, exposed) = ([Dependencies.Edge](), [DependencySource]())
         for slot in slots.indices where slots[slot].position != 0 && slots[slot].state != .complete {
-            guard let values = slots[slot].flow?.values else { continue }
+            guard let values = slots[slot].extras?.values else { continue }
             let job = slots[slot]
             if let name = values.group {
                 try require(groups.find(name, on: job.board) == group(of: slot), "\(job.id) is in another group than \(name)")

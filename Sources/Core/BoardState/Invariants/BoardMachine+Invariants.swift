@@ -81,7 +81,7 @@ extension BoardMachine {
             counted[slots[slot].board.offset][slots[slot].state] += 1
             if slots[slot].state == .complete { remembered[slots[slot].board.offset] += 1 }
             if slots[slot].isReady { allReady[slots[slot].board.offset] += 1 }
-            if slots[slot].isReady, slots[slot].flow?.values.group == nil { ready[lane(of: slot)] += 1 }
+            if slots[slot].isReady, slots[slot].extras?.values.group == nil { ready[lane(of: slot)] += 1 }
             if slots[slot].isOnBoard, slots[slot].key != nil, !slots[slot].keyIsFree { keyed += 1 }
         }
         var sum = StateCounts()
@@ -109,7 +109,7 @@ extension BoardMachine {
         for priority in JobPriority.allCases {
             let index = lane(board, priority)
             let lane = lanes[index]
-            try check(lane.ready, of: index, byTurn: true) { slots[$0].isReady && slots[$0].flow?.values.group == nil }
+            try check(lane.ready, of: index, byTurn: true) { slots[$0].isReady && slots[$0].extras?.values.group == nil }
             try check(lane.onBoard, of: index) { slots[$0].isOnBoard }
             try check(lane.trash, of: index) { slots[$0].state == .trashed }
             try check(lane.complete, of: index) { slots[$0].state == .complete }
@@ -182,7 +182,7 @@ extension BoardMachine {
         for slot in slots.indices where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
-            if let end = record.flow?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
+            if let end = record.extras?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
             if record.state == .unclaimed, !record.isReady, !record.isDependent {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(timer(.delay, end, of: slot))

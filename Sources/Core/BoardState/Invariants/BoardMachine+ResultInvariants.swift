@@ -34,9 +34,9 @@ extension BoardMachine {
 
     func checkParentIndex(isWhole: Bool) throws(BrokenInvariant) {
         try parentIndex.check(against: slots)
-        for slot in slots.indices where slots[slot].flow != nil {
+        for slot in slots.indices where slots[slot].extras != nil {
             if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
-            guard slots[slot].hasPins, let range = slots[slot].flow?.values.parents?.batch, range.through == nil else { continue }
+            guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else { continue }
             try require(batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
         }
         var areRight = true
@@ -54,7 +54,7 @@ extension BoardMachine {
             deferred.work(like: DeferredWork(source, .release, on: slots[slot].board))
         }
         if parentIndex.isNeeded(slots[slot], most: .max) || release(of: .job(slots[slot].position)) != nil { return }
-        if let part = slots[slot].flow?.values.part, let work = release(of: .group(part.series)) {
+        if let part = slots[slot].extras?.values.part, let work = release(of: .group(part.series)) {
             if work.cursor < part.number, part.number <= work.end { return }
         }
         throw BrokenInvariant("\(slots[slot].id) would stay pinned forever")

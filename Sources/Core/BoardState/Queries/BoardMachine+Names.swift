@@ -102,7 +102,7 @@ extension BoardMachine {
                 looked += 1
                 location.moveOn()
                 passed.position = entry.position
-                guard slots[entry.slot].isReady, slots[entry.slot].flow?.values.group == nil else { continue }
+                guard slots[entry.slot].isReady, slots[entry.slot].extras?.values.group == nil else { continue }
                 let name = slots.name(of: entry.slot)
                 // Text that is not ASCII is normalised to be hashed, which is slow for combining marks.
                 looked += name.utf8.count { $0 >= 0x80 } / 4

@@ -2,7 +2,7 @@
 extension BoardMachine {
     /// By the ids of a post's jobs that are not added because another job holds their key: their place in the post, and that job.
     /// Its position is 0 unless it is gone.
-    typealias KeyHolders = [JobID: (index: Int, job: JobFlow.Dependency)]
+    typealias KeyHolders = [JobID: (index: Int, job: JobExtras.Dependency)]
 
     func keyHolders(_ steps: [PostStep], _ jobs: [NewJob], on board: String) -> KeyHolders {
         guard !follows(.ignoresKeyHolders), !steps.allSatisfy(\.isNew), jobs.contains(where: { !$0.after.isEmpty }) else {
@@ -17,20 +17,20 @@ extension BoardMachine {
                 position = gone.position
             }
             if holders[jobs[index].id] == nil {
-                holders[jobs[index].id] = (index, JobFlow.Dependency(id: id, position: position))
+                holders[jobs[index].id] = (index, JobExtras.Dependency(id: id, position: position))
             }
         }
         return holders
     }
 
     /// A job of `after` that the leader has found on its disk.
-    func finishedParent(_ id: JobID, of job: NewJob) -> JobFlow.Dependency? {
-        job.flow?.values.parents?.jobs.first { $0.id == id && $0.position >= 1 && $0.position <= lastPosition }
+    func finishedParent(_ id: JobID, of job: NewJob) -> JobExtras.Dependency? {
+        job.extras?.values.parents?.jobs.first { $0.id == id && $0.position >= 1 && $0.position <= lastPosition }
     }
 
-    /// The flow of a job that is posted now. It waits only for the dependencies that are not met yet.
-    mutating func flow(of new: NewJob, on board: BoardIndex, poster: Slot?, _ holders: KeyHolders) -> JobFlow? {
-        var (values, parents) = (new.flow?.values ?? JobFlow.Values(), JobParents())
+    /// The extras of a job that is posted now. It waits only for the dependencies that are not met yet.
+    mutating func extras(of new: NewJob, on board: BoardIndex, poster: Slot?, _ holders: KeyHolders) -> JobExtras? {
+        var (values, parents) = (new.extras?.values ?? JobExtras.Values(), JobParents())
         (values.after, values.maxDelayMilliseconds, values.parents) = ([], nil, nil)
         for named in new.after {
             // A holder that comes later in the post has no position yet.
@@ -38,7 +38,7 @@ extension BoardMachine {
             let id = holder?.id ?? named
             guard !parents.jobs.contains(where: { $0.id == id }) else { continue }
             let slot = slots.find(id, on: board)
-            let known = slot.map { JobFlow.Dependency(id: id, position: slots[$0].position) }
+            let known = slot.map { JobExtras.Dependency(id: id, position: slots[$0].position) }
             guard let parent = known ?? holder ?? finishedParent(id, of: new) else { continue }
             parents.jobs.append(parent)
             if let slot, slots[slot].state != .complete { values.after.append(parent) }
@@ -46,12 +46,12 @@ extension BoardMachine {
         let awaited = values.afterGroup
         if let awaited, fate(ofGroup: awaited, on: board) == .complete { values.afterGroup = nil }
         if !values.isWaiting { values.afterFailed = .trash }
-        guard !follows(.keepsNoParents) else { return JobFlow(values) }
+        guard !follows(.keepsNoParents) else { return JobExtras(values) }
         parents.batch = awaited.map { range(of: GroupKey(board: board, name: $0), isMet: values.afterGroup == nil) }
-        parents.poster = poster.map { JobFlow.Dependency(id: slots[$0].id, position: slots[$0].position) }
+        parents.poster = poster.map { JobExtras.Dependency(id: slots[$0].id, position: slots[$0].position) }
         if parents != JobParents() { values.parents = parents }
         values.part = values.group.map { nextPart(of: GroupKey(board: board, name: $0)) }
-        return JobFlow(values)
+        return JobExtras(values)
     }
 
     /// A group that exists without a count is from before format 3.
@@ -85,20 +85,20 @@ extension BoardMachine {
 
     /// The count of the group that a job was posted after.
     func batch(awaitedBy slot: Slot) -> (key: GroupKey, batch: Batch)? {
-        guard let range = slots[slot].flow?.values.parents?.batch else { return nil }
+        guard let range = slots[slot].extras?.values.parents?.batch else { return nil }
         let key = GroupKey(board: slots[slot].board, name: range.group)
         return batches[key].flatMap { $0.series == range.series ? (key, $0) : nil }
     }
 
     /// Whether one of the parts that a job was posted after has failed for good.
     func hasLostPart(_ slot: Slot) -> Bool {
-        guard let range = slots[slot].flow?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else { return false }
+        guard let range = slots[slot].extras?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else { return false }
         return batch.lastPurged > range.after && batch.lastPurgedFailure > range.restoredAt
     }
 
     /// The job has seen its group empty. It ends only its own batch, since a later one may still get parts.
     mutating func closeBatch(of slot: Slot) {
-        let start = slots[slot].flow?.values.parents?.batch?.after
+        let start = slots[slot].extras?.values.parents?.batch?.after
         if let (key, batch) = batch(awaitedBy: slot), !batch.isClosed, batch.after == start { batches[key]?.isClosed = true }
     }
 
@@ -107,12 +107,12 @@ extension BoardMachine {
         guard let last = batch(awaitedBy: slot)?.batch.posted else { return }
         closeBatch(of: slot)
         parentIndex.closeRange(of: slots[slot], in: slot, at: last)
-        changeFlow(of: slot) { $0.parents?.batch?.through = last }
+        changeExtras(of: slot) { $0.parents?.batch?.through = last }
     }
 
     /// A part is purged from the trash.
     mutating func losePart(_ slot: Slot) {
-        guard let name = slots[slot].flow?.values.group, let part = slots[slot].flow?.values.part else { return }
+        guard let name = slots[slot].extras?.values.group, let part = slots[slot].extras?.values.part else { return }
         let key = GroupKey(board: slots[slot].board, name: name)
         guard var batch = batches[key], batch.series == part.series else { return }
         batch.lastPurged = max(batch.lastPurged, part.number)

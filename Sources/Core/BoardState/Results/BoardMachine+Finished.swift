@@ -48,9 +48,9 @@ extension BoardMachine {
     mutating func bury(_ slot: Slot, hidesEarlier: Bool) {
         let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
         if !isComplete { losePart(slot) }
-        guard isComplete || hidesEarlier || record.flow?.values.part != nil || parentIndex.isNeeded(slots[slot]) else { return }
+        guard isComplete || hidesEarlier || record.extras?.values.part != nil || parentIndex.isNeeded(slots[slot]) else { return }
         let stone = Tombstone(
-            job: record.id, position: record.position, part: record.flow?.values.part,
+            job: record.id, position: record.position, part: record.extras?.values.part,
             completedOn: isComplete ? record.lastModified.milliseconds : nil)
         bury(stone, on: boardName(of: slot))
     }
@@ -100,7 +100,7 @@ extension BoardMachine {
 
 extension Job {
     package mutating func setCheckpoint(_ new: [UInt8]?) {
-        if new != checkpoint { changeRare { $0.flow = JobFlow.changing($0.flow) { $0.checkpoint = new } } }
+        if new != checkpoint { changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = new } } }
     }
 }
 

@@ -6,14 +6,14 @@ package struct FinishedQuery: Sendable, Equatable {
     /// Nil for any.
     package var board: String?
     /// A position of 0 stands for the last job with that id.
-    package var jobs: [JobFlow.Dependency] = []
+    package var jobs: [JobExtras.Dependency] = []
     /// The first wanted part, and the number of the last one, which is in the same run.
     package var firstPart: BatchPart?
     package var lastPart: UInt64 = 0
     /// Only `FinishedJob.outline` is needed.
     package var isOutline = false
 
-    package init(board: String?, jobs: [JobFlow.Dependency] = []) { (self.board, self.jobs) = (board, jobs) }
+    package init(board: String?, jobs: [JobExtras.Dependency] = []) { (self.board, self.jobs) = (board, jobs) }
 }
 
 extension FlowQuery {
@@ -32,7 +32,7 @@ extension BoardMachine {
     }
 
     private enum Parent {
-        case job(JobFlow.Dependency)
+        case job(JobExtras.Dependency)
         case part(BatchPart)
     }
 
@@ -65,7 +65,7 @@ extension BoardMachine {
     private func parents(of job: Job, from cursor: String, limit: Int, stored: [Job], at time: JobTimestamp)
         throws(JobboardError) -> ParentsStep
     {
-        let parents = job.flow?.values.parents ?? JobParents()
+        let parents = job.extras?.values.parents ?? JobParents()
         let (jobs, numbers) = (parents.listed, try numbers(of: parents.batch, for: job))
         var page = RelatedJobs(jobs: [], cursor: nil)
         let total = jobs.count + numbers.count
@@ -130,8 +130,8 @@ extension BoardMachine {
             case .part(let part):
                 parentIndex.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
             }
-        if let near, fits(near.id, near.position, near.flow?.values.part) { return near }
-        let onDisk = stored.first { fits($0.id, $0.position, $0.flow?.values.part) }
+        if let near, fits(near.id, near.position, near.extras?.values.part) { return near }
+        let onDisk = stored.first { fits($0.id, $0.position, $0.extras?.values.part) }
         if let onDisk, deletion(of: onDisk, at: time) == nil { return onDisk }
         if let stone = tombstone(on: board, where: { fits($0.job, $0.position, $0.part) || $0.job == onDisk?.id }) {
             // The tombstone may belong to a later job with the same id, whose failure says nothing about this one.

@@ -22,12 +22,12 @@ struct ParentIndex: Sendable {
 
     /// A job comes into memory.
     mutating func insert(_ job: JobRecord, in slot: Slot) {
-        if let part = job.flow?.values.part { parts.insert(Part(part: part, slot: slot)) }
+        if let part = job.extras?.values.part { parts.insert(Part(part: part, slot: slot)) }
         for link in job.parentLinks(in: slot) { links.insert(link) }
     }
 
     mutating func remove(_ job: JobRecord, in slot: Slot) {
-        if let part = job.flow?.values.part { parts.remove(Part(part: part)) }
+        if let part = job.extras?.values.part { parts.remove(Part(part: part)) }
         for link in job.parentLinks(in: slot) { links.remove(link) }
     }
 
@@ -49,7 +49,7 @@ struct ParentIndex: Sendable {
 
     /// The dependants of a job that were posted after a position, each once, in posting order.
     func dependants(of job: Job, on board: BoardIndex, after start: UInt64) -> some Sequence<ParentLink> {
-        let ranges = job.flow?.values.part.map { links.ranges(with: $0, on: board, most: .max) } ?? []
+        let ranges = job.extras?.values.part.map { links.ranges(with: $0, on: board, most: .max) } ?? []
         let heads = (ranges + [ParentLink(board: board, source: .job(job.position))])
             .compactMap { links.next(after: $0.with(position: start)) }
         return sequence(state: heads) { [links] heads in
@@ -66,7 +66,7 @@ struct ParentIndex: Sendable {
     /// Whether an unfinished job was posted after this one. `most`: the number of ranges to look at.
     func isNeeded(_ job: JobRecord, most: Int = 16) -> Bool {
         pins.next(after: ParentLink(board: job.board, source: .job(job.position))) != nil
-            || job.flow?.values.part.map { !pins.ranges(with: $0, on: job.board, most: most).isEmpty } ?? false
+            || job.extras?.values.part.map { !pins.ranges(with: $0, on: job.board, most: most).isEmpty } ?? false
     }
 
     func firstTrashedWithPins(on board: BoardIndex) -> Slot? {
@@ -89,7 +89,7 @@ struct ParentIndex: Sendable {
     func check(against slots: JobSlots) throws(BrokenInvariant) {
         var (all, pinning, numbered, inTrash) = ([ParentLink](), [ParentLink](), [Part](), 0)
         for slot in slots.indices {
-            guard let values = slots[slot].flow?.values else { continue }
+            guard let values = slots[slot].extras?.values else { continue }
             if let part = values.part { numbered.append(Part(part: part, slot: slot)) }
             let own = slots[slot].parentLinks(in: slot)
             all += own
@@ -104,21 +104,21 @@ struct ParentIndex: Sendable {
 
 extension JobRecord {
     /// Whether the job keeps its parents in memory.
-    var hasPins: Bool { flow?.values.parents != nil && state != .complete && !has(.hasLostPins) }
+    var hasPins: Bool { extras?.values.parents != nil && state != .complete && !has(.hasLostPins) }
 
     fileprivate func link(from source: DependencySource, in slot: Slot) -> ParentLink {
         ParentLink(board: board, source: source, position: position, slot: slot)
     }
 
     fileprivate func batchLink(in slot: Slot) -> ParentLink? {
-        guard let range = flow?.values.parents?.batch, range.series != 0 else { return nil }
+        guard let range = extras?.values.parents?.batch, range.series != 0 else { return nil }
         var link = link(from: .group(range.series), in: slot)
         (link.after, link.through) = (range.after, range.through ?? .max)
         return link
     }
 
     fileprivate func parentLinks(in slot: Slot) -> [ParentLink] {
-        guard let parents = flow?.values.parents else { return [] }
+        guard let parents = extras?.values.parents else { return [] }
         let positions = Set(parents.jobs.map(\.position) + (parents.poster.map { [$0.position] } ?? []))
         return positions.sorted().map { link(from: .job($0), in: slot) } + (batchLink(in: slot).map { [$0] } ?? [])
     }

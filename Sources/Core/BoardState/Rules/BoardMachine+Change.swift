@@ -30,13 +30,13 @@ extension BoardMachine {
     /// Puts the job back into them. `moment`: when it can be claimed; nil for now.
     mutating func takePlace(_ slot: Slot, from moment: JobTimestamp?) {
         let moment = moment.flatMap { $0 > now ? $0 : nil }
-        if moment != nil, moment != slots[slot].notBefore, slots[slot].flow?.values.turn != nil, !follows(.losesTurns) {
+        if moment != nil, moment != slots[slot].notBefore, slots[slot].extras?.values.turn != nil, !follows(.losesTurns) {
             set(.keepsTurn, true, of: slot)
         }
         if slots[slot].notBefore != moment { changeRare(of: slot) { $0.notBefore = moment } }
         lanes[lane(of: slot)].onBoard.insert(ordered(slot))
         slots[slot].lastModified = now
         becomeReadyOrWait(slot)
-        if slots[slot].flow != nil { groups.releaseTurn() }
+        if slots[slot].extras != nil { groups.releaseTurn() }
     }
 }

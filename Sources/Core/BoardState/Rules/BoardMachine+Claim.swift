@@ -7,7 +7,7 @@ extension BoardMachine {
             if let policy = boards[slots[slot].board].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
                 throw pausedError(slot, pause)
             }
-            if slots[slot].flow != nil, let error = limitedError(slot) { throw error }
+            if slots[slot].extras != nil, let error = limitedError(slot) { throw error }
             return slot
         }
         let job = slots[slot]
@@ -56,7 +56,7 @@ extension BoardMachine {
             slots.claim(slot, by: who, fence: lastFence, until: .lease(until: until), at: now)
             timers.insert(timer(.lease, until, of: slot))
         }
-        if slots[slot].flow != nil { beginRun(slot) }
+        if slots[slot].extras != nil { beginRun(slot) }
         slots.bytes += who.utf8.count
         boards[slots[slot].board].lastClaim = now
         emit(.claimed, slot, owner: who, fence: lastFence, into: &events)

@@ -51,7 +51,7 @@ extension BoardMachine {
         let (board, name) = (slots[slot].board, boardName(of: slot))
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
         let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
-        let checkpoint = slots[slot].flow?.values.checkpoint
+        let checkpoint = slots[slot].extras?.values.checkpoint
         endClaim(slot, to: .complete)
         disarmExpiry(slot)
         freeKey(slot)
@@ -66,7 +66,7 @@ extension BoardMachine {
         }
         let job = job(in: slot)
         if finished != nil { keepOnDisk(job, details: details, checkpoint: checkpoint, slot) }
-        if slots[slot].flow != nil { note(.complete, of: slot) }
+        if slots[slot].extras != nil { note(.complete, of: slot) }
         lanes[lane].complete.insert(ordered(slot))
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {

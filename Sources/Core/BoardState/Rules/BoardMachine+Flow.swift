@@ -1,8 +1,8 @@
 /// What groups, schedules and dependencies add to the other rules.
 extension BoardMachine {
-    /// Follows a change of state of a job that has a flow. `old` is nil for a new job, `new` for one that is purged.
+    /// Follows a change of state of a job that has extras. `old` is nil for a new job, `new` for one that is purged.
     mutating func moveInFlow(_ slot: Slot, from old: JobState?, to new: JobState?) {
-        guard let values = slots[slot].flow?.values else { return }
+        guard let values = slots[slot].extras?.values else { return }
         let board = slots[slot].board
         let step = (new == .unclaimed ? 1 : 0) - (old == .unclaimed ? 1 : 0)
         if values.isWaiting { boards[board].flow.dependent += step }
@@ -20,22 +20,22 @@ extension BoardMachine {
         if new == nil { for source in sources(of: slot) { unlink(slot, from: source) } }
     }
 
-    mutating func changeFlow(of slot: Slot, _ change: (inout JobFlow.Values) -> Void) {
-        changeRare(of: slot) { $0.flow = JobFlow.changing($0.flow, change) }
+    mutating func changeExtras(of slot: Slot, _ change: (inout JobExtras.Values) -> Void) {
+        changeRare(of: slot) { $0.extras = JobExtras.changing($0.extras, change) }
     }
 
     /// On a board whose `retryOrder` is `last`, the job lines up at the position of its next event. It must not be ready.
     mutating func sendToBack(_ slot: Slot) {
         guard boards[slots[slot].board].policy?.settings.retryOrder == .last else { return }
-        changeFlow(of: slot) { [turn = lastPosition + 1] values in
+        changeExtras(of: slot) { [turn = lastPosition + 1] values in
             values.turn = turn
             values.marks.remove(.keepsTurn)
         }
     }
 
-    mutating func set(_ mark: JobFlow.Marks, _ isSet: Bool, of slot: Slot) {
+    mutating func set(_ mark: JobExtras.Marks, _ isSet: Bool, of slot: Slot) {
         guard slots[slot].has(mark) != isSet else { return }
-        changeFlow(of: slot) { $0.marks.formSymmetricDifference(mark) }
+        changeExtras(of: slot) { $0.marks.formSymmetricDifference(mark) }
     }
 
     // MARK: Time limits
@@ -43,19 +43,19 @@ extension BoardMachine {
     /// The `last_failure` of a job whose claim has reached its `max_run`.
     package static let ranTooLong = "max_run exceeded"
 
-    /// A claim of a job with a flow begins.
+    /// A claim of a job with extras begins.
     mutating func beginRun(_ slot: Slot) {
-        guard let limit = slots[slot].flow?.values.maxRunMilliseconds else { return }
+        guard let limit = slots[slot].extras?.values.maxRunMilliseconds else { return }
         let end = now.adding(milliseconds: Int64(clamping: limit))
-        changeFlow(of: slot) { $0.runUntil = end }
+        changeExtras(of: slot) { $0.runUntil = end }
         timers.insert(timer(.run, end, of: slot))
     }
 
     mutating func endRun(_ slot: Slot, isComplete: Bool) {
-        let end = slots[slot].flow?.values.runUntil
+        let end = slots[slot].extras?.values.runUntil
         if let end { timers.remove(timer(.run, end, of: slot)) }
-        guard end != nil || isComplete && slots[slot].flow?.values.checkpoint != nil else { return }
-        changeFlow(of: slot) { ($0.runUntil, $0.checkpoint) = (nil, isComplete ? nil : $0.checkpoint) }
+        guard end != nil || isComplete && slots[slot].extras?.values.checkpoint != nil else { return }
+        changeExtras(of: slot) { ($0.runUntil, $0.checkpoint) = (nil, isComplete ? nil : $0.checkpoint) }
     }
 
     // MARK: Posts

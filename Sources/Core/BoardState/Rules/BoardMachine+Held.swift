@@ -64,7 +64,7 @@ extension BoardMachine {
         if failure != nil {
             sendToBack(slot)
             note(.failed, of: slot)
-        } else if slots[slot].flow?.values.turn != nil, !follows(.losesTurns) {
+        } else if slots[slot].extras?.values.turn != nil, !follows(.losesTurns) {
             set(.keepsTurn, true, of: slot)
         }
         if let delay {

@@ -48,7 +48,7 @@ extension BoardMachine {
     mutating func move(_ slot: Slot, from old: JobState?, to new: JobState) {
         boards[slots[slot].board].counts.move(from: old, to: new)
         boards.totals.move(from: old, to: new)
-        if slots[slot].flow != nil { moveInFlow(slot, from: old, to: new) }
+        if slots[slot].extras != nil { moveInFlow(slot, from: old, to: new) }
         guard old != nil, new == .complete || new == .trashed, !dependencies.isEmpty else { return }
         scheduleVisit(of: .job(slots[slot].position), on: slots[slot].board, new == .complete ? .complete : .check)
     }
@@ -106,7 +106,7 @@ extension BoardMachine {
     mutating func endClaim(_ slot: Slot, to state: JobState) {
         move(slot, from: .claimed, to: state)
         disarmLease(slot)
-        if slots[slot].flow != nil { endRun(slot, isComplete: state == .complete) }
+        if slots[slot].extras != nil { endRun(slot, isComplete: state == .complete) }
         if state == .complete {
             slots[slot].complete(at: now)
             guard slots[slot].progress != nil || slots[slot].lastProgress != nil else { return }
@@ -156,7 +156,7 @@ extension BoardMachine {
 
     /// Frees the slot of a job that is in no order any more.
     mutating func free(_ slot: Slot) {
-        if slots[slot].flow != nil { parentIndex.remove(slots[slot], in: slot) }
+        if slots[slot].extras != nil { parentIndex.remove(slots[slot], in: slot) }
         slots.bytes -= slots.cost(of: slot)
         slots.remove(slot)
     }

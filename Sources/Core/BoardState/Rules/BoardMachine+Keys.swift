@@ -95,7 +95,7 @@ extension BoardMachine {
             changeRare(of: slot) {
                 ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
             }
-            changeFlow(of: slot) { ($0.turn, $0.checkpoint) = (nil, nil) }
+            changeExtras(of: slot) { ($0.turn, $0.checkpoint) = (nil, nil) }
         }
         takeTimes(of: new, slot)
         emit(.replaced, slot, into: &events)

@@ -94,7 +94,7 @@ extension BoardMachine {
             return .claimed(slot, [])
         case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
         case .extend(let slot, let lease, let progress, let checkpoint):
-            if let checkpoint { changeFlow(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
+            if let checkpoint { changeExtras(of: slot) { $0.checkpoint = checkpoint.isEmpty ? nil : checkpoint } }
             return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))
         case .abandon(let slot, let delay, let failure):
             return .changed(abandon(slot, delayMilliseconds: delay, failure: failure, events: &events))

@@ -31,7 +31,7 @@ extension BoardMachine {
             let (job, board) = (jobs[0], boards.indexes[name])
             let step = try plan(job, on: name, board: board, leaving: nil)
             try checkCapacity(news: step.isNew ? 1 : 0, on: name)
-            if job.flow != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
+            if job.extras != nil || hasQuota(board) { try admit(jobs, [step], on: name, leaving: nil) }
             if step.hasEffect { try checkNotPaused(job.name, on: board) }
             if step.isNew { return .postNew(jobs, on: name) }
             steps = [step]
@@ -138,7 +138,7 @@ extension BoardMachine {
             steps.append(step)
         }
         try checkCapacity(news: steps.count(where: \.isNew), on: name)
-        if hasQuota(board) || jobs.indices.contains(where: { jobs[$0].flow != nil }) {
+        if hasQuota(board) || jobs.indices.contains(where: { jobs[$0].extras != nil }) {
             try admit(jobs, steps, on: name, leaving: leaving)
         }
         return steps
@@ -236,7 +236,7 @@ extension BoardMachine {
         becomeReadyOrWait(slot)
         armExpiry(slot)
         emit(.posted, slot, into: &events)
-        if new.flow != nil, new.afterFailed != .run, !slots[slot].isWaitingForGroup, hasLostPart(slot) {
+        if new.extras != nil, new.afterFailed != .run, !slots[slot].isWaitingForGroup, hasLostPart(slot) {
             trashUnclaimed(slot, because: Self.dependencyFailed, into: &events)
         }
         return slot
@@ -244,9 +244,9 @@ extension BoardMachine {
 
     private mutating func rareFields(of new: NewJob, on board: BoardIndex, _ poster: Slot?, _ holders: KeyHolders) -> RareFields? {
         var values = new.rareFields(at: now)
-        if new.flow != nil || poster != nil { values.flow = flow(of: new, on: board, poster: poster, holders) }
+        if new.extras != nil || poster != nil { values.extras = extras(of: new, on: board, poster: poster, holders) }
         // Under the old formats, dependencies that are met already leave nothing behind.
-        return (new.flow != nil || new.options == nil) && values == RareFields.Values() ? nil : RareFields(values)
+        return (new.extras != nil || new.options == nil) && values == RareFields.Values() ? nil : RareFields(values)
     }
 }
 

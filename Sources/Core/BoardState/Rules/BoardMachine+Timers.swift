@@ -40,7 +40,7 @@ extension BoardMachine {
         case .job(let slot, .lease): endLease(slot, into: &events)
         case .job(let slot, .delay):
             disarmDelay(slot)
-            if slots[slot].flow?.values.turn != nil, !slots[slot].has(.keepsTurn) {
+            if slots[slot].extras?.values.turn != nil, !slots[slot].has(.keepsTurn) {
                 // The event gives the job a position behind all that were posted during its backoff.
                 sendToBack(slot)
                 if slots[slot].turn > lastPosition { emit(.changed, slot, into: &events) }

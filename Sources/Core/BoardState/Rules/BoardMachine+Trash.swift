@@ -92,7 +92,7 @@ extension BoardMachine {
         slots[slot].failureCount = 0
         if slots[slot].rare != nil {
             changeRare(of: slot) { ($0.notBefore, $0.expiresOn, $0.lostClaims) = (nil, nil, 0) }
-            if slots[slot].flow != nil { restoreFlow(of: slot) }
+            if slots[slot].extras != nil { restoreExtras(of: slot) }
         }
         takeKeyAgain(slot)
         let lane = lane(of: slot)
@@ -103,9 +103,9 @@ extension BoardMachine {
         return job(in: slot).withoutBody
     }
 
-    private mutating func restoreFlow(of slot: Slot) {
+    private mutating func restoreExtras(of slot: Slot) {
         let hadLostPins = slots[slot].has(.hasLostPins)
-        changeFlow(of: slot) { [lastPosition] values in
+        changeExtras(of: slot) { [lastPosition] values in
             (values.turn, values.marks) = (nil, [])
             values.parents?.batch?.restoredAt = lastPosition
         }

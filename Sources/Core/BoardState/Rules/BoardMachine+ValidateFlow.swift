@@ -23,17 +23,17 @@ extension BoardMachine {
         try Self.demand(finished == finished.outline, "a finished job is purged by its outline")
     }
 
-    func checkFlow(of job: NewJob) throws(JobboardError) {
+    func checkExtras(of job: NewJob) throws(JobboardError) {
         if let group = job.group { try check(group: group, "group") }
         if let group = job.afterGroup { try check(group: group, "after_group") }
         try Self.demand(
             job.after.count <= limits.dependencies, "after: at most \(limits.dependencies) jobs; use after_group for more")
         try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
         try Self.demand(
-            job.afterFailed == .trash || job.flow?.values.isWaiting == true, "after_failed requires after or after_group")
+            job.afterFailed == .trash || job.extras?.values.isWaiting == true, "after_failed requires after or after_group")
         try check(delay: job.maxRunMilliseconds, "max_run")
         try Self.demand(job.maxRunMilliseconds != 0, "max_run must be at least 1 ms")
-        if let found = job.flow?.values.parents {
+        if let found = job.extras?.values.parents {
             let isPlain = found.batch == nil && found.poster == nil && !found.jobs.isEmpty
             try Self.demand(isPlain && found.jobs.count <= job.after.count, "a post can name only the positions of after")
         }
@@ -97,7 +97,7 @@ extension BoardMachine {
         try check([job])
         try Self.demand(schedule.jitterMilliseconds <= GroupPolicy.longestPeriod, "jitter must be at most 366 days")
         try Self.demand(job.moment(at: now) == nil, "a scheduled job can't have a delay or not_before; use jitter")
-        try Self.demand(job.flow?.values.isWaiting != true, "a scheduled job can't have after or after_group")
+        try Self.demand(job.extras?.values.isWaiting != true, "a scheduled job can't have after or after_group")
         try Self.demand(job.onConflict == .same, "a scheduled job can't have on_conflict; use overlap")
         try Self.demand(job.keyUntil == .ended || job.keyUntil == .claimed, "a scheduled job's key_until can't be a time")
     }

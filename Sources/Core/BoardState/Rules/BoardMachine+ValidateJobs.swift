@@ -36,7 +36,7 @@ extension BoardMachine {
         if let trace = job.traceparent { try check(trace, "traceparent") }
         try check(job.notBefore, "not_before")
         try checkHolding(of: job)
-        if job.flow != nil { try checkFlow(of: job) }
+        if job.extras != nil { try checkExtras(of: job) }
         try check(delay: job.delayMilliseconds, "the delay")
         guard job.notBefore == nil || job.delayMilliseconds == nil else {
             throw JobboardError(.invalidArgument, "a job has a delay or not_before, not both")

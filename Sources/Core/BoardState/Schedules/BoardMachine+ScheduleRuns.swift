@@ -52,7 +52,7 @@ extension BoardMachine {
 
     /// An attempt at a job has ended. Does nothing unless a schedule has posted it.
     mutating func note(_ kind: ScheduleOutcome.Kind, of slot: Slot) {
-        guard let name = slots[slot].flow?.values.schedule, !follows(.ignoresRunOutcomes) else { return }
+        guard let name = slots[slot].extras?.values.schedule, !follows(.ignoresRunOutcomes) else { return }
         let key = BoardKey(board: slots[slot].board, key: name)
         guard var status = schedules[key] else { return }
         status.lastOutcome = ScheduleOutcome(kind, of: slots[slot].id, at: now)
@@ -89,7 +89,7 @@ extension BoardMachine {
             // The job must not expire before it can be claimed.
             job.expiresAfterMilliseconds = job.expiresAfterMilliseconds.map { $0 + jitter }
         }
-        job.flow = JobFlow.changing(job.flow) { ($0.schedule, $0.scheduledFor) = (schedule.name, time) }
+        job.extras = JobExtras.changing(job.extras) { ($0.schedule, $0.scheduledFor) = (schedule.name, time) }
         if schedule.overlap != .allow, let live = schedules.live[key], let earlier = live.first(.normal) {
             guard schedule.overlap == .queueOne, live.count == 1 else {
                 throw JobboardError(.duplicate, "job \(slots[earlier.slot].id) of schedule \(schedule.name) has not ended")

@@ -231,7 +231,7 @@ package struct BoardRestorer: Sendable {
         // A record can't express these faults, so `inspect` would not find them.
         try require((job.owner != nil) == (job.fence != nil), "\(job.id): owner and fence differ")
         try require((job.claimEnd != nil) == (job.state == .claimed), "\(job.id): lease and state differ")
-        try checkFlow(of: saved)
+        try checkExtras(of: saved)
         let record = JobRecord(job, content: saved.content, board: board, lastEvent: saved.lastEvent)
         let slot = machine.slots.insert(record, name: job.name, owner: job.owner, details: job.details)
         machine.slots.bytes += machine.slots.cost(of: slot)

@@ -92,9 +92,9 @@ extension BoardRestorer {
         }
     }
 
-    /// Checks what the flow of a job refers to, before the job is added to any index.
-    func checkFlow(of saved: SavedJob) throws(BrokenInvariant) {
-        guard let values = saved.job.flow?.values else { return }
+    /// Checks what the extras of a job refer to, before the job is added to any index.
+    func checkExtras(of saved: SavedJob) throws(BrokenInvariant) {
+        guard let values = saved.job.extras?.values else { return }
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkParents(of: job)
         try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")

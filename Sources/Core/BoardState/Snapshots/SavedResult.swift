@@ -77,9 +77,9 @@ extension BoardRestorer {
         }
     }
 
-    /// Checks what format 3 has added to the flow of a job.
+    /// Checks what format 3 has added to the extras of a job.
     func checkParents(of job: Job) throws(BrokenInvariant) {
-        guard let values = job.flow?.values else { return }
+        guard let values = job.extras?.values else { return }
         let isPlain = values.maxRunMilliseconds == nil && values.checkpoint == nil && values.parents == nil && values.part == nil
         try require(isPlain && values.marks.isEmpty || !machine.follows(.keepsNoParents), "\(job.id) is of a later format")
         try require(
@@ -128,9 +128,9 @@ extension Mixer {
         }
     }
 
-    /// What the board has added to a job's flow. It adds nothing for a job of an old format.
-    mutating func combineState(of flow: JobFlow) {
-        let values = flow.values
+    /// What the board has added to a job's extras. It adds nothing for a job of an old format.
+    mutating func combineState(of extras: JobExtras) {
+        let values = extras.values
         if let end = values.runUntil { combine(end) }
         if let checkpoint = values.checkpoint { combine(checkpoint) }
         if let part = values.part { for number in [part.series, part.number] { combine(number) } }

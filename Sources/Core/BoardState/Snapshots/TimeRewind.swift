@@ -65,7 +65,7 @@ struct TimeRewind {
                 if !keepsStart { values.notBefore = values.notBefore.map { moved($0) } }
                 if old.createdOn > right || !saved.expiryArmed { values.expiresOn = values.expiresOn.map { moved($0) } }
                 if case .time(let end)? = values.keyEnd { values.keyEnd = .time(moved(end)) }
-                if let end = old.runUntil { values.flow = JobFlow.changing(values.flow) { $0.runUntil = moved(end) } }
+                if let end = old.runUntil { values.extras = JobExtras.changing(values.extras) { $0.runUntil = moved(end) } }
             }
         }
         var saved = saved

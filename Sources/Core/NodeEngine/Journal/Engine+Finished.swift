@@ -137,7 +137,7 @@ extension Engine {
     ///
     /// `mutating`, or its caller would copy the engine's 5 KiB for each write.
     mutating func resolveCompleteParents(of command: inout Command, _ facts: CommandFacts) {
-        guard facts.newJobs.indices.contains(where: { facts.newJobs[$0].flow?.values.after.isEmpty == false }),
+        guard facts.newJobs.indices.contains(where: { facts.newJobs[$0].extras?.values.after.isEmpty == false }),
             state.machine.storesFinished, let board = facts.board
         else { return }
         let jobs = facts.newJobs.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
@@ -150,11 +150,11 @@ extension Command {
     fileprivate mutating func resolve(with found: [FinishedJob]) {
         let positions = Dictionary(found.map { ($0.job.id, $0.job.position) }) { first, _ in first }
         func resolved(_ job: NewJob) -> NewJob {
-            var (job, parents) = (job, job.flow?.values.parents ?? JobParents())
+            var (job, parents) = (job, job.extras?.values.parents ?? JobParents())
             for id in job.after where !parents.jobs.contains(where: { $0.id == id }) {
                 if let position = positions[id] { parents.jobs.append(.init(id: id, position: position)) }
             }
-            if !parents.jobs.isEmpty { job.flow = JobFlow.changing(job.flow) { $0.parents = parents } }
+            if !parents.jobs.isEmpty { job.extras = JobExtras.changing(job.extras) { $0.parents = parents } }
             return job
         }
         switch self {

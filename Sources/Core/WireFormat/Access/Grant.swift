@@ -103,8 +103,8 @@ package struct Grant: Sendable, Equatable {
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
             if rare.tags != sent?.tags { rare.tags = [] }
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
-            if rare.flow != nil { rare.flow = JobFlow.changing(rare.flow) { ($0.checkpoint, $0.runUntil) = (nil, nil) } }
-            if sent == nil { (rare.book, rare.flow) = (nil, nil) }
+            if rare.extras != nil { rare.extras = JobExtras.changing(rare.extras) { ($0.checkpoint, $0.runUntil) = (nil, nil) } }
+            if sent == nil { (rare.book, rare.extras) = (nil, nil) }
         }
         (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
         if job.details != sent?.details { (job.details, job.isPartial) = ([], true) }

@@ -17,8 +17,8 @@ enum FlowTag: UInt8 {
 
 extension ByteWriter {
     /// `isPosted`: it belongs to a post, which does not know the positions of its dependencies.
-    mutating func jobFlow(_ flow: JobFlow, isPosted: Bool) {
-        let values = flow.values
+    mutating func jobExtras(_ extras: JobExtras, isPosted: Bool) {
+        let values = extras.values
         varint(
             flag(values.group != nil, 0) | flag(!values.after.isEmpty, 1) | flag(values.afterGroup != nil, 2)
                 | flag(values.afterFailed != .trash, 3) | flag(values.maxDelayMilliseconds != nil, 4)
@@ -125,12 +125,12 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func jobFlow(isPosted: Bool) throws(WireError) -> JobFlow? {
+    mutating func jobExtras(isPosted: Bool) throws(WireError) -> JobExtras? {
         let flags = try flags(known: isPosted ? 0b11_0001_1111 : 0b11_1111_1110_1111)
-        var values = JobFlow.Values()
+        var values = JobExtras.Values()
         if flags.has(0) { values.group = try name() }
         for _ in 0..<(flags.has(1) ? try count(minimumSize: 16, maximum: RequestBounds.dependencies) : 0) {
-            values.after.append(JobFlow.Dependency(id: try jobID(), position: try isPosted ? 0 : varint()))
+            values.after.append(JobExtras.Dependency(id: try jobID(), position: try isPosted ? 0 : varint()))
         }
         if flags.has(2) { values.afterGroup = try name() }
         if flags.has(3) { values.afterFailed = try tag("rule for failed dependencies") }
@@ -143,12 +143,12 @@ extension ByteReader {
         if flags.has(10) { values.runUntil = try timestamp() }
         if flags.has(11) { values.checkpoint = try byteString() }
         if flags.has(12) { values.part = try part() }
-        if flags.has(13) { values.marks = JobFlow.Marks(rawValue: try u8()) }
+        if flags.has(13) { values.marks = JobExtras.Marks(rawValue: try u8()) }
         guard flags.has(13) != values.marks.isEmpty else { throw WireError("a field for no marks") }
         guard flags != 0, flags.has(1) != values.after.isEmpty, flags.has(3) == (values.afterFailed != .trash) else {
             throw WireError("a field for no group, no dependency or the default rule")
         }
-        return JobFlow(values)
+        return JobExtras(values)
     }
 
     /// Any command with the tag `flow`.

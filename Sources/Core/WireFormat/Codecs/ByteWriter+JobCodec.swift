@@ -35,7 +35,7 @@ extension ByteWriter {
             | flag(job.delayMilliseconds != nil, 3) | flag(job.expiresAfterMilliseconds != nil, 4)
             | flag(job.leaseMilliseconds != nil, 5) | flag(job.failureLimit != nil, 6) | flag(job.lostClaimLimit != nil, 7)
             | flag(!job.tags.isEmpty, 8) | flag(job.traceparent != nil, 9) | flag(job.keyUntil != .ended, 10)
-            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12) | flag(job.flow != nil, 13)
+            | flag(job.keyMilliseconds != nil, 11) | flag(job.onConflict != .same, 12) | flag(job.extras != nil, 13)
     }
 
     private mutating func postOptions(_ job: PostOptions.Values) {
@@ -52,7 +52,7 @@ extension ByteWriter {
         if job.keyUntil != .ended { keyEnd(job.keyUntil) }
         if let value = job.keyMilliseconds { varint(value) }
         if job.onConflict != .same { u8(job.onConflict.rawValue) }
-        if let value = job.flow { jobFlow(value, isPosted: true) }
+        if let value = job.extras { jobExtras(value, isPosted: true) }
     }
 
     /// Only for keys that are held until the job is claimed, or until a certain time.
@@ -115,7 +115,7 @@ extension ByteWriter {
             jobIDs(value.jobs)
             varint(value.content)
         }
-        if let value = rare.flow { jobFlow(value, isPosted: false) }
+        if let value = rare.extras { jobExtras(value, isPosted: false) }
     }
 
     package mutating func jobIDs(_ ids: [JobID]) {
@@ -136,7 +136,7 @@ extension ByteWriter {
             | flag(rare.lastFailure != nil, 9) | flag(rare.result != nil, 10)
             | flag(rare.lostClaims > 0, 12) | flag(rare.maxLostClaims != nil, 13) | flag(!rare.tags.isEmpty, 14)
             | flag(rare.progress != nil, 15) | flag(rare.lastProgress != nil, 16) | flag(rare.traceparent != nil, 17)
-            | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19) | flag(rare.flow != nil, 22)
+            | flag(rare.keyEnd != nil, 18) | flag(rare.followUps != nil, 19) | flag(rare.extras != nil, 22)
     }
 
     /// A job in an answer. It follows its length, so that a reader can skip what a newer node adds at the end.
@@ -225,7 +225,7 @@ extension ByteReader {
             job.onConflict = try tag("conflict of keys")
             guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
         }
-        if flags.has(13) { job.flow = try jobFlow(isPosted: true) }
+        if flags.has(13) { job.extras = try jobExtras(isPosted: true) }
         return PostOptions(job)
     }
 
@@ -299,9 +299,9 @@ extension ByteReader {
         if flags.has(17) { values.traceparent = try string() }
         if flags.has(18) { values.keyEnd = try keyEnd() }
         if flags.has(19) { values.followUps = FollowUps(jobs: try jobIDs(), content: try varint()) }
-        if flags.has(22) { values.flow = try jobFlow(isPosted: false) }
-        // A newer node's flow may consist only of parts that are skipped.
-        return flags & Self.rareFlags == 1 << 22 && values.flow == nil ? nil : RareFields(values)
+        if flags.has(22) { values.extras = try jobExtras(isPosted: false) }
+        // A newer node's extras may consist only of parts that are skipped.
+        return flags & Self.rareFlags == 1 << 22 && values.extras == nil ? nil : RareFields(values)
     }
 
     /// A list that is left out if it is empty.

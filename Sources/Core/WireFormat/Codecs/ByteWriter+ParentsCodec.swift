@@ -17,7 +17,7 @@ extension ByteWriter {
         if let through = batch.through { varint(through) }
     }
 
-    private mutating func parent(_ job: JobFlow.Dependency) {
+    private mutating func parent(_ job: JobExtras.Dependency) {
         jobID(job.id)
         varint(job.position)
     }
@@ -48,8 +48,8 @@ extension ByteReader {
         return parents
     }
 
-    private mutating func parent() throws(WireError) -> JobFlow.Dependency {
-        JobFlow.Dependency(id: try jobID(), position: try varint())
+    private mutating func parent() throws(WireError) -> JobExtras.Dependency {
+        JobExtras.Dependency(id: try jobID(), position: try varint())
     }
 
     package mutating func part() throws(WireError) -> BatchPart { BatchPart(series: try varint(), number: try varint()) }

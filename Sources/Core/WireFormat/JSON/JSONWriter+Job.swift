@@ -4,7 +4,7 @@ extension JSONWriter {
     /// Writes the fields of `JobField.outputs`. `duplicate`: the job is the response to a repeated post.
     package mutating func write(_ job: Job, duplicate: Bool = false) {
         beginObject()
-        for field in job.flow == nil ? JobField.plainOutputs : JobField.outputs {
+        for field in job.extras == nil ? JobField.plainOutputs : JobField.outputs {
             guard let value = field.value(of: job, duplicate: duplicate) else { continue }
             key(label: field.label)
             write(value)

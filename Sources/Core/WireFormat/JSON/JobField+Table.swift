@@ -61,38 +61,38 @@ extension JobField {
             get: .ifSet { $0.leaseMilliseconds.map { .number(UInt64($0)) } }, set: .uint32 { $0.leaseMilliseconds = $1 }),
         JobField(
             "group", .group, "Groups take turns, and a policy can limit them. Omitted unless set, like the next fields.",
-            get: .inFlow { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }),
+            get: .inExtras { $0.group.map { .text($0) } }, set: .text { $0.group = $1 }),
         JobField(
             "after", .uuids, "Up to 64 jobs that must be consumed first. In a response, those that the job still waits for.",
-            get: .inFlow { $0.after.isEmpty ? nil : .uuids($0.after) }, set: .uuids { $0.after = $1 }),
+            get: .inExtras { $0.after.isEmpty ? nil : .uuids($0.after) }, set: .uuids { $0.after = $1 }),
         JobField(
             "after_group", .group, "Another group, all of whose jobs must have left the board first.",
-            get: .inFlow { $0.afterGroup.map { .text($0) } }, set: .text { $0.afterGroup = $1 }),
+            get: .inExtras { $0.afterGroup.map { .text($0) } }, set: .text { $0.afterGroup = $1 }),
         JobField(
             "after_failed", .failedDependency, "What happens to the job if one that it waits for is trashed. Default: trash.",
-            get: .inFlow { $0.flow?.values.isWaiting == true ? .text($0.afterFailed.name) : nil },
+            get: .inExtras { $0.extras?.values.isWaiting == true ? .text($0.afterFailed.name) : nil },
             set: .failedDependency { $0.afterFailed = $1 }),
-        JobField("schedule", .name, "The schedule that posted the job.", get: .inFlow { $0.schedule.map { .text($0) } }),
-        JobField("scheduled_for", .time, "The time of that run.", get: .inFlow { $0.scheduledFor.map { .time($0) } }),
+        JobField("schedule", .name, "The schedule that posted the job.", get: .inExtras { $0.schedule.map { .text($0) } }),
+        JobField("scheduled_for", .time, "The time of that run.", get: .inExtras { $0.scheduledFor.map { .time($0) } }),
         JobField(
             "max_run_ms", .bounded(1...limits.delayMilliseconds), "A claim that has lasted this long ends as a failure.",
-            get: .inFlow { $0.maxRunMilliseconds.map { .number($0) } }, set: .uint64 { $0.maxRunMilliseconds = $1 }),
+            get: .inExtras { $0.maxRunMilliseconds.map { .number($0) } }, set: .uint64 { $0.maxRunMilliseconds = $1 }),
         JobField(
-            "run_until", .time, "When the current claim reaches max_run_ms.", get: .inFlow { $0.runUntil.map { .time($0) } }),
+            "run_until", .time, "When the current claim reaches max_run_ms.", get: .inExtras { $0.runUntil.map { .time($0) } }),
         JobField(
             "checkpoint", .json, "What an owner last stored with extend. Only claims and reads have it.",
-            get: .inFlow { $0.checkpoint.map { .json($0) } }),
+            get: .inExtras { $0.checkpoint.map { .json($0) } }),
         JobField(
             "parents", .uuids, "The jobs that it was posted after, also those that it no longer waits for.",
-            get: .inFlow { $0.parents.isEmpty ? nil : .uuids($0.parents) }),
+            get: .inExtras { $0.parents.isEmpty ? nil : .uuids($0.parents) }),
         JobField(
-            "parent_group", .group, "The group that it was posted after.", get: .inFlow { $0.parentGroup.map { .text($0) } }),
+            "parent_group", .group, "The group that it was posted after.", get: .inExtras { $0.parentGroup.map { .text($0) } }),
         JobField(
             "after_unknown_group", .flag, "True if no job of parent_group was known, so that the job did not wait for it.",
             get: .ifTrue { $0.isAfterUnknownGroup }),
         JobField(
             "posted_by", .uuid, "The job that posted it as a follow-up.",
-            get: .inFlow { $0.postedBy.map { .text($0.description) } }),
+            get: .inExtras { $0.postedBy.map { .text($0.description) } }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(
@@ -117,8 +117,8 @@ extension JobField {
     package static let inputs = all.filter { $0.input != nil }
     /// The fields of a job's JSON.
     package static let outputs = all.filter { $0.output != nil }
-    /// Those that a job without a flow can have, so that writing it does not pay for the others.
-    static let plainOutputs = outputs.filter { if case .inFlow = $0.output { false } else { true } }
+    /// Those that a job without extras can have, so that writing it does not pay for the others.
+    static let plainOutputs = outputs.filter { if case .inExtras = $0.output { false } else { true } }
 
     private static let limits = BoardLimits()
     private static let leases = UInt64(limits.leaseMilliseconds.lowerBound)...UInt64(limits.leaseMilliseconds.upperBound)

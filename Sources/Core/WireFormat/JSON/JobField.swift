@@ -35,8 +35,8 @@ package final class JobField: Sendable {
         case unlessGone(@Sendable (Job) -> Value)
         /// Omitted if nil.
         case ifSet(@Sendable (Job) -> Value?)
-        /// The same for a field that only a job with a flow can have.
-        case inFlow(@Sendable (Job) -> Value?)
+        /// The same for a field that only a job with extras can have.
+        case inExtras(@Sendable (Job) -> Value?)
         /// Omitted if false.
         case ifTrue(@Sendable (Job) -> Bool)
         /// True in the response to a repeated post, and omitted otherwise.
@@ -89,7 +89,7 @@ package final class JobField: Sendable {
         switch output {
         case .always(let get), .nullable(let get): get(job)
         case .unlessGone(let get): job.isGone ? .text(nil) : get(job)
-        case .ifSet(let get), .inFlow(let get): get(job)
+        case .ifSet(let get), .inExtras(let get): get(job)
         case .ifTrue(let isTrue): isTrue(job) ? .flag(true) : nil
         case .ifDuplicate: duplicate ? .flag(true) : nil
         case nil: nil

@@ -77,7 +77,7 @@ extension Request {
         let jobs = newJobs.span
         for offset in jobs.indices where jobs[offset].options != nil {
             tags = max(tags, jobs[offset].tags.count)
-            dependencies = max(dependencies, jobs[offset].flow?.values.after.count ?? 0)
+            dependencies = max(dependencies, jobs[offset].extras?.values.after.count ?? 0)
         }
         if tags > RequestBounds.tags {
             return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")

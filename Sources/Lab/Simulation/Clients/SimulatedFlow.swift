@@ -56,7 +56,7 @@ struct SimulatedFlow {
         } else if job.group != "a", random.below(10) == 0 {
             job.afterGroup = "a"
         }
-        if job.flow?.values.isWaiting == true { job.afterFailed = pick(FailedDependency.allCases) }
+        if job.extras?.values.isWaiting == true { job.afterFailed = pick(FailedDependency.allCases) }
         return job
     }
 

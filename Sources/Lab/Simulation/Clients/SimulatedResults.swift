@@ -82,7 +82,7 @@ struct SimulatedResults {
         case 4 where !known.isEmpty: job.after = [anyJob(), anyJob()]
         default: break
         }
-        if job.flow?.values.isWaiting == true, random.below(2) == 0 { job.afterFailed = .run }
+        if job.extras?.values.isWaiting == true, random.below(2) == 0 { job.afterFailed = .run }
         return job
     }
 }

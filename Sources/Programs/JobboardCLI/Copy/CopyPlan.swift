@@ -127,7 +127,7 @@ struct CopyPlan {
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
         if job.checkpoint != nil { step.losses.append(.checkpoint) }
-        if job.parentGroup != nil || job.flow?.values.parents?.listed.count ?? 0 > job.after.count {
+        if job.parentGroup != nil || job.extras?.values.parents?.listed.count ?? 0 > job.after.count {
             step.losses.append(.parents)
         }
         guard !step.isTrashed else {

@@ -1,5 +1,6 @@
-/// What groups, dependencies and schedules add to a job or a post. Behind a reference of its own, so that other jobs don't grow.
-package final class JobFlow: Sendable, Equatable {
+/// What groups, dependencies, schedules, time limits and checkpoints add to a job or a post. Behind a reference of its own, so
+/// that other jobs don't grow.
+package final class JobExtras: Sendable, Equatable {
     package struct Values: Sendable, Equatable {
         package var group: String?
         /// In a job, only the dependencies that it still waits for.
@@ -58,20 +59,20 @@ package final class JobFlow: Sendable, Equatable {
         self.values = values
     }
 
-    package static func changing(_ flow: JobFlow?, _ change: (inout Values) -> Void) -> JobFlow? {
-        var values = flow?.values ?? Values()
+    package static func changing(_ extras: JobExtras?, _ change: (inout Values) -> Void) -> JobExtras? {
+        var values = extras?.values ?? Values()
         change(&values)
-        return JobFlow(values)
+        return JobExtras(values)
     }
 
     /// The accounted size in bytes, with the job's entries in the indexes.
     package var cost: Int {
         let texts = (values.group?.utf8.count ?? 0) + (values.afterGroup?.utf8.count ?? 0) + (values.schedule?.utf8.count ?? 0)
-        return StateCost.flow + texts + values.after.count * StateCost.dependency + (values.checkpoint?.count ?? 0)
+        return StateCost.extras + texts + values.after.count * StateCost.dependency + (values.checkpoint?.count ?? 0)
             + (values.parents?.cost ?? 0) + (values.part == nil ? 0 : StateCost.part)
     }
 
-    package static func == (left: JobFlow, right: JobFlow) -> Bool { left === right || left.values == right.values }
+    package static func == (left: JobExtras, right: JobExtras) -> Bool { left === right || left.values == right.values }
 }
 
 /// What happens to a job if one that it waits for is trashed.
@@ -90,23 +91,23 @@ package final class JobFlow: Sendable, Equatable {
 extension NewJob {
     /// The job's group, such as `customer:7`: 1 to 128 bytes without `*`. Groups take turns, and a `GroupPolicy` can limit them.
     public var group: String? {
-        get { flow?.values.group }
-        set { flow = JobFlow.changing(flow) { $0.group = newValue } }
+        get { extras?.values.group }
+        set { extras = JobExtras.changing(extras) { $0.group = newValue } }
     }
     /// Up to 64 jobs that must be consumed first. Each must be known to the board, or come earlier in the same post.
     public var after: [JobID] {
-        get { flow?.values.after.map(\.id) ?? [] }
-        set { flow = JobFlow.changing(flow) { $0.after = newValue.map { .init(id: $0) } } }
+        get { extras?.values.after.map(\.id) ?? [] }
+        set { extras = JobExtras.changing(extras) { $0.after = newValue.map { .init(id: $0) } } }
     }
     /// Another group, all of whose jobs must have left the board first.
     public var afterGroup: String? {
-        get { flow?.values.afterGroup }
-        set { flow = JobFlow.changing(flow) { $0.afterGroup = newValue } }
+        get { extras?.values.afterGroup }
+        set { extras = JobExtras.changing(extras) { $0.afterGroup = newValue } }
     }
     /// What happens if a job of `after` or `afterGroup` is trashed.
     public var afterFailed: FailedDependency {
-        get { flow?.values.afterFailed ?? .trash }
-        set { flow = JobFlow.changing(flow) { $0.afterFailed = newValue } }
+        get { extras?.values.afterFailed ?? .trash }
+        set { extras = JobExtras.changing(extras) { $0.afterFailed = newValue } }
     }
     /// With `replace` or `extendDelay`: this post delays the job that holds the key to at most this long after its first post.
     public var maxDelay: Duration? {
@@ -119,43 +120,43 @@ extension NewJob {
         set { maxRunMilliseconds = newValue?.clampedMilliseconds }
     }
     package var maxRunMilliseconds: UInt64? {
-        get { flow?.values.maxRunMilliseconds }
-        set { flow = JobFlow.changing(flow) { $0.maxRunMilliseconds = newValue } }
+        get { extras?.values.maxRunMilliseconds }
+        set { extras = JobExtras.changing(extras) { $0.maxRunMilliseconds = newValue } }
     }
     package var maxDelayMilliseconds: UInt64? {
-        get { flow?.values.maxDelayMilliseconds }
-        set { flow = JobFlow.changing(flow) { $0.maxDelayMilliseconds = newValue } }
+        get { extras?.values.maxDelayMilliseconds }
+        set { extras = JobExtras.changing(extras) { $0.maxDelayMilliseconds = newValue } }
     }
 }
 
 extension Job {
     /// The job's group.
-    public var group: String? { flow?.values.group }
+    public var group: String? { extras?.values.group }
     /// The jobs that this one still waits for.
-    public var after: [JobID] { flow?.values.after.map(\.id) ?? [] }
+    public var after: [JobID] { extras?.values.after.map(\.id) ?? [] }
     /// The group that this job still waits for.
-    public var afterGroup: String? { flow?.values.afterGroup }
+    public var afterGroup: String? { extras?.values.afterGroup }
     /// What happens if a job that this one waits for is trashed.
-    public var afterFailed: FailedDependency { flow?.values.afterFailed ?? .trash }
+    public var afterFailed: FailedDependency { extras?.values.afterFailed ?? .trash }
     /// The schedule that posted the job.
-    public var schedule: String? { flow?.values.schedule }
+    public var schedule: String? { extras?.values.schedule }
     /// The time for which that run was scheduled.
-    public var scheduledFor: JobTimestamp? { flow?.values.scheduledFor }
+    public var scheduledFor: JobTimestamp? { extras?.values.scheduledFor }
     /// How long a claim may last before it ends as a failure; nil for no limit.
     public var maxRun: Duration? { maxRunMilliseconds.map { .milliseconds($0) } }
     /// When the current claim reaches `maxRun`.
-    public var runUntil: JobTimestamp? { flow?.values.runUntil }
+    public var runUntil: JobTimestamp? { extras?.values.runUntil }
     /// The JSON text that an owner last stored with `extend`. It stays until the job is complete or replaced.
-    public var checkpoint: [UInt8]? { flow?.values.checkpoint }
+    public var checkpoint: [UInt8]? { extras?.values.checkpoint }
     /// The jobs that this one was posted after, in the order given, also those that it no longer waits for.
-    public var parents: [JobID] { flow?.values.parents?.jobs.map(\.id) ?? [] }
+    public var parents: [JobID] { extras?.values.parents?.jobs.map(\.id) ?? [] }
     /// The group that this job was posted after, also if it no longer waits for it.
-    public var parentGroup: String? { flow?.values.parents?.batch?.group }
+    public var parentGroup: String? { extras?.values.parents?.batch?.group }
     /// The job that posted this one as a follow-up.
-    public var postedBy: JobID? { flow?.values.parents?.poster?.id }
+    public var postedBy: JobID? { extras?.values.parents?.poster?.id }
     /// Whether the job was posted after a group that had no jobs and was not known to have had any.
-    public var isAfterUnknownGroup: Bool { flow?.values.parents?.batch?.series == 0 }
+    public var isAfterUnknownGroup: Bool { extras?.values.parents?.batch?.series == 0 }
 
-    package var maxRunMilliseconds: UInt64? { flow?.values.maxRunMilliseconds }
-    package var flow: JobFlow? { rare?.values.flow }
+    package var maxRunMilliseconds: UInt64? { extras?.values.maxRunMilliseconds }
+    package var extras: JobExtras? { rare?.values.extras }
 }
