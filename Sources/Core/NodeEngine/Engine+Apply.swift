@@ -76,11 +76,7 @@ extension Engine {
     }
 
     private static func haveClaims(_ writes: [Write]) -> Bool {
-        let writes = writes.span
-        for offset in writes.indices {
-            if case .claimNext = writes[offset].call.command { return true }
-        }
-        return false
+        writes.contains { if case .claimNext = $0.call.command { true } else { false } }
     }
 
     private mutating func takeWritesAwaitingTermStart() {

@@ -5,7 +5,6 @@ extension BoardMachine {
             throw JobboardError(.tooLarge, "one post has at most \(limits.postJobs) jobs, not \(jobs.count)")
         }
         var bytes = 0
-        let jobs = jobs.span
         for index in jobs.indices {
             do throws(JobboardError) {
                 try check(jobs[index])

@@ -70,8 +70,7 @@ extension ByteWriter {
 
     mutating func newJobs(_ jobs: [NewJob]) {
         varint(UInt64(jobs.count))
-        let jobs = jobs.span
-        for offset in jobs.indices { newJob(jobs[offset]) }
+        for job in jobs { newJob(job) }
     }
 
     /// `withBoard`: false if the reader knows the board.

@@ -73,11 +73,9 @@ extension Request {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
         var (tags, dependencies) = (facts.tags.count, 0)
-        let newJobs = facts.newJobs
-        let jobs = newJobs.span
-        for offset in jobs.indices where jobs[offset].options != nil {
-            tags = max(tags, jobs[offset].tags.count)
-            dependencies = max(dependencies, jobs[offset].extras?.values.after.count ?? 0)
+        for job in facts.newJobs where job.options != nil {
+            tags = max(tags, job.tags.count)
+            dependencies = max(dependencies, job.extras?.values.after.count ?? 0)
         }
         if tags > RequestBounds.tags {
             return JobboardError(.invalidArgument, "a job can have at most \(BoardLimits().tags) tags")
