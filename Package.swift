@@ -61,11 +61,14 @@ func layer(_ folder: String, _ targets: Target...) -> [Target] {
     return targets
 }
 
-let collections = Package.Dependency.package(url: "https://github.com/apple/swift-collections", from: "1.6.0")
-let cryptography = Package.Dependency.package(url: "https://github.com/apple/swift-crypto", from: "4.5.2")
+let collections = Package.Dependency.package(url: "https://github.com/apple/swift-collections", from: "1.1.0")
+// The libraries don't use it. The programs need at least version 4, whose keys are `Sendable`.
+let cryptography = Package.Dependency.package(url: "https://github.com/apple/swift-crypto", "3.12.0"..<"6.0.0")
 
 var package = Package(
     name: "jobboard",
+    // For the libraries; the programs need Linux.
+    platforms: [.macOS(.v15)],
     products: [
         .executable(name: "jobboard", targets: ["JobboardCLI"]),
         .executable(name: "jobboard-lab", targets: ["JobboardLab"]),
@@ -74,18 +77,19 @@ var package = Package(
         .library(name: "JobboardTesting", targets: ["JobboardTesting"]),
         .library(name: "JobboardClient", targets: ["JobboardClient"]),
     ],
+    // SwiftPM applies all these ranges to an app that uses the library, so each starts at the first version with the API that we
+    // call. Our scripts build with the versions in Deploy/tested-versions.txt.
     dependencies: [
-        // One minor version: the command reference and the errors about values depend on `_dumpHelp()` and on its wording.
-        .package(url: "https://github.com/apple/swift-argument-parser", .upToNextMinor(from: "1.8.2")),
-        .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
-        .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
+        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.1"),
+        .package(url: "https://github.com/apple/swift-asn1", from: "1.1.0"),
+        .package(url: "https://github.com/apple/swift-certificates", from: "1.8.0"),
         collections,
         cryptography,
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
+        .package(url: "https://github.com/apple/swift-log", from: "1.11.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.7.0"),
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.37.6"),
-        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
+        .package(url: "https://github.com/apple/swift-nio", from: "2.100.0"),
+        .package(url: "https://github.com/apple/swift-nio-ssl", from: "2.36.0"),
+        .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.7.0"),
         .package(url: "https://github.com/HdrHistogram/hdrhistogram-swift", from: "0.2.0"),
     ]
 )

@@ -3,6 +3,7 @@ import PackageDescription
 
 let package = Package(
     name: "Thumbnails",
+    platforms: [.macOS(.v15)],
     dependencies: [
         // Names the package, since the folder of the checkout may have another name.
         .package(name: "jobboard", path: "../..")

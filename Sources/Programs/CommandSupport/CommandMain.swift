@@ -44,7 +44,7 @@ package enum CommandMain<Root: AsyncParsableCommand> {
         try CommandWords(typed, of: Root.self).check(program: Root._commandName)
         let options = try EnvironmentOptions(addedTo: typed, of: Root.self, from: ProcessInfo.processInfo.environment)
         var line = CommandArguments(options.arguments)
-        for option in try line.overridden(in: CommandWords(typed, of: Root.self).command) {
+        for option in line.overridden(in: CommandWords(typed, of: Root.self).command) {
             Console.note("\(Root._commandName): warning: \(option) is given more than once; only the last one counts")
         }
         while true {
@@ -57,7 +57,7 @@ package enum CommandMain<Root: AsyncParsableCommand> {
                 guard Root.exitCode(for: error) != .success else { throw error }
                 guard line.respell(after: Root.message(for: error)) else {
                     let words = CommandWords(typed, of: Root.self)
-                    throw try UnknownOption(in: typed, of: words)?.failure(program: Root._commandName) ?? options.explained(error)
+                    throw UnknownOption(in: typed, of: words)?.failure(program: Root._commandName) ?? options.explained(error)
                 }
             }
         }

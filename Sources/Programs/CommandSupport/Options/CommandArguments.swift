@@ -13,10 +13,10 @@ struct CommandArguments {
     init(_ words: [String]) { self.words = words }
 
     /// Options that take one value and were given several.
-    func overridden(in command: any ParsableCommand.Type) throws -> [String] {
+    func overridden(in command: any ParsableCommand.Type) -> [String] {
         let names = words.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
         guard Set(names).count < names.count else { return [] }
-        let single = (try CommandDescription(of: command).arguments ?? []).filter { $0.kind == "option" && !$0.isRepeating }
+        let single = ((try? CommandDescription(of: command))?.arguments ?? []).filter { $0.kind == "option" && !$0.isRepeating }
         return single.compactMap(\.longName).map { "--\($0)" }.filter { name in names.count { $0 == name } > 1 }
     }
 

@@ -39,8 +39,13 @@ package struct CommandDescription: Decodable {
     package var subcommands: [CommandDescription]?
     package var arguments: [Argument]?
 
+    /// Throws if the parser's dump, which is experimental, has changed its form. Hints do without it; options from the
+    /// environment can't, and must not be ignored.
     package init(of command: any ParsableCommand.Type) throws {
-        self = try JSONDecoder().decode(Dump.self, from: Data(command._dumpHelp().utf8)).command
+        guard let dump = try? JSONDecoder().decode(Dump.self, from: Data(command._dumpHelp().utf8)) else {
+            throw CommandFailure.failed("built with an unsuitable swift-argument-parser; run Scripts/setup and build again")
+        }
+        self = dump.command
     }
 }
 

@@ -1,5 +1,5 @@
-/// Reads ArgumentParser's messages, since its error types are internal. The manifest therefore accepts only the minor version
-/// whose wording is tested.
+/// Reads ArgumentParser's messages, since its error types are internal. If another version words them differently, users get
+/// its message without our hints, and have to write ids and numbers in full.
 enum ParserMessage {
     /// A value that the parser has refused.
     struct Refusal {

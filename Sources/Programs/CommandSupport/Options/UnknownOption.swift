@@ -18,8 +18,8 @@ struct UnknownOption {
     private let command: [String]
 
     /// The first one in a command line that the parser has refused; nil if there is none.
-    init?(in typed: [String], of words: CommandWords) throws {
-        let known = try (CommandDescription(of: words.command).arguments ?? []).flatMap(\.longNames)
+    init?(in typed: [String], of words: CommandWords) {
+        guard let known = (try? CommandDescription(of: words.command))?.arguments?.flatMap(\.longNames) else { return nil }
         let names = typed.prefix { $0 != "--" }.filter { $0.hasPrefix("--") }.map { String($0.dropFirst(2).prefix { $0 != "=" }) }
         guard let name = names.first(where: { !known.contains($0) }) else { return nil }
         (self.name, command) = (name, words.words)
