@@ -1,15 +1,11 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// What every target is held to: Swift 6 rules, no warnings, explicit imports.
-let rules: [SwiftSetting] = [
-    .swiftLanguageMode(.v6),
-    .treatAllWarnings(as: .error),
-    .enableUpcomingFeature("ExistentialAny"),
-    .enableUpcomingFeature("InternalImportsByDefault"),
-    .enableUpcomingFeature("MemberImportVisibility"),
-    .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
-]
+/// Errors only in CI: a newer compiler or dependency may bring new warnings, which must not break a user's build.
+let warnings: [SwiftSetting] = Context.environment["JOBBOARD_STRICT"] == nil ? [] : [.treatAllWarnings(as: .error)]
+let features = ["ExistentialAny", "InternalImportsByDefault", "MemberImportVisibility", "NonisolatedNonsendingByDefault"]
+/// What every target is held to: Swift 6 rules and explicit imports.
+let rules: [SwiftSetting] = [.swiftLanguageMode(.v6)] + warnings + features.map { .enableUpcomingFeature($0) }
 
 let deque = Target.Dependency.product(name: "DequeModule", package: "swift-collections")
 let heap = Target.Dependency.product(name: "HeapModule", package: "swift-collections")
