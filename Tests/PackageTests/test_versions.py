@@ -61,6 +61,23 @@ def test_a_newer_release_is_not_used_until_it_is_recorded(package, upstream):
     run(package, "Scripts/pin-versions", "--check").check_returncode()
 
 
+def test_setup_pins_the_versions_and_needs_the_network_only_once(package, upstream, tmp_path):
+    shutil.copy(ROOT / "Scripts/setup", package / "Scripts")
+    run(package, "Scripts/setup").check_returncode()
+    pinned = (package / "Package.resolved").read_text()
+    assert [pin["state"]["version"] for pin in json.loads(pinned)["pins"]] == ["1.0.0"]
+    shutil.rmtree(tmp_path / "upstream")
+    run(package, "Scripts/setup").check_returncode()
+    # As SwiftPM leaves it after a build that needs fewer dependencies.
+    (package / "Package.resolved").write_text('{"pins": [], "version": 2}')
+    run(package, "Scripts/setup").check_returncode()
+    assert (package / "Package.resolved").read_text() == pinned
+    (package / "Deploy/tested-versions.txt").write_text(f"{upstream} 1.1.0\n")
+    done = run(package, "Scripts/setup")
+    assert done.returncode == 1
+    assert done.stderr.startswith(f"jobboard: can't find version 1.1.0 of {upstream}: ")
+
+
 def test_a_version_that_does_not_exist_is_named(package, upstream):
     (package / "Deploy/tested-versions.txt").write_text(f"{upstream} 2.0.0\n")
     done = run(package, "Scripts/pin-versions")
