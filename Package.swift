@@ -186,7 +186,9 @@ package.targets += [
     tests(
         "ClusterTests",
         ["CommandSupport", "JobboardCLI", "JobboardLab", "Jobboard", "JobboardTesting", "ProcessHarness", "WireFormat"]
-            + ["ReleasedHelloJobboard"] + nio),
+            + ["CleanStart", "ReleasedHelloJobboard"] + nio),
+    // All tests are one executable, so linking it once is enough.
+    .target(name: "CleanStart", path: "Tests/CleanStart"),
     .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: rules),
 ]
 

@@ -3,9 +3,11 @@ import threading
 from pathlib import Path
 
 import pytest
+from Harness import inherited
 from Harness.cluster import SETTINGS
 from jobboard._core import calls, sessions
 
+inherited.reset()
 _BUILT = Path(__file__).parents[1] / ".build/debug/jobboard"
 os.environ["JOBBOARD"] = os.environ["JOBBOARD_PROGRAM"] = os.path.abspath(os.environ.get("JOBBOARD") or _BUILT)
 # A busy machine must not cause elections. A killed leader is noticed at once anyway.
@@ -18,6 +20,12 @@ def pytest_ignore_collect(collection_path, config):
     if is_short and collection_path.suffix == ".py" and "\npytestmark = pytest.mark.long\n" in collection_path.read_text():
         return True
     return None
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _hangup():
+    """A fixture, so that it happens only in the processes that run tests."""
+    inherited.restore_hangup()
 
 
 @pytest.fixture

@@ -115,7 +115,6 @@ def test_watchfiles_restarts_a_busy_worker_and_leaves_no_process(project, direct
         *second, _ = wait_for(lambda: "new" in (progress := direct.get(job).progress or ()) and progress)
         assert not any(map(is_running, first)) and all(map(is_running, second))
     finally:
-        # Not SIGINT, which is ignored if the tests run in the background of a shell.
         watcher.terminate()
         watcher.wait(PATIENCE)
     assert not any(map(is_running, second)) and "SIGKILL" not in project.output, project.output
