@@ -74,19 +74,19 @@ import WireFormat
         }
     }
 
-    @Test func `work waits for its turn, unless too much waits or it is cancelled`() async throws {
-        let turns = Turns(limit: 1, mostWaiting: 2)
-        #expect(await turns.take())
-        let cancelled = Task { await turns.take() }
-        let patient = Task { await turns.take() }
-        try await eventually("both wait") { turns.waiting == 2 ? true : nil }
-        #expect(await turns.take() == false)
+    @Test func `work waits for a permit, unless too much waits or it is cancelled`() async throws {
+        let semaphore = Semaphore(limit: 1, mostWaiting: 2)
+        #expect(await semaphore.acquire())
+        let cancelled = Task { await semaphore.acquire() }
+        let patient = Task { await semaphore.acquire() }
+        try await eventually("both wait") { semaphore.waiting == 2 ? true : nil }
+        #expect(await semaphore.acquire() == false)
         cancelled.cancel()
         #expect(await cancelled.value == false)
-        turns.giveBack()
+        semaphore.release()
         #expect(await patient.value)
-        turns.giveBack()
-        #expect(await turns.take())
+        semaphore.release()
+        #expect(await semaphore.acquire())
     }
 
     @Test func `readers of old events that do not read keep no other from getting each event once`() async throws {

@@ -57,10 +57,10 @@ package final class Gateway: Service {
             settings, callers: settings.security.nodes.map { _ in Callers(client, settings.security, logger: logger) },
             tail: tail, activity: Activity(limit: settings.limits.waits), meters: meters, unsent: unsent)
         let services = Services(client: client, shared: shared)
-        let lanes = executors.map { Lane($0, services) }
+        let loops = executors.map { GatewayLoop($0, services) }
         let result: Result<Void, any Error>
         do {
-            result = .success(try await withTaskExecutorPreference(first) { try await serve(services, lanes, group) })
+            result = .success(try await withTaskExecutorPreference(first) { try await serve(services, loops, group) })
         } catch {
             result = .failure(error)
         }
@@ -68,10 +68,10 @@ package final class Gateway: Service {
         try result.get()
     }
 
-    private func serve(_ services: Services, _ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async throws {
+    private func serve(_ services: Services, _ loops: [GatewayLoop], _ group: MultiThreadedEventLoopGroup) async throws {
         let listener: any Channel
         do {
-            listener = try await listen(lanes, group)
+            listener = try await listen(loops, group)
         } catch let error as IOError {
             throw GatewayError(error, settings)
         }
@@ -79,17 +79,17 @@ package final class Gateway: Service {
             if settings.own == nil { tasks.addTask { [logger] in await services.tail.watch(services.client, logger: logger) } }
             tasks.addTask { await services.facts.run(services.client) }
             tasks.addTask { await services.recent.run(services) }
-            await cancelWhenGracefulShutdown { await self.keep(listener, lanes, group) }
+            await cancelWhenGracefulShutdown { await self.keep(listener, loops, group) }
             services.activity.close()
             let time = Task.isCancelled ? .zero : settings.limits.drainTime
-            for drained in lanes.map({ $0.drain(within: time) }) { try? await drained.get() }
+            for drained in loops.map({ $0.drain(within: time) }) { try? await drained.get() }
             tasks.cancelAll()
         }
     }
 
     /// Listens until the task is cancelled. A port that the system closes, for an error of the network, is opened again; its
     /// connections live on.
-    private func keep(_ first: any Channel, _ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async {
+    private func keep(_ first: any Channel, _ loops: [GatewayLoop], _ group: MultiThreadedEventLoopGroup) async {
         var listener: (any Channel)? = first
         while true {
             if let listener {
@@ -102,12 +102,12 @@ package final class Gateway: Service {
             guard !Task.isCancelled else { return }
             logger.error("the system closed the HTTP listener; reopening it")
             guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
-            listener = try? await listen(lanes, group)
+            listener = try? await listen(loops, group)
         }
     }
 
-    private func listen(_ lanes: [Lane], _ group: MultiThreadedEventLoopGroup) async throws -> any Channel {
-        let channel = try await ServerBootstrap(group: lanes[0].loop, childGroup: group)
+    private func listen(_ loops: [GatewayLoop], _ group: MultiThreadedEventLoopGroup) async throws -> any Channel {
+        let channel = try await ServerBootstrap(group: loops[0].eventLoop, childGroup: group)
             // A long backlog and large bursts of accepts let honest clients through a flood of connections.
             .serverChannelOption(.backlog, value: 4096)
             .serverChannelOption(.maxMessagesPerRead, value: 256)
@@ -121,7 +121,7 @@ package final class Gateway: Service {
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try lanes.first { $0.loop === channel.eventLoop }?.serve(channel) }
+                channel.eventLoop.makeCompletedFuture { try loops.first { $0.eventLoop === channel.eventLoop }?.serve(channel) }
             }
             .bind(host: settings.host, port: port ?? settings.port).get()
         let port = channel.localAddress?.port

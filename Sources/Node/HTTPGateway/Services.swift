@@ -9,8 +9,8 @@ final class Services: Sendable {
         let tail: EventTail
         let activity: Activity
         /// Those that wait are waits or streams, which are limited in number.
-        let catchUps = Turns(limit: GatewayLimits.catchUps, mostWaiting: .max)
-        let histories = Turns(limit: GatewayLimits.histories, mostWaiting: GatewayLimits.waitingHistories)
+        let catchUps = Semaphore(limit: GatewayLimits.catchUps, mostWaiting: .max)
+        let histories = Semaphore(limit: GatewayLimits.histories, mostWaiting: GatewayLimits.waitingHistories)
         let facts = NodeFacts()
         let cluster = ClusterView()
         let recent = RecentHour()

@@ -79,7 +79,7 @@ package final class PosixDisk: Disk {
     }
 
     package func list() throws(DiskError) -> [String] {
-        let handle = try Self.asking("open", path) { openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
+        let handle = try Self.repeatableCall("open", path) { openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC) }
         guard let stream = fdopendir(handle) else {
             let error = Self.failure("fdopendir", path, errno, changesNothing: true)
             _ = Glibc.close(handle)
@@ -126,7 +126,7 @@ package final class PosixDisk: Disk {
 
     package func size(_ file: FileID) throws(DiskError) -> UInt64 {
         var status = stat()
-        try Self.asking("fstat", full(file)) { fstat(file.rawValue, &status) }
+        try Self.repeatableCall("fstat", full(file)) { fstat(file.rawValue, &status) }
         return UInt64(status.st_size)
     }
 
@@ -151,7 +151,7 @@ package final class PosixDisk: Disk {
         var done = 0
         while done < bytes.count {
             let rest = UnsafeRawBufferPointer(rebasing: bytes[done...])
-            let put = try Self.waiting("pwrite", full(file)) {
+            let put = try Self.callRetryingOnNoMemory("pwrite", full(file)) {
                 while true {
                     let put = pwrite(file.rawValue, rest.baseAddress, rest.count, off_t(offset) + off_t(done))
                     guard put < 0, errno == ENOSPC else { return put }
@@ -171,12 +171,12 @@ package final class PosixDisk: Disk {
     }
 
     package func rename(_ name: String, to newName: String) throws(DiskError) {
-        try Self.waiting("rename", full(name) + " to " + newName) { renameat(folder, name, folder, newName) }
+        try Self.callRetryingOnNoMemory("rename", full(name) + " to " + newName) { renameat(folder, name, folder, newName) }
         for (file, known) in names where known == name { names[file] = newName }
     }
 
     package func remove(_ name: String) throws(DiskError) {
-        try Self.waiting("unlink", full(name)) { unlinkat(folder, name, 0) }
+        try Self.callRetryingOnNoMemory("unlink", full(name)) { unlinkat(folder, name, 0) }
     }
 
     package func syncFolder() throws(DiskError) {
@@ -185,7 +185,7 @@ package final class PosixDisk: Disk {
 
     package func freeSpace() throws(DiskError) -> UInt64 {
         var status = statvfs()
-        try Self.asking("fstatvfs", path) { fstatvfs(folder, &status) }
+        try Self.repeatableCall("fstatvfs", path) { fstatvfs(folder, &status) }
         // ramfs and some network file systems report no size. Only a failed write then shows that they are full.
         guard status.f_blocks > 0 else { return 1 << 50 }
         if lock >= 0 { CopyOnWrite.reserve(in: lock, status) }
@@ -217,7 +217,7 @@ package final class PosixDisk: Disk {
     /// For calls that return a new descriptor. Linux allocates the descriptor and its memory before it creates a file, so a call
     /// that fails for lack of them has changed nothing.
     private static func opened(_ file: @autoclosure () -> String, _ body: () -> Int32) throws(DiskError) -> Int32 {
-        let descriptor = try asking("open", file(), body)
+        let descriptor = try repeatableCall("open", file(), body)
         descriptors.add(1, ordering: .relaxed)
         return descriptor
     }
@@ -229,7 +229,7 @@ package final class PosixDisk: Disk {
 
     /// For calls that change nothing on the disk, so that they can be repeated if descriptors or memory ran out.
     @discardableResult
-    private static func asking<Value: SignedInteger>(
+    private static func repeatableCall<Value: SignedInteger>(
         _ name: String, _ file: @autoclosure () -> String, _ body: () -> Value
     ) throws(DiskError) -> Value {
         let value = retrying(body)
@@ -242,7 +242,7 @@ package final class PosixDisk: Disk {
     /// since the caller can't stop halfway. Never use this for a sync: a failed one may have dropped the data that it should have
     /// written.
     @discardableResult
-    private static func waiting<Value: SignedInteger>(
+    private static func callRetryingOnNoMemory<Value: SignedInteger>(
         _ name: String, _ file: @autoclosure () -> String, _ body: () -> Value
     ) throws(DiskError) -> Value {
         let value = whileScarce(body)

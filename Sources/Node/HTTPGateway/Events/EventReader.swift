@@ -4,11 +4,11 @@ import BoardRules
 
 /// A reader's way through the events of all boards: from the shared tail, or while it is further behind from the node.
 ///
-/// Readers that are behind take turns. A turn opens a watch, collects some events and closes it before any of them is written,
-/// so a client that does not read holds neither a turn nor a connection to the node.
+/// A reader that is behind catches up in rounds, each with a permit. A round opens a watch, collects some events and closes it
+/// before any of them is written, so a client that does not read holds neither a permit nor a connection to the node.
 struct EventReader: Sendable {
-    /// Events that one turn looks at.
-    private static let mostInTurn = 8192
+    /// Events that one round looks at.
+    private static let mostInRound = 8192
 
     /// The last position that was looked at.
     private(set) var position: UInt64
@@ -44,17 +44,17 @@ struct EventReader: Sendable {
             examined += events.count
             return events
         case .tooOld:
-            // There is one, so a turn is in vain only while the node does not answer.
-            while await services.catchUps.take() {
-                let turn = await turn(limit: limitBehind)
-                services.catchUps.giveBack()
-                if turn.examined > 0 {
-                    // What went wrong after some events goes wrong again in the next turn.
-                    position = turn.position
-                    examined += turn.examined
-                    return turn.events
+            // There is one, so a round is in vain only while the node does not answer.
+            while await services.catchUps.acquire() {
+                let round = await collectRound(limit: limitBehind)
+                services.catchUps.release()
+                if round.examined > 0 {
+                    // What went wrong after some events goes wrong again in the next round.
+                    position = round.position
+                    examined += round.examined
+                    return round.events
                 }
-                if let problem = turn.problem { throw problem }
+                if let problem = round.problem { throw problem }
             }
             return []
         }
@@ -68,7 +68,7 @@ struct EventReader: Sendable {
     }
 
     /// Collects for no longer than the cluster has to answer.
-    private func turn(limit: Int) async -> Collected {
+    private func collectRound(limit: Int) async -> Collected {
         await withTaskGroup(of: Collected?.self) { tasks in
             tasks.addTask { await collect(limit: limit) }
             tasks.addTask {
@@ -90,7 +90,7 @@ struct EventReader: Sendable {
         var collected = Collected()
         var bytes = 0
         do {
-            while collected.events.count < limit, collected.examined < Self.mostInTurn, bytes < EventTail.sliceBytes {
+            while collected.events.count < limit, collected.examined < Self.mostInRound, bytes < EventTail.sliceBytes {
                 guard let event = try await watch.next() else { break }
                 collected.position = event.position
                 collected.examined += 1

@@ -32,11 +32,11 @@ extension RouteTable {
         var board = known ?? ""
         if known == nil { board = try await services.client.job(request.job, on: nil, read).board }
         let limit = Int(min(request.number("limit") ?? 1000, 10_000))
-        guard await services.histories.take(until: end) else {
+        guard await services.histories.acquire(until: end) else {
             guard .now < end else { throw Problem("unavailable", "timed out waiting behind other history requests") }
             throw Problem.overloaded("too many history requests are pending; retry later")
         }
-        defer { services.histories.giveBack() }
+        defer { services.histories.release() }
         let history = try await services.client.reader(read).history(
             of: request.job, limit: limit, textBytes: 1 << 20, board: board, consistency: read.consistency,
             timeout: max(end - .now, .milliseconds(1)))

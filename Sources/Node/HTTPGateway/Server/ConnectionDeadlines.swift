@@ -8,7 +8,7 @@ struct ConnectionDeadlines {
     var idle = NIODeadline.distantFuture
     /// For reading the answers, while the channel is not writable.
     var reading = NIODeadline.distantFuture
-    /// For all of a connection too many.
+    /// When a connection over the limit is closed.
     var life = NIODeadline.distantFuture
     private var timer: Scheduled<Void>?
     private var timerAt = NIODeadline.distantFuture

@@ -31,7 +31,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     let connection: Connection
-    private let lane: Lane
+    private let loop: GatewayLoop
     private var context: ChannelHandlerContext?
     private var phase = Phase.serving
     /// What has arrived and is not taken yet. Reading pauses until it is.
@@ -47,25 +47,25 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private var unsent = (bytes: 0, counted: 0)
     private var deadlines = ConnectionDeadlines()
 
-    init(_ lane: Lane) {
-        self.lane = lane
-        connection = Connection(lane.services.unsent, executor: lane.executor)
+    init(_ loop: GatewayLoop) {
+        self.loop = loop
+        connection = Connection(loop.services.unsent, executor: loop.executor)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
         self.context = context
-        let (channel, services) = (context.channel, lane.services)
+        let (channel, services) = (context.channel, loop.services)
         connection.address = channel.remoteAddress?.ipAddress ?? ""
-        deadlines.idle = .now() + lane.times.idle
+        deadlines.idle = .now() + loop.times.idle
         if !services.meters.connected(from: connection.address, limit: services.settings.limits.connections) {
             // A connection too many stays only to hear that. In a crowd it has only a moment, since each takes a descriptor.
             connection.refuse()
             let isCrowd = services.meters.reading.surplus > max(16, services.settings.limits.connections / 8)
-            deadlines.life = .now() + (isCrowd ? .milliseconds(10) : lane.times.request)
+            deadlines.life = .now() + (isCrowd ? .milliseconds(10) : loop.times.request)
         }
         // It is closed later, since its own write may be the caller.
         services.unsent.opened(connection) { channel.eventLoop.execute { channel.close(promise: nil) } }
-        lane.add(self)
+        loop.add(self)
         armTimer()
     }
 
@@ -74,11 +74,11 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     func handlerRemoved(context: ChannelHandlerContext) {
         (self.context, parts) = (nil, [])
         deadlines.set(nil)
-        lane.services.meters.disconnected(from: connection.address, wasSurplus: connection.isSurplus)
-        lane.services.unsent.closed(connection)
+        loop.services.meters.disconnected(from: connection.address, wasSurplus: connection.isSurplus)
+        loop.services.unsent.closed(connection)
         connection.gone()
         wake()
-        if task == nil { lane.remove(self) }
+        if task == nil { loop.remove(self) }
     }
 
     /// Closes the connection after the request that it is working on, or at once.
@@ -96,7 +96,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     /// The decoder passes nothing on before a request's head is complete, so bytes are noticed in front of it.
     func bytesArrived() {
         guard deadlines.arrival == .distantFuture else { return }
-        deadlines.arrival = .now() + lane.times.request
+        deadlines.arrival = .now() + loop.times.request
         armTimer()
     }
 
@@ -154,7 +154,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     }
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
-        if error is TLSFailure { lane.services.meters.failedHandshake() }
+        if error is TLSFailure { loop.services.meters.failedHandshake() }
         // After a failure, the decoder reports all that still arrives.
         if error is ByteToMessageDecoderError { return }
         guard let error = error as? HTTPParserError else { return context.close(promise: nil) }
@@ -176,12 +176,12 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
             case .body, .end: continue
             case .failure(let error):
                 phase = .lingering
-                if unanswered == 0 { send(lane.responder.refusal(of: error)) }
+                if unanswered == 0 { send(loop.responder.refusal(of: error)) }
             }
         }
         if phase != .serving { while takePart() != nil {} }
         guard parts.isEmpty else { return }
-        if deadlines.idle == .distantFuture { deadlines.idle = .now() + lane.times.idle }
+        if deadlines.idle == .distantFuture { deadlines.idle = .now() + loop.times.idle }
         armTimer()
         guard unsent.bytes == 0 else { return }
         if phase == .closing || connection.isGone {
@@ -195,16 +195,16 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         deadlines.idle = .distantFuture
         // The client holds its body back until it hears that it may send it.
         if head[.expect]?.lowercased() == "100-continue", !head.isOld, unanswered == 0,
-            head.contentLength ?? 0 <= lane.services.settings.limits.bodyBytes
+            head.contentLength ?? 0 <= loop.services.settings.limits.bodyBytes
         {
             send(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n"))
         }
-        task = Task(executorPreference: lane.executor) { @concurrent [self] in
-            let isWhole = await lane.responder.respond(to: head, self)
-            lane.loop.preconditionInEventLoop()
+        task = Task(executorPreference: loop.executor) { @concurrent [self] in
+            let isWhole = await loop.responder.respond(to: head, self)
+            loop.eventLoop.preconditionInEventLoop()
             task = nil
             unanswered -= 1
-            guard context != nil else { return lane.remove(self) }
+            guard context != nil else { return loop.remove(self) }
             // What a surplus connection may still send is not waited for.
             advance(is: !isWhole || connection.isSurplus ? .closing : head.isLast ? .lingering : nil)
         }
@@ -213,7 +213,7 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     // MARK: Writing
 
     func send(_ buffer: ByteBuffer) {
-        lane.loop.preconditionInEventLoop()
+        loop.eventLoop.preconditionInEventLoop()
         guard let context else { return }
         let (bytes, written) = (buffer.readableBytes, context.eventLoop.makePromise(of: Void.self))
         unsent.bytes += bytes
@@ -241,14 +241,14 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
             await withTaskCancellationHandler {
                 await waitForPart()
             } onCancel: {
-                lane.loop.execute { self.wake() }
+                loop.eventLoop.execute { self.wake() }
             }
         }
         guard context?.channel.isWritable == true else { throw CancellationError() }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        deadlines.reading = context.channel.isWritable ? .distantFuture : .now() + lane.times.read
+        deadlines.reading = context.channel.isWritable ? .distantFuture : .now() + loop.times.read
         guard context.channel.isWritable else { return armTimer() }
         if task == nil { advance() } else { wake() }
     }
@@ -257,14 +257,14 @@ final class ConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
 
     private func armTimer() {
         guard deadlines.needTimer, context != nil else { return }
-        deadlines.set(lane.loop.scheduleTask(deadline: deadlines.earliest) { self.checkDeadlines() })
+        deadlines.set(loop.eventLoop.scheduleTask(deadline: deadlines.earliest) { self.checkDeadlines() })
     }
 
     private func checkDeadlines() {
         deadlines.set(nil)
         let now = NIODeadline.now()
         // The next request may have to wait until this one is answered.
-        if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + lane.times.request }
+        if deadlines.arrival <= now, unanswered > 0 { deadlines.arrival = now + loop.times.request }
         if deadlines.earliest <= now { context?.close(promise: nil) } else { armTimer() }
     }
 }

@@ -1,11 +1,11 @@
 import NIOConcurrencyHelpers
 import WireFormat
 
-/// Work of which only a few pieces run at a time. The others wait, in the order in which they came.
-final class Turns: Sendable {
+/// Limits how many tasks do some work at a time. The others wait for a permit, in the order in which they came.
+final class Semaphore: Sendable {
     private struct State {
         var running = 0
-        /// Each is told whether it has the turn.
+        /// Each is told whether it got a permit.
         var waiting: [(ticket: UInt64, continuation: CheckedContinuation<Bool, Never>)] = []
         var nextTicket: UInt64 = 0
         var refused: UInt64 = 0
@@ -26,16 +26,16 @@ final class Turns: Sendable {
         state.withLockedValue { BudgetReading(name, $0.running, of: limit, refused: $0.refused) }
     }
 
-    /// Waits for a turn. `giveBack` must follow, and nothing in between may wait for a client.
-    /// - Returns: false, without a turn, when too many wait or the task is cancelled.
-    func take() async -> Bool {
+    /// Waits for a permit. `release` must follow, and nothing in between may wait for a client.
+    /// - Returns: false, without a permit, when too many wait or the task is cancelled.
+    func acquire() async -> Bool {
         let ticket = state.withLockedValue { state in
             state.nextTicket += 1
             return state.nextTicket
         }
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                if let hasTurn = enter(ticket, continuation) { continuation.resume(returning: hasTurn) }
+                if let hasPermit = enter(ticket, continuation) { continuation.resume(returning: hasPermit) }
             }
         } onCancel: {
             let left = state.withLockedValue { state in
@@ -45,20 +45,20 @@ final class Turns: Sendable {
         }
     }
 
-    /// Like `take`, but also false once the deadline has passed.
-    func take(until deadline: ContinuousClock.Instant) async -> Bool {
+    /// Like `acquire`, but also false once the deadline has passed.
+    func acquire(until deadline: ContinuousClock.Instant) async -> Bool {
         await withTaskGroup(of: Bool.self) { group in
-            group.addTask { await self.take() }
+            group.addTask { await self.acquire() }
             group.addTask {
                 try? await Task.sleep(until: deadline)
                 return false
             }
-            var hasTurn = false
+            var hasPermit = false
             for await result in group {
-                hasTurn = hasTurn || result
+                hasPermit = hasPermit || result
                 group.cancelAll()
             }
-            return hasTurn
+            return hasPermit
         }
     }
 
@@ -79,7 +79,7 @@ final class Turns: Sendable {
         }
     }
 
-    func giveBack() {
+    func release() {
         let next = state.withLockedValue { state -> CheckedContinuation<Bool, Never>? in
             guard state.waiting.isEmpty else { return state.waiting.removeFirst().continuation }
             state.running -= 1

@@ -5,9 +5,9 @@ import WireFormat
 
 /// One event loop of the gateway, with its connections. A request stays on it from its first byte to its answer.
 ///
-/// `@unchecked`: mutable state is used on `loop` only.
-final class Lane: @unchecked Sendable {
-    let loop: any EventLoop
+/// `@unchecked`: mutable state is used on `eventLoop` only.
+final class GatewayLoop: @unchecked Sendable {
+    let eventLoop: any EventLoop
     let executor: EventLoopTaskExecutor
     let responder: Responder
     let services: Services
@@ -20,10 +20,10 @@ final class Lane: @unchecked Sendable {
 
     init(_ executor: EventLoopTaskExecutor, _ services: Services) {
         let limits = services.settings.limits
-        (self.executor, self.services, loop) = (executor, services, executor.loop)
+        (self.executor, self.services, eventLoop) = (executor, services, executor.loop)
         responder = Responder(RouteTable.all, services: services)
         times = (TimeAmount(limits.requestTime), TimeAmount(limits.readTime), TimeAmount(limits.idleTime))
-        pacer = HandshakePacer(loop: loop)
+        pacer = HandshakePacer(loop: eventLoop)
     }
 
     func serve(_ channel: any Channel) throws {
@@ -52,12 +52,12 @@ final class Lane: @unchecked Sendable {
 
     /// Closes each connection once its request is answered, or after `time`. Succeeds when no task is left.
     func drain(within time: Duration) -> EventLoopFuture<Void> {
-        loop.flatSubmit { [self] in
-            let promise = loop.makePromise(of: Void.self)
+        eventLoop.flatSubmit { [self] in
+            let promise = eventLoop.makePromise(of: Void.self)
             drained = promise
             for handler in handlers.values { handler.close(isUrgent: false) }
             if handlers.isEmpty { promise.succeed() }
-            let timer = loop.scheduleTask(in: TimeAmount(time)) { [self] in
+            let timer = eventLoop.scheduleTask(in: TimeAmount(time)) { [self] in
                 for handler in handlers.values { handler.close(isUrgent: true) }
             }
             return promise.futureResult.map { timer.cancel() }
