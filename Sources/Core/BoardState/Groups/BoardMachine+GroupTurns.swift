@@ -94,7 +94,9 @@ extension BoardMachine {
     }
 
     func job(of turn: GroupTurn, named name: String?, or ungrouped: Slot?) -> Slot? {
-        if let ungrouped, groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass { return ungrouped }
+        if let ungrouped, groups.clock(of: turn.board)?.ungrouped[Int(turn.priority.rawValue)] ?? 0 <= turn.pass {
+            return ungrouped
+        }
         return next(in: turn.group, turn.priority, named: name)
     }
 

@@ -91,7 +91,8 @@ extension BoardMachine {
         try require(boards.indexes.count == boards.count - vacant.count, "boards and their names differ in number")
         for (index, board) in zip(boards.indices, boards) where !board.name.isEmpty {
             try require(!isWhole || !board.isEmpty, "board \(board.name) is empty and was not dropped")
-            try require(board.remembered == remembered[index.offset], "board \(board.name): remembered jobs differ from a recount")
+            try require(
+                board.remembered == remembered[index.offset], "board \(board.name): remembered jobs differ from a recount")
             try require(boards.indexes[board.name] == index, "board \(board.name) is not found")
             counted[index.offset].complete = board.counts.complete
             try require(counted[index.offset] == board.counts, "board \(board.name): counters differ from a recount")
@@ -125,8 +126,7 @@ extension BoardMachine {
     }
 
     /// Checks that the order has only jobs that belong to it, each once. With the right count, it then has all of them.
-    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant)
-    {
+    private func check(_ order: JobOrder, of lane: Int, byTurn: Bool = false, _ belongs: (Slot) -> Bool) throws(BrokenInvariant) {
         var (last, count, isRight) = (0 as UInt64, 0, true)
         order.forEach { job in
             isRight = isRight && job.position > last && (byTurn ? slots[job.slot].turn : slots[job.slot].position) == job.position

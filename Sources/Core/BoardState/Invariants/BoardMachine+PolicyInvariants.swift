@@ -15,7 +15,8 @@ extension BoardMachine {
         try require(bytes == timedKeys.bytes, "the bytes of the keys differ from a recount")
         for index in boards.indices {
             let board = boards[index]
-            try require(board.timedKeys == keyed[index.offset], "board \(board.name): the number of its keys differs from a recount")
+            try require(
+                board.timedKeys == keyed[index.offset], "board \(board.name): the number of its keys differs from a recount")
             try check(board)
             if isWhole { try checkMemory(of: board) }
             guard let policy = board.policy else { continue }

@@ -36,7 +36,9 @@ extension BoardMachine {
         try parentIndex.check(against: slots)
         for slot in slots.indices where slots[slot].extras != nil {
             if isWhole, slots[slot].has(.isPinned) { try checkWillBeReleased(slot) }
-            guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else { continue }
+            guard slots[slot].hasPins, let range = slots[slot].extras?.values.parents?.batch, range.through == nil else {
+                continue
+            }
             try require(batch(awaitedBy: slot) != nil, "the batch that \(slots[slot].id) waits for is not counted")
         }
         var areRight = true

@@ -75,7 +75,8 @@ extension BoardMachine {
 
     /// The first ready job with this name and priority. Completes the index as far as necessary. That happens only if this node
     /// has built less of the index than the leader that proposed the claim, and at most once for each job.
-    mutating func firstReady(named name: String, in kind: Board.IndexKind, _ board: BoardIndex, _ priority: JobPriority) -> Slot? {
+    mutating func firstReady(named name: String, in kind: Board.IndexKind, _ board: BoardIndex, _ priority: JobPriority) -> Slot?
+    {
         while true {
             guard let index = boards[board][kind] else { return nil }
             let first = index.first(name, priority)

@@ -57,7 +57,8 @@ extension BoardMachine {
     /// A group that exists without a count is from before format 3.
     private func newBatch(_ key: GroupKey, series: UInt64) -> Batch {
         var batch = Batch(series: series)
-        batch.isUncertain = groups.find(key.name, on: key.board) != nil || batches.mayHaveLost(on: key.board, isOpen: true, at: now)
+        batch.isUncertain =
+            groups.find(key.name, on: key.board) != nil || batches.mayHaveLost(on: key.board, isOpen: true, at: now)
         return batch
     }
 
@@ -72,7 +73,9 @@ extension BoardMachine {
     private mutating func range(of key: GroupKey, isMet: Bool) -> BatchRange {
         var range = BatchRange(group: key.name)
         // An odd series, since the same job may begin that of its own group.
-        guard var batch = batches[key] ?? groups.find(key.name, on: key.board).map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) })
+        guard
+            var batch = batches[key]
+                ?? groups.find(key.name, on: key.board).map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) })
         else {
             (range.through, range.isUncertain) = (0, batches.mayHaveLost(on: key.board, isOpen: false, at: now))
             return range
@@ -92,7 +95,9 @@ extension BoardMachine {
 
     /// Whether one of the parts that a job was posted after has failed for good.
     func hasLostPart(_ slot: Slot) -> Bool {
-        guard let range = slots[slot].extras?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else { return false }
+        guard let range = slots[slot].extras?.values.parents?.batch, let batch = batch(awaitedBy: slot)?.batch else {
+            return false
+        }
         return batch.lastPurged > range.after && batch.lastPurgedFailure > range.restoredAt
     }
 

@@ -35,7 +35,9 @@ extension BoardMachine {
             (slot, rest) = (next.slot, work)
             rest?.cursor = next.part.number
         }
-        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]) { forgetRemembered(slots.completedEntry(slot)) }
+        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]) {
+            forgetRemembered(slots.completedEntry(slot))
+        }
         return rest
     }
 
@@ -55,7 +57,9 @@ extension BoardMachine {
     }
 
     private mutating func tendPins(of board: BoardIndex) {
-        if hasTooManyPins(board), parentIndex.firstTrashedWithPins(on: board) != nil { schedule(DeferredWork(.whole, .unpin, on: board)) }
+        if hasTooManyPins(board), parentIndex.firstTrashedWithPins(on: board) != nil {
+            schedule(DeferredWork(.whole, .unpin, on: board))
+        }
     }
 
     /// The oldest trashed job loses its pins. The next step follows when they are released.

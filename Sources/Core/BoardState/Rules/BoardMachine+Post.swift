@@ -50,7 +50,8 @@ extension BoardMachine {
     mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
         let board = boardForPost(name)
         let first = insert(jobs[0], on: board, events: &events)
-        return .posted(first, jobs.count == 1 ? [] : jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
+        return .posted(
+            first, jobs.count == 1 ? [] : jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
     }
 
     mutating func post(_ jobs: [NewJob], _ steps: [PostStep], on name: String, events: inout [JobEvent]) -> Applied {
@@ -242,7 +243,8 @@ extension BoardMachine {
         return slot
     }
 
-    private mutating func rareFields(of new: NewJob, on board: BoardIndex, _ poster: Slot?, _ holders: KeyHolders) -> RareFields? {
+    private mutating func rareFields(of new: NewJob, on board: BoardIndex, _ poster: Slot?, _ holders: KeyHolders) -> RareFields?
+    {
         var values = new.rareFields(at: now)
         if new.extras != nil || poster != nil { values.extras = extras(of: new, on: board, poster: poster, holders) }
         // Under the old formats, dependencies that are met already leave nothing behind.
