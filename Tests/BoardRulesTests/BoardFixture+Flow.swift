@@ -10,6 +10,7 @@ extension BoardFixture {
     @discardableResult
     mutating func revive(_ job: JobID) -> Outcome { runAndCheck(.revive(board: "default", job: job)) }
 
+    @discardableResult
     mutating func cancel(_ job: JobID) -> Outcome { runAndCheck(.cancel(board: "default", job: job)) }
 
     mutating func purgeFinished(_ job: FinishedJob) -> Outcome { runAndCheck(.purgeFinished(board: "default", job)) }

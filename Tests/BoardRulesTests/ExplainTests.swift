@@ -84,7 +84,7 @@ import Testing
 
     @Test func `what is ahead is counted page by page, up to a limit`() throws {
         var order = JobOrder()
-        for position in 1...5000 as ClosedRange<UInt64> { order.insert(OrderedJob(position: position, slot: 0)) }
+        for position in 1...5000 as ClosedRange<UInt64> { order.insert(OrderedJob(position: position, slot: .nowhere)) }
         for _ in 0..<300 { order.removeFirst() }
         for position in stride(from: 302, through: 5000, by: 7) as StrideThrough<UInt64> {
             let (count, isExact) = order.count(before: order.location(after: position - 1), pages: 100)

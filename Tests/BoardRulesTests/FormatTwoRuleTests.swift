@@ -15,6 +15,13 @@ import Testing
 
     private func fixture(_ isTwo: Bool) -> BoardFixture { BoardFixture(format: isTwo ? .two : .one) }
 
+    @Test func `each old rule ends with its own format`() {
+        func rules(_ format: DataFormat) -> [Bool] {
+            [OldRule.backsOffWithoutJitter, .losesTurns].map(BoardFixture(format: format).machine.follows)
+        }
+        #expect([.one, .two, .three].map(rules) == [[true, true], [false, true], [false, false]])
+    }
+
     @Test(arguments: [false, true], [KeyConflict.replace, .extendDelay])
     func `a job that is put off takes the new expiry`(isTwo: Bool, conflict: KeyConflict) {
         var board = fixture(isTwo)

@@ -14,31 +14,31 @@ import Testing
         }
         for slot in 0..<1000 {
             model.append(details())
-            table.put(model[slot], in: Int32(slot))
+            table.put(model[slot], in: Slot(slot))
         }
         let (copy, copied) = (table, model)
         for step in 0..<12_000 {
             let slot = random.below(model.count)
-            #expect(table.count(of: Int32(slot)) == model[slot].count && table[Int32(slot)] == model[slot])
-            #expect(table.take(from: Int32(slot)) == model[slot])
+            #expect(table.count(of: Slot(slot)) == model[slot].count && table[Slot(slot)] == model[slot])
+            #expect(table.take(from: Slot(slot)) == model[slot])
             // The table empties and fills in turns.
             model[slot] = step / 3000 % 2 == 0 ? [] : details()
-            table.put(model[slot], in: Int32(slot))
+            table.put(model[slot], in: Slot(slot))
             guard step % 100 == 0 else { continue }
             #expect(table.packedBytes <= 2 * model.reduce(0) { $0 + $1.count })
             if step > 3000 { mostPacked = max(mostPacked, table.packedBytes) }
         }
         #expect(copy.packedBytes > 0 && mostPacked > 0)
-        #expect(copied.indices.allSatisfy { copy[Int32($0)] == copied[$0] })
-        for slot in model.indices { #expect(table.take(from: Int32(slot)) == model[slot]) }
+        #expect(copied.indices.allSatisfy { copy[Slot($0)] == copied[$0] })
+        for slot in model.indices { #expect(table.take(from: Slot(slot)) == model[slot]) }
         #expect(table.packedBytes == 0)
     }
 
     @Test func `a page of the largest details that are packed fits`() {
         var table = DetailsTable(loosePages: 0)
-        for slot in 0..<128 { table.put(Array(repeating: UInt8(slot), count: 511), in: Int32(slot)) }
+        for slot in 0..<128 { table.put(Array(repeating: UInt8(slot), count: 511), in: Slot(slot)) }
         #expect(table.packedBytes == 128 * 511)
-        #expect(table[127] == Array(repeating: 127, count: 511))
+        #expect(table[Slot(127)] == Array(repeating: 127, count: 511))
     }
 
     @Test func `equal texts share an entry, and entries are reused`() {

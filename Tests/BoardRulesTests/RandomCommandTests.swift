@@ -166,7 +166,7 @@ extension BoardMachine {
             if let names = boards[index].policy?.unclaimableNames, !names.isEmpty {
                 boards[index].unpaused = NameIndex(began: lastPosition, without: names)
             }
-            boards.unbuiltNames.append(Int32(index))
+            boards.unbuiltNames.append(index)
         }
     }
 }

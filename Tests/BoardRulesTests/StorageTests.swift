@@ -116,14 +116,15 @@ import Testing
     }
 
     @Test func `keys are told apart by board and by text, however the text is written`() {
-        var keys = SplitDictionary<BoardKey, Int32>()
-        keys[0, "caf\u{e9}"] = 1
-        keys[1, "caf\u{e9}"] = 2
-        #expect(keys[0, "cafe\u{301}"] == 1 && keys[1, "cafe\u{301}"] == 2 && keys[0, "cafe"] == nil)
-        keys[0, "cafe\u{301}"] = 3
-        #expect(keys[0, "caf\u{e9}"] == 3 && keys.count == 2)
-        keys[0, "caf\u{e9}"] = nil
-        #expect(keys[0, "cafe\u{301}"] == nil && keys.count == 1)
+        var keys = SplitDictionary<BoardKey, Slot>()
+        let (first, second) = (BoardIndex(0), BoardIndex(1))
+        keys[first, "caf\u{e9}"] = Slot(1)
+        keys[second, "caf\u{e9}"] = Slot(2)
+        #expect(keys[first, "cafe\u{301}"] == Slot(1) && keys[second, "cafe\u{301}"] == Slot(2) && keys[first, "cafe"] == nil)
+        keys[first, "cafe\u{301}"] = Slot(3)
+        #expect(keys[first, "caf\u{e9}"] == Slot(3) && keys.count == 2)
+        keys[first, "caf\u{e9}"] = nil
+        #expect(keys[first, "cafe\u{301}"] == nil && keys.count == 1)
     }
 }
 

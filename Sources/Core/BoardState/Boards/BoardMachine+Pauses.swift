@@ -55,9 +55,7 @@ extension BoardMachine {
     }
 
     /// The pause that a command resumes; nil if nothing of it is stopped. Throws `not_found` if there is no such board.
-    func resumable(_ board: String, name: String?, _ flow: BoardFlow) throws(JobboardError) -> (
-        board: BoardIndex, pause: BoardPause
-    )? {
+    func resumable(_ board: String, name: String?, _ flow: BoardFlow) throws(JobboardError) -> (BoardIndex, BoardPause)? {
         let board = try existing(board)
         guard let pause = pause(of: board, named: name), !pause.flow.isDisjoint(with: flow) else { return nil }
         return (board, pause)

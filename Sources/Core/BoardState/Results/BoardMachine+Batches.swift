@@ -72,11 +72,9 @@ extension BoardMachine {
 
     private mutating func range(of key: GroupKey, isMet: Bool) -> BatchRange {
         var range = BatchRange(group: key.name)
+        let isGroup = groups.find(key.name, on: key.board) != nil
         // An odd series, since the same job may begin that of its own group.
-        guard
-            var batch = batches[key]
-                ?? groups.find(key.name, on: key.board).map({ _ in newBatch(key, series: (lastPosition + 1) << 1 | 1) })
-        else {
+        guard var batch = batches[key] ?? (isGroup ? newBatch(key, series: (lastPosition + 1) << 1 | 1) : nil) else {
             (range.through, range.isUncertain) = (0, batches.mayHaveLost(on: key.board, isOpen: false, at: now))
             return range
         }

@@ -37,7 +37,7 @@ extension BoardMachine {
             try checkPausable(want)
             return .pause(want)
         case .resume(let board, let name, let flow):
-            return try resumable(board, name: name, flow).map { .resume($0.board, $0.pause, flow) } ?? .noOp(.done)
+            return try resumable(board, name: name, flow).map { .resume($0, $1, flow) } ?? .noOp(.done)
         case .configure(let board, let settings, let resets):
             let new = try settingsToBe(of: board, settings, resets: resets)
             return new == currentSettings(of: board) ? .noOp(.done) : .configure(board, new)

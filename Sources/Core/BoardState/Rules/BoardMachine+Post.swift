@@ -50,8 +50,7 @@ extension BoardMachine {
     mutating func post(new jobs: [NewJob], on name: String, events: inout [JobEvent]) -> Applied {
         let board = boardForPost(name)
         let first = insert(jobs[0], on: board, events: &events)
-        return .posted(
-            first, jobs.count == 1 ? [] : jobs.indices.dropFirst().map { insert(jobs[$0], on: board, events: &events) })
+        return .posted(first, (1..<jobs.count).map { insert(jobs[$0], on: board, events: &events) })
     }
 
     mutating func post(_ jobs: [NewJob], _ steps: [PostStep], on name: String, events: inout [JobEvent]) -> Applied {
