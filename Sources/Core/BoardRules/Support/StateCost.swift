@@ -7,11 +7,13 @@ package enum StateCost {
     package static let job = 384
     /// The fields that most jobs leave empty, without their texts.
     package static let rareFields = 224
-    /// A job's extras without their texts, and each dependency.
+    /// A job's extras without their texts.
     static let extras = 256
+    /// Each job that it waits for.
     static let dependency = 64
-    /// A parent of a job, and a job's number in its group, each with its entries in the indexes.
+    /// A parent of a job, with its entries in the indexes.
     static let parent = 128
+    /// A job's number in its group, with its entry in the index.
     static let part = 32
     /// The count of a group's parts, without its name.
     package static let batch = 256
@@ -34,8 +36,9 @@ package enum StateCost {
     /// An entity without its texts.
     package static let entity = 192
     package static let board = 1024
-    /// What was set for a board, without its pauses, and a pause without its texts.
+    /// What was set for a board, without its pauses.
     package static let policy = 512
+    /// A pause without its texts.
     static let pause = 192
     /// A key that is held until a certain time, without its text.
     package static let timedKey = 224
@@ -43,8 +46,9 @@ package enum StateCost {
     static let bulkOperation = 512
     /// An outcome that a session keeps, with its first job.
     package static let retained = 96
-    /// Each further job of the outcome, if it was posted and if it was claimed.
+    /// Each further posted job of the outcome.
     package static let retainedJob = 40
+    /// Each further claimed job of the outcome.
     package static let retainedClaim = 48
     /// An idempotency key, with its outcome and the first job of that.
     package static let idempotencyKey = 128

@@ -6,10 +6,10 @@ extension BoardMachine {
     mutating func movePins(of slot: Slot, from old: JobState?, to new: JobState?) {
         guard !slots[slot].has(.hasLostPins) else { return }
         let board = slots[slot].board
-        let unpinned = parentIndex.movePins(of: slots[slot], in: slot, from: old, to: new)
+        let lost = parentIndex.movePins(of: slots[slot], in: slot, from: old, to: new)
         if new == .trashed, old != nil { tendPins(of: board) }
         guard boards[board].pinned.count > 0 else { return }
-        for link in unpinned {
+        for link in lost where !parentIndex.hasPin(like: link) {
             var work = DeferredWork(link.source, .release, on: board)
             let pending = deferred.work(like: work)
             (work.cursor, work.end) = (min(link.after, pending?.cursor ?? .max), max(link.through, pending?.end ?? 0))

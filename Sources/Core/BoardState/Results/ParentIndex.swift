@@ -74,7 +74,7 @@ struct ParentIndex: Sendable {
     }
 
     /// Follows a change of state of a job that has parents. `old` is nil for a new job, `new` for one that is purged. Returns
-    /// the links whose parents no job pins any more.
+    /// the pins that it has lost.
     mutating func movePins(of job: JobRecord, in slot: Slot, from old: JobState?, to new: JobState?) -> [ParentLink] {
         if old == nil { for link in job.parentLinks(in: slot) { pins.insert(link) } }
         if old == .trashed { trashed.remove(job.link(from: .whole, in: slot)) }
@@ -82,8 +82,11 @@ struct ParentIndex: Sendable {
         guard new == nil || new == .complete else { return [] }
         let own = job.parentLinks(in: slot)
         for link in own { pins.remove(link) }
-        return own.filter { pins.next(after: $0.with(position: 0)) == nil }
+        return own
     }
+
+    /// Whether any job pins the parent, or the range of parts, of this link.
+    func hasPin(like link: ParentLink) -> Bool { pins.next(after: link.with(position: 0)) != nil }
 
     /// Compares with what the jobs say.
     func check(against slots: JobSlots) throws(BrokenInvariant) {

@@ -42,7 +42,7 @@ struct SharedRetention: Sendable {
 }
 
 extension BoardMachine {
-    /// The board that must forget a job, since the shared memory is over its limit. `likely`: a board to try first.
+    /// The board that must forget a job, since the boards together are over the shared limits. `likely`: a board to try first.
     mutating func greatestHolder(likely: BoardIndex) -> BoardIndex {
         let byJobs = completed.count > limits.completedJobs
         let (own, all) =
@@ -71,7 +71,7 @@ extension BoardMachine {
         }
     }
 
-    /// All complete jobs in the order of a snapshot: those in the shared memory by age; then by board those in its own memory;
+    /// All complete jobs in the order of a snapshot: those under the shared limits by age; then by board those in its own memory;
     /// then by board the pinned ones.
     var rememberedInOrder: [CompletedMemory] {
         let sorted = boards.filter { $0.completed.count + $0.pinned.count > 0 }.sorted { $0.name < $1.name }

@@ -71,7 +71,6 @@ extension BoardMachine {
     /// Claims the first claimable jobs, by priority, the turns of groups, and posting order. Stops before `want.count` if the
     /// answer gets too large.
     mutating func claimNext(_ want: ClaimNext, on board: BoardIndex, session: OwningSlot?, events: inout [JobEvent]) -> Applied {
-        // The plan does not rule this out while an index is being built.
         guard boards[board].ready > 0 else { return .nothingClaimed }
         if want.name != nil, !boards[board].hasNames {
             let isBuilt = !hasManyJobs(board)

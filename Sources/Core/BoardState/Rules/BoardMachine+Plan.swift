@@ -10,7 +10,9 @@ extension BoardMachine {
             return .claim(try claimable(id, on: board), who: who, leaseMilliseconds: lease, session)
         case .claimNext(let want):
             let session = try sessionToOwn(want.session)
-            guard mayClaim(want), let board = boards.indexes[want.board] else { return .noOp(.claimed([])) }
+            guard let board = boards.indexes[want.board], boards[board].policy?.stopsClaims(of: want.name) != true else {
+                return .noOp(.claimed([]))
+            }
             return .claimNext(want, board, session)
         case .extend(let credential, let lease, let progress, let checkpoint):
             return .extend(try held(credential), leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)

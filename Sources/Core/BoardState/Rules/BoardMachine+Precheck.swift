@@ -21,6 +21,7 @@ extension BoardMachine {
                 // A key is remembered only through the log. So an answer that uses it up, such as to a post of jobs that exist,
                 // needs an entry, too.
                 return call.key != nil && call.command.needsSession && outcome.retained != nil ? .effect : .none(outcome)
+            case .claimNext(let want, _, _) where !mayClaim(want): return .none(.claimed([]))
             case .renewSession(let slot): return .none(.sessionOpened(sessions[slot].id))
             default: return .effect
             }

@@ -10,7 +10,7 @@ enum Plan {
     case postNew([NewJob], on: String)
     case post([NewJob], [BoardMachine.PostStep], on: String)
     case claim(Slot, who: String, leaseMilliseconds: UInt32?, OwningSlot?)
-    /// It may still find no job, since indexes by name are built step by step.
+    /// It may find no job. A plan must be the same on every node, so it can't ask indexes that each builds at its own pace.
     case claimNext(ClaimNext, BoardIndex, OwningSlot?)
     case extend(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)
     case abandon(Slot, delayMilliseconds: UInt64?, failure: String?)

@@ -8,7 +8,7 @@ struct SessionTable: Sendable {
         case refused(JobboardError)
     }
 
-    /// The next older and newer sessions in the order of last use; -1 if there is none.
+    /// The next older and newer sessions in the order of last use; `nowhere` if there is none.
     private struct Neighbours {
         var older = SessionSlot.nowhere
         var newer = SessionSlot.nowhere

@@ -16,7 +16,7 @@ package struct BoardRestorer: Sendable {
     private var session = SessionSlot.nowhere
     /// The number of the last session that owns claims.
     private var lastOwningSession: UInt64 = 0
-    /// The last batch, and the last complete job of the shared memory.
+    /// The last batch, and the last complete job under the shared limits.
     var lastSeries: UInt64 = 0
     private var lastShared: UInt64 = 0
     /// The accounted size of the whole state according to the snapshot. Larger states are refused.

@@ -10,7 +10,7 @@ package enum SavedFlow: Sendable, Equatable {
 }
 
 extension BoardMachine {
-    /// For each board its groups, its clock and its schedules; then the deferred work, by the turns of their boards; then what
+    /// For each board its groups, its clock and its schedules; then the deferred work, by the turns of the boards; then what
     /// results need. `order`: the indexes of the boards by name.
     func savedFlow(of order: [BoardIndex]) -> [SavedFlow] {
         var parts: [SavedFlow] = []
@@ -97,7 +97,7 @@ extension BoardRestorer {
         guard let values = saved.job.extras?.values else { return }
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkParents(of: job)
-        try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad flow")
+        try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad extras")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
         let positions = Set(values.after.map(\.position))

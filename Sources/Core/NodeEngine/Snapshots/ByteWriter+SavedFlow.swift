@@ -83,7 +83,7 @@ extension ByteReader {
     }
 
     private mutating func work() throws(WireError) -> DeferredWork {
-        var work = DeferredWork(DependencySource(rawValue: try varint()), try tag("end of a dependency"))
+        var work = DeferredWork(DependencySource(rawValue: try varint()), try tag("kind of deferred work"))
         work.cursor = try varint()
         return work
     }
