@@ -97,7 +97,7 @@ import WireFormat
         #expect(recent.samples(after: UInt64(try #require(samples[1][0]))).isEmpty)
         var json = JSONWriter()
         json.beginArray()
-        for value in [nil, 0, 12, 2.346] as [Double?] { json.number(value) }
+        for value in [nil, 0, 12, 2.346] as [Double?] { json.write(value) }
         json.endArray()
         #expect(json.text == "[null,0,12,2.35]")
     }

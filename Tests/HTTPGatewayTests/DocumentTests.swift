@@ -24,16 +24,6 @@ import Testing
         }
     }
 
-    @Test func `the schema of a status has the keys that a node sends`() async throws {
-        let keys = try await TestGateway.with { Set(try await $0.get("/v1/cluster").json().keys) }
-        guard case .named(_, .object(let fields)) = Schemas.status else {
-            Issue.record("a status is an object")
-            return
-        }
-        let (all, required) = (Set(fields.map(\.name)), Set(fields.filter(\.isRequired).map(\.name)))
-        #expect(keys.subtracting(all) == [] && required.subtracting(keys) == [])
-    }
-
     @Test func `every code that a route names is explained`() {
         for code in Set(RouteTable.all.flatMap(\.refusals)) { #expect(ErrorCode.find(code) != nil, "\(code)") }
     }

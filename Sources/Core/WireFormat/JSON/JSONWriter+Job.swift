@@ -2,7 +2,7 @@ package import BoardRules
 
 extension JSONWriter {
     /// Writes the fields of `JobField.outputs`. `duplicate`: the job is the response to a repeated post.
-    package mutating func write(_ job: Job, duplicate: Bool = false) {
+    package mutating func write(_ job: Job, duplicate: Bool) {
         beginObject()
         for field in job.extras == nil ? JobField.plainOutputs : JobField.outputs {
             guard let value = field.value(of: job, duplicate: duplicate) else { continue }
@@ -12,7 +12,7 @@ extension JSONWriter {
         endObject()
     }
 
-    mutating func write(_ value: JobField.Value) {
+    private mutating func write(_ value: JobField.Value) {
         switch value {
         case .text(nil), .number(nil), .time(nil), .json(nil), .book(nil): null()
         case .text(let text?): string(text)
@@ -20,19 +20,21 @@ extension JSONWriter {
         case .time(let value?): time(value)
         case .json(let json?): raw(json)
         case .flag(let flag): bool(flag)
-        case .book(let book?):
-            beginObject()
-            field("uuid", book.uuid.description)
-            field("name", book.name)
-            endObject()
-        case .texts(let texts):
-            beginArray()
-            for text in texts { string(text) }
-            endArray()
-        case .uuids(let ids):
-            beginArray()
-            for id in ids { string(id.description) }
-            endArray()
+        case .book(let book?): write(book)
+        case .texts(let texts): write(texts)
+        case .uuids(let ids): write(ids)
         }
     }
+}
+
+extension Job: JSONWritable {
+    package static var jsonSchema: Schema { Schemas.job }
+    package func writeJSON(to writer: inout JSONWriter) { writer.write(self, duplicate: false) }
+}
+
+extension JobBook: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("uuid") { $0.uuid },
+        .key("name", as: .text(bytes: 0...255)) { $0.name },
+    ]).named("Book")
 }

@@ -95,6 +95,12 @@ package struct JSONWriter: Sendable {
         bool(value)
     }
 
+    /// A number as a string of 16 hex digits, since not every JSON reader keeps all 64 bits of a number.
+    package static func hex(_ value: UInt64) -> String {
+        let digits = String(value, radix: 16)
+        return String(repeating: "0", count: 16 - digits.count) + digits
+    }
+
     private mutating func plain(_ text: String) {
         separate()
         var text = text

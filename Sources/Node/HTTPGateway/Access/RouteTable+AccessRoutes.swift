@@ -7,12 +7,12 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/whoami", operation: "getCaller", access: .known,
             summary: "Shows the caller's identity and roles.",
-            answers: [.json("The caller.", Schemas.caller)]
+            answers: [.json("The caller.", Answers.caller)]
         ) { _, services in identity(services.grant) },
         Route(
             method: .POST, path: "/v1/login", operation: "logIn", access: .open,
             summary: "Checks a token and stores it in a cookie, for the console.",
-            body: .object([.required("token", .free(bytes: 1024))]), answers: [.json("The caller.", Schemas.caller)],
+            body: .object([.required("token", .free(bytes: 1024))]), answers: [.json("The caller.", Answers.caller)],
             refusals: ["unauthorized", "unavailable"], noKeyBecause: "it changes nothing in the cluster"
         ) { request, services in
             guard let callers = services.callers else { return identity(.unrestricted) }
@@ -33,12 +33,7 @@ extension RouteTable {
         var shown = grant
         // Not `.all`: clients that were generated for 0.2.0 refuse the names of later roles.
         if grant.roles.contains(.admin) { shown.roles.formUnion(Grant.unrestricted.roles) }
-        return .json { json in
-            json.beginObject()
-            json.field("principal", shown.principal)
-            json.fields(of: shown)
-            json.endObject()
-        }
+        return .json(shown, as: Answers.caller)
     }
 }
 

@@ -42,34 +42,8 @@ struct Problem: Error, Sendable, Equatable {
 
     func body(path: String, requestID: String) -> [UInt8] {
         var writer = JSONWriter()
-        writer.beginObject()
-        writer.field("type", "/errors/\(code)")
-        writer.field("title", ErrorCode.find(code)?.title ?? code)
-        writer.field("status", UInt64(status))
-        writer.field("detail", message)
-        writer.field("instance", path)
-        writer.field("request_id", requestID)
-        writer.key("error")
-        write(to: &writer)
-        writer.endObject()
+        Self.bodyTable.write((self, path, requestID), to: &writer)
         return writer.bytes
-    }
-
-    /// Writes the member `error` of a body.
-    func write(to writer: inout JSONWriter) {
-        writer.beginObject()
-        writer.field("code", code)
-        writer.field("message", message)
-        writer.field("outcome", outcome)
-        if let key { writer.field("key", key) }
-        if let owner { writer.field("owner", owner) }
-        if let fence { writer.field("fence", fence) }
-        if let leaseUntil { writer.field("lease_until", RFC3339.text(leaseUntil)) }
-        if let reason { writer.field("reason", reason) }
-        if let oldest { writer.field("oldest", oldest) }
-        if let limit { writer.field("limit", limit) }
-        if let retryAfter { writer.field("retry_after_ms", retryAfter * 1000) }
-        writer.endObject()
     }
 
     static func == (left: Problem, right: Problem) -> Bool {
@@ -78,6 +52,35 @@ struct Problem: Error, Sendable, Equatable {
             && left.leaseUntil == right.leaseUntil && left.reason == right.reason && left.oldest == right.oldest
             && left.limit == right.limit
     }
+}
+
+extension Problem: JSONObject {
+    static let bodyTable = JSONTable<(problem: Problem, path: String, requestID: String)>([
+        .key("type") { "/errors/\($0.problem.code)" },
+        .key("title") { ErrorCode.find($0.problem.code)?.title ?? $0.problem.code },
+        .key("status") { $0.problem.status },
+        .key("detail") { $0.problem.message },
+        .key("instance") { $0.path },
+        .key("request_id") { $0.requestID },
+        .key("error") { $0.problem },
+    ]).named("Problem")
+
+    /// The member `error` of a body.
+    static let jsonTable = JSONTable<Self>([
+        .key("code", as: .word(ErrorCode.all.map(\.code))) { $0.code },
+        .key("message") { $0.message },
+        .key("outcome", as: .word(["not_applied", "applied", "unknown"])) { $0.outcome },
+        .ifSet("key") { $0.key },
+        .ifSet("owner") { $0.owner },
+        .ifSet("fence") { $0.fence },
+        .ifSet("lease_until") { $0.leaseUntil },
+        .ifSet("reason", "Says more than the code; with not_found, forgotten means that a job is known to be gone.") {
+            $0.reason
+        },
+        .ifSet("oldest") { $0.oldest },
+        .ifSet("limit") { $0.limit },
+        .ifSet("retry_after_ms") { $0.retryAfter.map { $0 * 1000 } },
+    ])
 }
 
 extension Problem {

@@ -10,6 +10,21 @@ struct ClaimEnding: Sendable {
         case trash(reason: String?)
     }
 
+    /// The job's new state and follow-ups, or why nothing was done.
+    struct Outcome: JSONObject, Sendable {
+        let id: JobID
+        var state: JobState?
+        var followUps: [JobID]?
+        var problem: Problem?
+
+        static let jsonTable = JSONTable<Self>([
+            .key("uuid") { $0.id },
+            .ifSet("state", as: Schemas.state, "The job's new state; absent after an error.") { $0.state?.name },
+            .ifSet("follow_ups", as: .array(Schemas.uuid, count: 0...Schemas.limits.postJobs)) { $0.followUps },
+            .ifSet("error") { $0.problem },
+        ])
+    }
+
     private static let actionOfKey = [
         ("result", "consume"), ("post", "consume"), ("delay_ms", "abandon"), ("failure", "abandon"), ("reason", "trash"),
     ]
@@ -26,7 +41,7 @@ struct ClaimEnding: Sendable {
             throw Problem.invalid("\"\(key)\" is only allowed with the action \(action)", key: "jobs[\(index)].\(key)")
         }
         board = item.string("board") ?? ""
-        id = item.string("uuid").flatMap { JobID(argument: $0) } ?? JobID(high: 0, low: 0)
+        id = item.string("uuid").flatMap { JobID(parsing: $0) } ?? JobID(high: 0, low: 0)
         fence = item.number("fence")
         switch word {
         case "consume": action = .consume(result: item.json("result"), followUps: try request.followUps(in: item, of: id))
@@ -35,38 +50,20 @@ struct ClaimEnding: Sendable {
         }
     }
 
-    func run(_ client: JobboardClient, who: String) async -> Result<Job, Problem> {
+    func run(_ client: JobboardClient, who: String) async -> Outcome {
         do {
-            switch action {
-            case .consume(let result, let followUps):
-                return .success(
+            let job =
+                switch action {
+                case .consume(let result, let followUps):
                     try await client.consume(
-                        id, worker: who, fence: fence, resultJSON: result, followUps: followUps, board: board))
-            case .abandon(let delay, let failure):
-                return .success(
-                    try await client.abandon(id, worker: who, fence: fence, delay: delay, failure: failure, board: board))
-            case .trash(let reason):
-                return .success(try await client.trash(id, worker: who, fence: fence, reason: reason, board: board))
-            }
+                        id, worker: who, fence: fence, resultJSON: result, followUps: followUps, board: board)
+                case .abandon(let delay, let failure):
+                    try await client.abandon(id, worker: who, fence: fence, delay: delay, failure: failure, board: board)
+                case .trash(let reason): try await client.trash(id, worker: who, fence: fence, reason: reason, board: board)
+                }
+            return Outcome(id: id, state: job.state, followUps: job.followUps)
         } catch {
-            return .failure(Problem(error))
+            return Outcome(id: id, problem: Problem(error))
         }
-    }
-
-    func write(_ outcome: Result<Job, Problem>, to json: inout JSONWriter) {
-        json.beginObject()
-        json.field("uuid", id.description)
-        switch outcome {
-        case .success(let job):
-            json.field("state", job.state.name)
-            json.key("follow_ups")
-            json.beginArray()
-            for followUp in job.followUps { json.string(followUp.description) }
-            json.endArray()
-        case .failure(let problem):
-            json.key("error")
-            problem.write(to: &json)
-        }
-        json.endObject()
     }
 }

@@ -1,4 +1,5 @@
 import NIOHTTP1
+import WireFormat
 
 /// One operation of the HTTP interface. The router, the checks of requests and the OpenAPI document are all made from these.
 ///
@@ -16,6 +17,10 @@ final class Route: Sendable {
 
         static func json(_ note: String, _ schema: Schema, status: Int = 200) -> Answer {
             Answer(status: status, note: note, content: ["application/json": schema])
+        }
+
+        static func json<Root>(_ note: String, _ table: JSONTable<Root>, status: Int = 200) -> Answer {
+            json(note, table.schema, status: status)
         }
     }
 

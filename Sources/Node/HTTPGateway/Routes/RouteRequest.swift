@@ -23,7 +23,7 @@ final class RouteRequest: Sendable {
     var board: String { path("board") }
 
     /// The job's identity in the path. Its schema admits nothing else.
-    var job: JobID { JobID(argument: path("id")) ?? JobID(high: 0, low: 0) }
+    var job: JobID { JobID(parsing: path("id")) ?? JobID(high: 0, low: 0) }
 
     func text(_ name: String) -> String? { query[name] }
     func number(_ name: String) -> UInt64? { text(name).flatMap { UInt64($0) } }

@@ -35,20 +35,22 @@ struct RouteResponse: Sendable {
     /// Called when the client went away before it had the answer.
     var unsent: (@Sendable () async -> Void)?
 
-    static func json(_ status: Int = 200, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
+    static func json(_ status: Int = 200, read: Read? = nil, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
         // What was posted comes back as it was, line breaks included.
         var writer = JSONWriter(keepsLineBreaks: true, capacity: 992)
         write(&writer)
-        return RouteResponse(status: status, body: .bytes(writer.bytes))
+        return RouteResponse(status: status, body: .bytes(writer.bytes), read: read)
     }
 
-    static func json(read: Read, _ write: (inout JSONWriter) -> Void) -> RouteResponse {
-        var response = json(200, write)
-        response.read = read
-        return response
+    static func json(_ value: some JSONWritable, status: Int = 200, read: Read? = nil) -> RouteResponse {
+        json(status, read: read) { $0.write(value) }
     }
 
-    static func job(_ job: Job) -> RouteResponse { .json { $0.write(job) } }
+    static func json<Root>(_ root: Root, as table: JSONTable<Root>, status: Int = 200, read: Read? = nil) -> RouteResponse {
+        json(status, read: read) { table.write(root, to: &$0) }
+    }
+
+    static func job(_ job: Job) -> RouteResponse { .json(job) }
 
     static func text(_ text: String, type: String = "text/plain; charset=utf-8", status: Int = 200) -> RouteResponse {
         RouteResponse(status: status, mediaType: type, body: .bytes(Array(text.utf8)))

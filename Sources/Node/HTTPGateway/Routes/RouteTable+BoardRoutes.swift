@@ -8,56 +8,43 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/boards", operation: "listBoards", access: .node,
             summary: "Lists boards with their counters, by name.",
-            query: pageOfNames + reading, answers: [.json("A page.", Schemas.boardsPage)], refusals: ["unavailable"]
+            query: pageOfNames + reading, answers: [.json("A page.", Answers.boardsPage)], refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let page = try await services.client.reader(read).boards(
                 from: request.text("cursor") ?? "", limit: request.pageLimit, consistency: read.consistency)
-            return .json(read: read) { json in
-                json.beginObject()
-                json.key("boards")
-                json.beginArray()
-                for board in page.boards { json.write(board) }
-                json.endArray()
-                json.field("cursor", page.next)
-                json.field("position", page.position)
-                json.endObject()
-            }
+            return .json(page, as: Answers.boardsPage, read: read)
         },
         Route(
             method: .GET, path: "/v1/boards/{board}", operation: "getBoard", access: .node,
             summary: "Shows a board with its counters, pauses and settings.",
-            query: reading, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
+            query: reading, answers: [.json("The board.", BoardStatus.jsonSchema)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let board = try await services.client.reader(read).boardStatus(request.board, consistency: read.consistency)
-            return .json(read: read) { $0.write(board) }
+            return .json(board, read: read)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/claim", operation: "claimNext", access: .node,
             summary: "Claims the next jobs, and optionally waits if there are none.", body: Schemas.claimNext,
-            answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
+            answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, handler: claimNext),
         Route(
             method: .GET, path: "/v1/boards/{board}/count", operation: "countJobs", access: .node,
             summary: "Returns the exact number of jobs.",
             query: [
                 Parameter("state", Schemas.state, "Default: UNCLAIMED and CLAIMED.")
-            ] + reading, answers: [.json("The count.", Schemas.count)], refusals: ["unavailable"]
+            ] + reading, answers: [.json("The count.", Answers.count)], refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let count = try await services.client.reader(read).count(
                 board: request.board, state: request.text("state").flatMap { JobState(name: $0) }, consistency: read.consistency)
-            return .json(read: read) { json in
-                json.beginObject()
-                json.field("count", UInt64(count))
-                json.endObject()
-            }
+            return .json(count, as: Answers.count, read: read)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/pause", operation: "pauseBoard", access: .node,
             summary: "Pauses claims or posts on a board, or only for one job name.", body: Schemas.pause,
-            answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "too_large", "unavailable"]
+            answers: [.json("The board.", BoardStatus.jsonSchema)], refusals: ["not_found", "too_large", "unavailable"]
         ) { request, services in
             try await services.client.leading.pause(
                 request.flow() ?? .claims, name: request.body.string("name"), reason: request.body.string("reason"),
@@ -68,7 +55,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/resume", operation: "resumeBoard", access: .node,
             summary: "Resumes a paused board or job name.",
-            body: Schemas.resume, answers: [.json("The board.", Schemas.boardStatus)], refusals: ["not_found", "unavailable"]
+            body: Schemas.resume, answers: [.json("The board.", BoardStatus.jsonSchema)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             try await services.client.leading.resume(
                 request.flow() ?? .all, name: request.body.string("name"), board: request.board)
@@ -77,7 +64,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/set", operation: "setBoard", access: .node,
             summary: "Changes the settings of a board.",
-            body: Schemas.settings, answers: [.json("The board.", Schemas.boardStatus)],
+            body: Schemas.settings, answers: [.json("The board.", BoardStatus.jsonSchema)],
             refusals: ["unsupported", "unavailable"]
         ) { request, services in
             try await services.client.leading.configure(
@@ -88,7 +75,7 @@ extension RouteTable {
 
     private static func status(of board: String, _ services: Services) async throws -> RouteResponse {
         let status = try await JobboardError.reading { try await services.client.leading.boardStatusOrEmpty(board) }
-        return .json { $0.write(status) }
+        return .json(status)
     }
 
     private static func claimNext(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {

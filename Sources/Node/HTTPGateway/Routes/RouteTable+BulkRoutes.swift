@@ -10,45 +10,37 @@ extension RouteTable {
             method: .POST, path: "/v1/boards/{board}/bulk", operation: "startBulk", access: .node,
             summary: "Starts a background operation on all jobs that match a filter.", body: Schemas.bulk,
             answers: [
-                .json("The started operation.", Schemas.bulkOperation, status: 202),
-                .json("The result of a dry run.", Schemas.bulkPreview),
+                .json("The started operation.", BulkOperation.jsonSchema, status: 202),
+                .json("The result of a dry run.", BulkPreview.jsonSchema),
             ], refusals: ["not_found", "unsupported", "unavailable"], handler: start),
         Route(
             method: .GET, path: "/v1/bulk", operation: "listBulk", access: .node,
             summary: "Lists running and recently ended bulk operations, newest first.",
             query: [Parameter("board", Schemas.board, "Only operations on this board.")] + reading,
-            answers: [.json("The operations.", Schemas.bulkOperations)], refusals: ["unavailable"]
+            answers: [.json("The operations.", Answers.bulkOperations)], refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let (operations, position) = try await services.client.reader(read).bulkPage(read.consistency)
-            return .json(read: read) { json in
-                json.beginObject()
-                json.key("operations")
-                json.beginArray()
-                for operation in operations where request.text("board").map({ $0 == operation.request.board }) ?? true {
-                    json.write(operation)
-                }
-                json.endArray()
-                json.field("position", position)
-                json.endObject()
-            }
+            let board = request.text("board")
+            let wanted = operations.filter { board == nil || $0.request.board == board }
+            return .json((wanted, position), as: Answers.bulkOperations, read: read)
         },
         Route(
             method: .GET, path: "/v1/bulk/{operation}", operation: "getBulk", access: .node,
             summary: "Shows the progress of a bulk operation.",
-            query: reading, answers: [.json("The operation.", Schemas.bulkOperation)], refusals: ["not_found", "unavailable"]
+            query: reading, answers: [.json("The operation.", BulkOperation.jsonSchema)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let operation = try await services.client.reader(read).bulkOperation(request.operation, consistency: read.consistency)
-            return .json(read: read) { $0.write(operation) }
+            return .json(operation, read: read)
         },
         Route(
             method: .POST, path: "/v1/bulk/{operation}/cancel", operation: "cancelBulk", access: .node,
             summary: "Cancels a bulk operation. Changes already made are not undone.",
-            answers: [.json("The operation.", Schemas.bulkOperation)], refusals: ["not_found", "unavailable"]
+            answers: [.json("The operation.", BulkOperation.jsonSchema)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let operation = try await services.client.leading.cancelBulk(request.operation)
-            return .json { $0.write(operation) }
+            return .json(operation)
         },
     ]
 
@@ -62,7 +54,7 @@ extension RouteTable {
                 throw Problem.invalid("\"cursor\" requires \"dry_run\"", key: "cursor")
             }
             let operation = try await services.client.leading.startBulk(want)
-            return .json(202) { $0.write(operation) }
+            return .json(operation, status: 202)
         }
         var cursor: BulkPreview.Cursor?
         if let text = request.body.string("cursor") {
@@ -75,6 +67,6 @@ extension RouteTable {
             preview.add(try await services.client.leading.previewBulk(want, from: next))
         }
         let found = preview
-        return .json { $0.write(found) }
+        return .json(found)
     }
 }

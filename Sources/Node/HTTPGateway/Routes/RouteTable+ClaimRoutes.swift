@@ -9,7 +9,7 @@ extension RouteTable {
             method: .POST, path: "/v1/claim", operation: "claimFromBoards", access: .node,
             summary: "Claims jobs from any of several boards, and optionally waits if there are none.",
             body: Schemas.claimFromBoards,
-            answers: [.json("The claimed jobs; empty if none became available in time.", Schemas.jobs)],
+            answers: [.json("The claimed jobs; empty if none became available in time.", Answers.jobs)],
             refusals: ["session_expired", "unavailable"], waits: true, noKeyBecause: "it makes several writes"
         ) { request, services in
             let claim = try MultiBoardClaim(request.body, who: request.who)
@@ -20,7 +20,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/finish", operation: "finishJobs", access: .node,
             summary: "Consumes, abandons or trashes many claimed jobs, each with its own outcome, and optionally claims more.",
-            body: Schemas.finish, answers: [.json("The outcomes, and the claimed jobs.", Schemas.finished)],
+            body: Schemas.finish, answers: [.json("The outcomes, and the claimed jobs.", Answers.finished)],
             noKeyBecause: "it makes several writes, which their fences make safe to repeat", handler: finish),
     ]
 
@@ -30,35 +30,21 @@ extension RouteTable {
         let claim = try request.body.object("claim").map { try MultiBoardClaim($0, who: request.who) }
         let (who, client) = (request.who, services.client)
         try services.checkWork(on: endings.map(\.board) + (claim?.boardNames ?? []), as: who)
-        var outcomes = [Result<Job, Problem>?](repeating: nil, count: endings.count)
-        let claimed: Result<[Job], Problem> = await withTaskGroup(of: (Int, Result<Job, Problem>).self) { group in
+        var outcomes = [ClaimEnding.Outcome?](repeating: nil, count: endings.count)
+        let (jobs, problem) = await withTaskGroup(of: (Int, ClaimEnding.Outcome).self) { group in
             for (index, ending) in endings.enumerated() {
                 group.addTask { (index, await ending.run(client.leading, who: who)) }
             }
-            let claimed: Result<[Job], Problem>
+            let claimed: ([Job], Problem?)
             do {
-                claimed = .success(try await claim?.run(client, wait: .zero) ?? [])
+                claimed = (try await claim?.run(client, wait: .zero) ?? [], nil)
             } catch {
-                claimed = .failure(Problem(error))
+                claimed = ([], Problem(error))
             }
             for await (index, outcome) in group { outcomes[index] = outcome }
             return claimed
         }
-        let jobs = (try? claimed.get()) ?? []
-        var response = RouteResponse.json { json in
-            json.beginObject()
-            json.key("outcomes")
-            json.beginArray()
-            for case (let ending, let outcome?) in zip(endings, outcomes) { ending.write(outcome, to: &json) }
-            json.endArray()
-            json.key("jobs")
-            json.beginArray()
-            for job in jobs { json.write(job) }
-            json.endArray()
-            json.key("claim_error")
-            if case .failure(let problem) = claimed { problem.write(to: &json) } else { json.null() }
-            json.endObject()
-        }
+        var response = RouteResponse.json((outcomes.compactMap { $0 }, jobs, problem), as: Answers.finished)
         response.unsent = { await client.abandonAll(jobs, who: who) }
         return response
     }
@@ -66,14 +52,7 @@ extension RouteTable {
     /// The answer to a claim. If the client has disconnected, its jobs are abandoned rather than left until their leases
     /// expire.
     static func claimed(_ jobs: [Job], by who: String, _ services: Services) -> RouteResponse {
-        var response = RouteResponse.json { json in
-            json.beginObject()
-            json.key("jobs")
-            json.beginArray()
-            for job in jobs { json.write(job) }
-            json.endArray()
-            json.endObject()
-        }
+        var response = RouteResponse.json(jobs, as: Answers.jobs)
         // With an idempotency key it can ask again.
         guard !services.client.hasKey else { return response }
         response.unsent = { await services.client.abandonAll(jobs, who: who) }

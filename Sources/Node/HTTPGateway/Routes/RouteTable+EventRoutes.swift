@@ -17,7 +17,7 @@ extension RouteTable {
     private static let answers = [
         Route.Answer(
             note: "A page or an endless stream of events, depending on the Accept header.",
-            content: ["application/json": Schemas.eventsPage, "text/event-stream": nil, "application/x-ndjson": nil])
+            content: ["application/json": Answers.eventsPage.schema, "text/event-stream": nil, "application/x-ndjson": nil])
     ]
 
     static let events: [Route] = ["/v1/events", "/v1/boards/{board}/events"].map { path in
@@ -38,7 +38,7 @@ extension RouteTable {
         if let refusal = conditions.refusalForEvents { throw Problem.invalid(refusal.message, key: "filter") }
         let filter = EventFilter(
             board: request.path["board"], kinds: request.query.all("kinds").compactMap { JobEvent.Kind(name: $0) },
-            job: request.text("job").flatMap { JobID(argument: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
+            job: request.text("job").flatMap { JobID(parsing: $0) }, matcher: FilterMatcher(conditions, now: Clock.now))
         let seen = request.head[.lastEventID].flatMap(RouteRequest.position)
         let start = seen ?? request.text("from").flatMap(firstWanted) ?? last
         // This node may lag, so only the leader can say that a position does not exist.
@@ -100,15 +100,6 @@ extension RouteTable {
             }
             if reader.examined == before, rest == .zero || Task.isCancelled { break }
         }
-        return .json { [found, reader] json in
-            json.beginObject()
-            json.key("events")
-            json.beginArray()
-            for event in found { json.write(event) }
-            json.endArray()
-            json.field("next", reader.position + 1)
-            json.field("cursor", JobEvent.Cursor(after: reader.position).text)
-            json.endObject()
-        }
+        return .json((found, reader.position), as: Answers.eventsPage)
     }
 }

@@ -7,13 +7,13 @@ extension RouteTable {
     static let explanations: [Route] = [
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/explain", operation: "explainJob", access: .node,
-            summary: "Explains why a job is not running.", answers: [.json("All reasons that apply.", Schemas.jobExplanation)],
+            summary: "Explains why a job is not running.", answers: [.json("All reasons that apply.", JobExplanation.jsonSchema)],
             refusals: ["not_found", "unavailable"]
         ) { request, services in try await explain(request, services, on: request.board) },
         Route(
             method: .GET, path: "/v1/jobs/{id}/explain", operation: "findExplanation", access: .node,
             summary: "Finds a job on any board and explains why it is not running.",
-            answers: [.json("All reasons that apply.", Schemas.jobExplanation)], refusals: ["not_found", "unavailable"]
+            answers: [.json("All reasons that apply.", JobExplanation.jsonSchema)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let board = try await services.client.leading.findJob(request.job).board
             return try await explain(request, services, on: board)
@@ -25,12 +25,13 @@ extension RouteTable {
                 Parameter("who", Schemas.name, "The worker's name. It does not affect the result."),
                 Parameter("name", Schemas.name, "Only jobs with this name."),
                 Parameter("priority", Schemas.priority, "Only jobs with these priorities.", isList: true),
-            ], answers: [.json("The job, or the reasons why there is none.", Schemas.claimExplanation)], refusals: ["unavailable"]
+            ], answers: [.json("The job, or the reasons why there is none.", ClaimExplanation.jsonSchema)],
+            refusals: ["unavailable"]
         ) { request, services in
             let priorities = JobPriorities(words: request.query.all("priority"))
             let explanation = try await services.client.leading.explainClaim(
                 worker: request.text("who") ?? "worker", priorities: priorities, name: request.text("name"), board: request.board)
-            return .json(read: .linearizable) { $0.write(explanation) }
+            return .json(explanation, read: .linearizable)
         },
     ]
 
@@ -38,6 +39,6 @@ extension RouteTable {
         _ request: RouteRequest, _ services: Services, on board: String
     ) async throws -> RouteResponse {
         let explanation = try await services.client.leading.explain(request.job, board: board)
-        return .json(read: .linearizable) { $0.write(explanation) }
+        return .json(explanation, read: .linearizable)
     }
 }

@@ -14,23 +14,17 @@ extension RouteTable {
             method: .GET, path: "/v1/boards/{board}/groups", operation: "listGroups", access: .node,
             summary: "Lists a board's group policies, and its groups by name.",
             query: [Parameter("pattern", Schemas.pattern, "A group's name, or a prefix followed by *.")] + pageOfNames + reading,
-            answers: [.json("A page.", Schemas.groupsPage)], refusals: ["unavailable"]
+            answers: [.json("A page.", Answers.groupsPage)], refusals: ["unavailable"]
         ) { request, services in
             let (flow, read) = try await services.flow(reading: request)
             let page = try await flow.groups(
                 matching: request.text("pattern") ?? "*", limit: Int(request.pageLimit), cursor: request.text("cursor"))
-            return .json(read: read) { json in
-                json.beginObject()
-                json.array("policies", page.rules) { $0.write($1) }
-                json.array("groups", page.groups) { $0.write($1) }
-                json.field("cursor", page.cursor)
-                json.endObject()
-            }
+            return .json(page, as: Answers.groupsPage, read: read)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/groups/set", operation: "setGroupPolicy", access: .node,
             summary: "Sets the limits of the groups that match a pattern. Omitted limits are unchanged.", body: Schemas.setGroup,
-            answers: [.json("The board's policies.", Schemas.policies)], refusals: ["unsupported", "unavailable"]
+            answers: [.json("The board's policies.", Answers.policies)], refusals: ["unsupported", "unavailable"]
         ) { request, services in
             let flow = services.flow(changing: request)
             try await flow.setPolicy(
@@ -40,7 +34,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/groups/delete", operation: "deleteGroupPolicy", access: .node,
             summary: "Deletes the policy with this pattern.", body: Schemas.deleteGroup,
-            answers: [.json("The remaining policies.", Schemas.policies)], refusals: ["not_found", "unsupported", "unavailable"]
+            answers: [.json("The remaining policies.", Answers.policies)], refusals: ["not_found", "unsupported", "unavailable"]
         ) { request, services in
             let flow = services.flow(changing: request)
             try await flow.deletePolicy(for: request.body.string("pattern") ?? "")
@@ -58,11 +52,7 @@ extension RouteTable {
 
     private static func policies(of flow: FlowControl) async throws -> RouteResponse {
         let rules = try await JobboardError.reading { try await flow.groups(limit: 1).rules }
-        return .json { json in
-            json.beginObject()
-            json.array("policies", rules) { $0.write($1) }
-            json.endObject()
-        }
+        return .json(rules, as: Answers.policies)
     }
 }
 

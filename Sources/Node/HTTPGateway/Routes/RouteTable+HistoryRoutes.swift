@@ -9,7 +9,7 @@ extension RouteTable {
             "limit", .number(1...largestNumber), "How many of the newest events to return; capped at 10,000. Default: 1,000."),
         Parameter("fresh", .bool, "If true (the default), reads from the leader. If false, allows a stale read from this node."),
     ]
-    private static let answers: [Route.Answer] = [.json("The events, oldest first.", Schemas.history)]
+    private static let answers: [Route.Answer] = [.json("The events, oldest first.", Answers.history)]
 
     static let histories: [Route] = [
         Route(
@@ -40,14 +40,6 @@ extension RouteTable {
         let history = try await services.client.reader(read).history(
             of: request.job, limit: limit, textBytes: 1 << 20, board: board, consistency: read.consistency,
             timeout: max(end - .now, .milliseconds(1)))
-        return .json(read: read) { json in
-            json.beginObject()
-            json.key("events")
-            json.beginArray()
-            for event in history.events { json.write(event) }
-            json.endArray()
-            json.field("complete", history.isComplete)
-            json.endObject()
-        }
+        return .json(history, as: Answers.history, read: read)
     }
 }

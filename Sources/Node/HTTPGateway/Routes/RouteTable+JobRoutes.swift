@@ -14,8 +14,8 @@ extension RouteTable {
             method: .POST, path: "/v1/boards/{board}/jobs", operation: "postJobs", access: .node,
             summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost,
             answers: [
-                .json("The posted job or jobs.", .either(Schemas.jobs, Schemas.job), status: 201),
-                .json("Every job had already been posted.", .either(Schemas.jobs, Schemas.job)),
+                .json("The posted job or jobs.", .either(Answers.postedJobs.schema, Schemas.job), status: 201),
+                .json("Every job had already been posted.", .either(Answers.postedJobs.schema, Schemas.job)),
             ], refusals: posting, handler: post),
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs", operation: "listJobs", access: .node,
@@ -33,7 +33,7 @@ extension RouteTable {
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
                 Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
-            ] + reading, answers: [.json("A page.", Schemas.jobsPage)], refusals: ["unavailable"], handler: list),
+            ] + reading, answers: [.json("A page.", Answers.jobsPage)], refusals: ["unavailable"], handler: list),
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
@@ -45,15 +45,11 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/owner", operation: "getOwner", access: .node,
             summary: "Shows a job's owner.",
-            query: reading, answers: [.json("The owner, or null.", Schemas.owner)], refusals: ["not_found", "unavailable"]
+            query: reading, answers: [.json("The owner, or null.", Answers.owner)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let job = try await services.client.job(request.job, on: request.board, read)
-            return .json(read: read) { json in
-                json.beginObject()
-                json.field("owner", job.state == .claimed ? job.owner : nil)
-                json.endObject()
-            }
+            return .json(job, as: Answers.owner, read: read)
         },
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
@@ -109,21 +105,10 @@ extension RouteTable {
         let isList = value.items != nil
         let newJobs = try (value.items ?? [value]).map(request.newJob)
         let posted = try await services.client.leading.post(newJobs, board: request.board)
-        var response = RouteResponse.json(posted.allSatisfy(\.duplicate) ? 200 : 201) { json in
-            if isList {
-                json.beginObject()
-                json.key("jobs")
-                json.beginArray()
-            }
-            for result in posted { json.write(result.job, duplicate: result.duplicate) }
-            if isList {
-                json.endArray()
-                json.endObject()
-            }
-        }
-        if !isList, let job = posted.first?.job {
-            response.headers.append(("Location", "/v1/boards/\(job.board)/jobs/\(job.id)"))
-        }
+        let status = posted.allSatisfy(\.duplicate) ? 200 : 201
+        guard !isList, let single = posted.first else { return .json(posted, as: Answers.postedJobs, status: status) }
+        var response = RouteResponse.json(single, status: status)
+        response.headers.append(("Location", "/v1/boards/\(single.job.board)/jobs/\(single.job.id)"))
         return response
     }
 
@@ -149,7 +134,7 @@ extension RouteTable {
                 job = try await near.job(job.id, board: job.board, consistency: .stale)
             }
         }
-        var response = RouteResponse.json(read: read) { $0.write(job) }
+        var response = RouteResponse.json(job, read: read)
         response.hasTag = true
         return response
     }
@@ -177,15 +162,6 @@ extension RouteTable {
             // Everything else about the query has been checked.
             throw error.code == .invalidArgument ? Problem.invalid(error.message, key: "cursor") : Problem(error)
         }
-        return .json(read: read) { json in
-            json.beginObject()
-            json.key("jobs")
-            json.beginArray()
-            for job in page.jobs { json.write(job) }
-            json.endArray()
-            json.field("cursor", page.cursor?.text)
-            json.field("position", page.position)
-            json.endObject()
-        }
+        return .json(page, as: Answers.jobsPage, read: read)
     }
 }

@@ -7,10 +7,10 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/cluster", operation: "getCluster", access: .read,
             summary: "Shows the status of this node and its cluster.",
-            answers: [.json("The node's status.", Schemas.status)], refusals: ["unavailable"]
+            answers: [.json("The node's status.", NodeStatus.jsonSchema)], refusals: ["unavailable"]
         ) { _, services in
             let status = try await services.client.near.status(timeout: BoardClient.statusTimeout)
-            return .json { $0.write(status) }
+            return .json(status)
         },
         Route(
             method: .GET, path: "/v1/cluster/nodes", operation: "getNodes", access: .read,
@@ -21,35 +21,15 @@ extension RouteTable {
             method: .GET, path: "/v1/metrics/recent", operation: "getRecentMetrics", access: .read,
             summary: "Returns this node's metric samples for the last hour.",
             query: [Parameter("since", Schemas.anyNumber, "Only samples after this time, in milliseconds since 1970.")],
-            answers: [.json("The names of the values, and the samples.", Schemas.recent)]
+            answers: [.json("The names of the values, and the samples.", Answers.recent)]
         ) { request, services in
-            .json { json in
-                json.beginObject()
-                json.field("every_ms", UInt64(RecentHour.pause / .milliseconds(1)))
-                json.key("series")
-                json.beginArray()
-                for name in RecentHour.series { json.string(name) }
-                json.endArray()
-                json.key("samples")
-                json.beginArray()
-                for sample in services.recent.samples(after: request.number("since") ?? 0) {
-                    json.beginArray()
-                    for value in sample { json.number(value) }
-                    json.endArray()
-                }
-                json.endArray()
-                json.endObject()
-            }
+            .json(services.recent.samples(after: request.number("since") ?? 0), as: Answers.recent)
         },
         Route(
             method: .GET, path: "/v1/version", operation: "getVersion", access: .known, summary: "Shows the server's version.",
-            answers: [.json("The version.", .object([.required("version", Schemas.anyText)]))]
+            answers: [.json("The version.", Answers.version)]
         ) { _, services in
-            .json { json in
-                json.beginObject()
-                json.field("version", services.settings.version)
-                json.endObject()
-            }
+            .json(services.settings.version, as: Answers.version)
         },
         Route(
             method: .GET, path: "/openapi.json", operation: "getDocument", access: .open, summary: "Returns this document.",
@@ -82,12 +62,12 @@ extension RouteTable {
                     "http_address",
                     services.settings.others()[node.node] ?? (node.node == known?.node ? services.settings.ownHTTP : nil))
                 json.key("status")
-                if let status = node.status { json.write(status) } else { json.null() }
+                json.write(node.status)
                 json.endObject()
             }
             json.endArray()
             json.key("commit_p99_ms")
-            json.number(services.recent.commitP99)
+            json.write(services.recent.commitP99)
             json.key("leader_changes")
             json.write(LeaderChanges.merged(nodes.compactMap(\.status?.leaderChanges)))
             json.endObject()

@@ -10,20 +10,20 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/parents", operation: "listParents", access: .node,
             summary: "Lists the jobs that a job was posted after, with their results. Fails rather than omit one.",
-            query: pageOfNames, answers: [.json("A page.", Schemas.parentsPage)], refusals: relating
+            query: pageOfNames, answers: [.json("A page.", Answers.parentsPage)], refusals: relating
         ) { request, services in
             let page = try await services.client.leading.parentsPage(
                 of: request.job, cursor: request.text("cursor") ?? "", limit: Int(request.pageLimit), board: request.board)
-            return .json(read: .linearizable) { $0.write(page) }
+            return .json(page, as: Answers.parentsPage, read: .linearizable)
         },
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/dependants", operation: "listDependants", access: .node,
             summary: "Lists the jobs in memory that were posted after a job or its batch, or as its follow-ups.",
-            query: pageOfNames, answers: [.json("A page.", Schemas.dependantsPage)], refusals: relating
+            query: pageOfNames, answers: [.json("A page.", Answers.dependantsPage)], refusals: relating
         ) { request, services in
             let page = try await services.client.leading.dependantsPage(
                 of: request.job, cursor: request.text("cursor") ?? "", limit: Int(request.pageLimit), board: request.board)
-            return .json(read: .linearizable) { $0.write(page) }
+            return .json(page, as: Answers.dependantsPage, read: .linearizable)
         },
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/stored", operation: "getStoredJob", access: .node,
@@ -31,7 +31,7 @@ extension RouteTable {
             answers: [.json("The job.", Schemas.job)], refusals: relating
         ) { request, services in
             let job = try await services.client.leading.storedJob(request.job, board: request.board)
-            return .json(read: .linearizable) { $0.write(job) }
+            return .json(job, read: .linearizable)
         },
     ]
 }

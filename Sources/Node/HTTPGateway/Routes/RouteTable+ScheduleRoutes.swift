@@ -11,25 +11,20 @@ extension RouteTable {
         Route(
             method: .GET, path: "/v1/boards/{board}/schedules", operation: "listSchedules", access: .node,
             summary: "Lists a board's schedules by name.", query: pageOfNames + reading,
-            answers: [.json("A page.", Schemas.schedulesPage)], refusals: ["unavailable"]
+            answers: [.json("A page.", Answers.schedulesPage)], refusals: ["unavailable"]
         ) { request, services in
             let (flow, read) = try await services.flow(reading: request)
             let page = try await flow.schedules(limit: Int(request.pageLimit), cursor: request.text("cursor"))
-            return .json(read: read) { json in
-                json.beginObject()
-                json.array("schedules", page.schedules) { $0.write($1) }
-                json.field("cursor", page.cursor)
-                json.endObject()
-            }
+            return .json(page, as: Answers.schedulesPage, read: read)
         },
         Route(
             method: .GET, path: ofSchedule, operation: "getSchedule", access: .node,
             summary: "Shows a schedule and its counters.",
-            query: reading, answers: [.json("The schedule.", Schemas.schedule)], refusals: ["not_found", "unavailable"]
+            query: reading, answers: [.json("The schedule.", Answers.schedule)], refusals: ["not_found", "unavailable"]
         ) { request, services in
             let (flow, read) = try await services.flow(reading: request)
             let status = try await flow.schedule(request.path("schedule"))
-            return .json(read: read) { $0.write(status) }
+            return .json(status, read: read)
         },
         change(
             "set", "Creates or replaces a schedule.", body: Schemas.setSchedule,
@@ -53,14 +48,10 @@ extension RouteTable {
         Route(
             method: .POST, path: ofSchedule + "/delete", operation: "deleteSchedule", access: .node,
             summary: "Deletes a schedule. The jobs that it has posted stay.",
-            answers: [.json("Its name.", Schemas.deletedSchedule)], refusals: changingSchedule
+            answers: [.json("Its name.", Answers.deletedSchedule)], refusals: changingSchedule
         ) { request, services in
             try await services.flow(changing: request).deleteSchedule(request.path("schedule"))
-            return .json { json in
-                json.beginObject()
-                json.field("schedule", request.path("schedule"))
-                json.endObject()
-            }
+            return .json(request.path("schedule"), as: Answers.deletedSchedule)
         },
         Route(
             method: .GET, path: "/v1/boards/{board}/schedule-times", operation: "listScheduleTimes", access: .node,
@@ -69,13 +60,13 @@ extension RouteTable {
                 Parameter("cron", Schemas.name, "Either this or every_ms is required."),
                 Parameter("tz", Schemas.name, "Default: UTC."),
                 Parameter("every_ms", Schemas.interval), Parameter("count", .number(1...1000), "Default: 10."),
-            ], answers: [.json("The times.", Schemas.scheduleTimes)], refusals: ["unavailable"]
+            ], answers: [.json("The times.", Answers.scheduleTimes)], refusals: ["unavailable"]
         ) { request, services in
             let timing = try Schedule.Timing(
                 cron: request.text("cron"), zone: request.text("tz"), every: request.number("every_ms"))
             let times = try await services.client.near.flowControl(board: request.board, consistency: .stale)
                 .times(of: timing, count: Int(request.number("count") ?? 10))
-            return .json { $0.write(times) }
+            return .json(times, as: Answers.scheduleTimes)
         },
     ]
 
@@ -87,13 +78,13 @@ extension RouteTable {
         Route(
             method: .POST, path: "\(ofSchedule)/\(verb)", operation: "\(verb)Schedule", access: .node, summary: summary,
             body: body,
-            answers: [.json("The schedule.", Schemas.schedule)], refusals: refusals
+            answers: [.json("The schedule.", Answers.schedule)], refusals: refusals
         ) { request, services in
             let flow = services.flow(changing: request)
             try await change(flow, request)
             let status = try await JobboardError.reading { try await flow.schedule(request.path("schedule")) }
             let warning = body == nil ? nil : try? await flow.times(of: status.schedule.timing, count: 1).warning
-            return .json { $0.write(status, warning: warning) }
+            return .json((status, warning), as: Answers.schedule)
         }
     }
 }

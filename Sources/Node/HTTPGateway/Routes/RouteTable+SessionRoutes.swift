@@ -17,48 +17,30 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/sessions", operation: "openSession", access: .node,
             summary: "Opens a session that can own claims. One heartbeat keeps them all alive.", body: Schemas.newSession,
-            answers: [.json("The session and its secret token.", Schemas.openedSession, status: 201)],
+            answers: [.json("The session and its secret token.", Answers.openedSession, status: 201)],
             refusals: ["unavailable"],
             noKeyBecause: "an unused session expires automatically", handler: open),
         Route(
             method: .GET, path: "/v1/sessions", operation: "listSessions", access: .node,
             summary: "Lists the sessions that can own claims.",
             query: paging("The page size; capped at 1,000. Default: 100."),
-            answers: [.json("A page, ordered by number.", Schemas.sessionsPage)], refusals: ["unavailable"]
+            answers: [.json("A page, ordered by number.", Answers.sessionsPage)], refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let page = try await services.client.reader(read).sessions(
                 after: request.number("cursor") ?? 0, limit: request.pageLimit, consistency: read.consistency)
-            return .json(read: read) { $0.page("sessions", page.sessions, next: page.next) { $0.write($1) } }
+            return .json(page, as: Answers.sessionsPage, read: read)
         },
         Route(
             method: .PUT, path: "/v1/sessions/{token}", operation: "keepSession", access: .node,
             summary: "Sends a heartbeat for a session. Send at least three per time to live.",
-            answers: [.json("The time until the session expires, and the claims that it owns.", Schemas.keptSession)],
+            answers: [.json("The time until the session expires, and the claims that it owns.", Answers.keptSession)],
             refusals: ["session_expired", "unavailable"]
         ) { request, services in
             let asked = ContinuousClock.now
             let session = try await services.client.leading.sendHeartbeat(of: request.token)
-            return .json { json in
-                json.beginObject()
-                json.field("session", session.session)
-                json.field("expires_in_ms", rest(of: session.ttl, since: asked))
-                json.key("fences")
-                json.beginArray()
-                for fence in session.fences { json.number(fence) }
-                json.endArray()
-                json.key("claims")
-                json.beginArray()
-                for (fence, job) in zip(session.fences, session.jobs) {
-                    json.beginObject()
-                    json.field("board", job.board)
-                    json.field("uuid", job.id.description)
-                    json.field("fence", fence)
-                    json.endObject()
-                }
-                json.endArray()
-                json.endObject()
-            }
+            let rest = rest(of: session.ttl, since: asked)
+            return .json((session.session, rest, session.fences, session.jobs), as: Answers.keptSession)
         },
         Route(
             method: .DELETE, path: "/v1/sessions/{token}", operation: "closeSession", access: .node,
@@ -72,21 +54,21 @@ extension RouteTable {
         Route(
             method: .PUT, path: "/v1/entities/{kind}/{name}", operation: "registerEntity", access: .node,
             summary: "Registers a worker, which is listed until its session ends.",
-            body: Schemas.newEntity, answers: [.json("The worker.", Schemas.entity)],
+            body: Schemas.newEntity, answers: [.json("The worker.", Entity.jsonSchema)],
             refusals: ["too_large", "session_expired", "unavailable"], handler: register),
         Route(
             method: .GET, path: "/v1/entities", operation: "listEntities", access: .node,
             summary: "Lists registered workers, including idle ones.",
             query: [Parameter("board", Schemas.board, "Only workers registered for this board or for any board.")]
                 + paging("The number of sessions to examine; capped at 1,000. Default: 100."),
-            answers: [.json("A page, ordered by session. It can be empty even if more follow.", Schemas.entitiesPage)],
+            answers: [.json("A page, ordered by session. It can be empty even if more follow.", Answers.entitiesPage)],
             refusals: ["unavailable"]
         ) { request, services in
             let read = try await services.read(request)
             let page = try await services.client.reader(read).entities(
                 board: request.text("board"), after: request.number("cursor") ?? 0, limit: request.pageLimit,
                 consistency: read.consistency)
-            return .json(read: read) { $0.page("entities", page.entities, next: page.next) { $0.write($1) } }
+            return .json(page, as: Answers.entitiesPage, read: read)
         },
     ]
 
@@ -94,15 +76,8 @@ extension RouteTable {
         let (who, ttl) = (request.who, request.body.milliseconds("ttl_ms") ?? .seconds(30))
         let asked = ContinuousClock.now
         let session = try await services.client.leading.openSession(worker: who, ttl: ttl)
-        var response = RouteResponse.json(201) { json in
-            json.beginObject()
-            json.field("token", session.token.text)
-            json.field("session", session.number)
-            json.field("who", who)
-            json.field("ttl_ms", UInt64(ttl / .milliseconds(1)))
-            json.field("expires_in_ms", rest(of: ttl, since: asked))
-            json.endObject()
-        }
+        var response = RouteResponse.json(
+            (session, who, ttl, rest(of: ttl, since: asked)), as: Answers.openedSession, status: 201)
         response.headers.append(("Location", "/v1/sessions/\(session.token.text)"))
         response.unsent = { try? await services.client.leading.closeSession(session) }
         return response
@@ -133,7 +108,7 @@ extension RouteTable {
             $0.session == number && $0.content.kind == entity.kind && $0.content.name == entity.name
         }
         guard let listed else { throw JobboardError(.sessionExpired, "the session has ended; open a new one") }
-        return .json { $0.write(listed) }
+        return .json(listed)
     }
 
     /// What is left of a session's time to live: the leader counts it from when it heard of the session.

@@ -1,3 +1,5 @@
+import WireFormat
+
 /// All routes. The router, the OpenAPI document and the tests go by this table.
 enum RouteTable {
     static let all: [Route] = ofJobs + ofBoards + bulk + claims + sessions + events + health + node + access + console

@@ -105,7 +105,7 @@ struct OpenAPI {
         writer.key("\(status)")
         writer.beginObject()
         writer.field("description", codes.joined(separator: ", "))
-        writeContent(["application/problem+json": Schemas.problem])
+        writeContent(["application/problem+json": Problem.bodyTable.schema])
         writer.endObject()
     }
 

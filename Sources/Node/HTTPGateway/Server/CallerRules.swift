@@ -1,5 +1,6 @@
 import NIOConcurrencyHelpers
 import NIOCore
+import WireFormat
 
 /// Who may ask at all, by the header fields that browsers set.
 ///

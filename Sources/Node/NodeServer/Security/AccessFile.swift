@@ -107,7 +107,7 @@ package struct AccessFile: Sendable, Equatable {
             var json = JSONWriter()
             json.beginObject()
             json.field("name", entry.name)
-            json.fields(of: entry.grant)
+            Grant.rightsTable.writeKeys(of: entry.grant, to: &json)
             if let salt = entry.salt { json.field("salt", salt) }
             json.key("tokens")
             json.beginArray()

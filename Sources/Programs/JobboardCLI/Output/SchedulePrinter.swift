@@ -22,7 +22,7 @@ enum SchedulePrinter {
     static func print(_ status: ScheduleStatus, _ format: OutputFormat) throws(CommandFailure) {
         let schedule = status.schedule
         var job = JSONWriter()
-        job.write(scheduled: schedule.job)
+        job.write(ScheduledJob(schedule.job))
         let outcome: String? = status.lastOutcome.map { "\($0.kind.name) at \(RFC3339.text($0.time)), job \($0.job)" }
         let success: String? = status.lastSuccess.map(RFC3339.text)
         let fields: RowPrinter.Card = [

@@ -135,7 +135,7 @@ struct TokensCommand: AsyncParsableCommand {
                 json.beginObject()
                 json.field("name", row.entry.name)
                 json.field("id", row.token?.id)
-                json.fields(of: row.entry.grant)
+                Grant.rightsTable.writeKeys(of: row.entry.grant, to: &json)
                 json.field("expires", row.token?.expires.map { RFC3339.text($0) })
                 json.endObject()
             } cells: { row in

@@ -1,5 +1,5 @@
 /// What a JSON value or a parameter must look like. The served document and the checks are both made from it.
-indirect enum Schema: Sendable {
+package indirect enum Schema: Sendable {
     /// A text without control characters; its length counts in bytes of UTF-8.
     case text(bytes: ClosedRange<Int>)
     /// Any text, line breaks included, up to this many bytes.
@@ -24,22 +24,22 @@ indirect enum Schema: Sendable {
     /// A schema with a name of its own in the document.
     case named(String, Schema)
 
-    struct Field: Sendable {
-        let name: String
-        let schema: Schema
-        let isRequired: Bool
-        let note: String?
+    package struct Field: Sendable {
+        package let name: String
+        package let schema: Schema
+        package let isRequired: Bool
+        package let note: String?
 
-        static func required(_ name: String, _ schema: Schema, _ note: String? = nil) -> Field {
+        package static func required(_ name: String, _ schema: Schema, _ note: String? = nil) -> Field {
             Field(name: name, schema: schema, isRequired: true, note: note)
         }
 
         /// May be absent; null means the same.
-        static func optional(_ name: String, _ schema: Schema, _ note: String? = nil) -> Field {
+        package static func optional(_ name: String, _ schema: Schema, _ note: String? = nil) -> Field {
             Field(name: name, schema: .nullable(schema), isRequired: false, note: note)
         }
     }
 }
 
 /// The largest number that every JSON reader keeps exactly.
-let largestNumber: UInt64 = 1 << 53 - 1
+package let largestNumber: UInt64 = 1 << 53 - 1

@@ -1,12 +1,9 @@
 import BoardRules
-import WireFormat
 
 /// The schemas of jobs, derived from the table of fields.
 extension Schemas {
-    static let newJob = Schema.named("NewJob", .object(JobField.inputs.map(posted)))
-    static let job = Schema.named("Job", .object(JobField.outputs.map(returned)))
-
-    private static let book = Schema.named("Book", .object([.required("uuid", uuid), .required("name", .text(bytes: 0...255))]))
+    package static let newJob = Schema.named("NewJob", .object(JobField.inputs.map(posted)))
+    package static let job = Schema.named("Job", .object(JobField.outputs.map(returned)))
 
     private static let keyEnd = Schema.pattern(
         "^(claimed|ended|[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2}))$",
@@ -23,7 +20,7 @@ extension Schemas {
         return switch field.output {
         case .always: .required(field.key, value, field.note)
         case .nullable, .unlessGone: .required(field.key, .nullable(value), field.note)
-        case .ifSet, .inFlow, .ifTrue, .ifDuplicate, nil: .optional(field.key, value, field.note)
+        case .ifSet, .inExtras, .ifTrue, .ifDuplicate, nil: .optional(field.key, value, field.note)
         }
     }
 
@@ -37,7 +34,7 @@ extension Schemas {
         case .state: state
         case .priority: priority
         case .json: json
-        case .book: book
+        case .book: JobBook.jsonSchema
         case .time: moment
         case .keyEnd: keyEnd
         case .keyConflict: .word(KeyConflict.allCases.map(\.name))

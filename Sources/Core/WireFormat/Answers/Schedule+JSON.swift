@@ -1,0 +1,76 @@
+package import BoardRules
+
+extension Schedule {
+    private static let overlaps = Schema.word(Overlap.allCases.map(\.name))
+    private static let catchUps = Schema.word(CatchUp.allCases.map(\.name))
+    private static let jitters = Schema.number(0...GroupPolicy.longestPeriod)
+
+    /// What a request sets.
+    package static let settingsTable = JSONTable<Self>([
+        .setting("cron", as: Schemas.name, "Five fields, or six with seconds first. Either this or every_ms is required.") {
+            $0.parts.cron
+        },
+        .setting("tz", as: Schemas.name, "The time zone of cron, such as Europe/Berlin. Default: UTC.") { $0.parts.zone },
+        .setting("every_ms", as: Schemas.interval, "Runs at each multiple of this interval since 1970.") { $0.parts.every },
+        .setting("overlap", as: overlaps, "If an earlier job has not ended. Default: allow.") { $0.overlap.name },
+        .setting("catch_up", as: catchUps, "For runs over a minute late. Default: once.") { $0.catchUp.name },
+        .setting("jitter_ms", as: jitters, "Delays each job by up to this long.") { $0.jitterMilliseconds },
+        .key("job", as: Schemas.newJob, "The job to post, without uuid, delay or dependencies.") { ScheduledJob($0.job) },
+    ])
+
+    private var parts: (cron: String?, zone: String?, every: UInt64?) {
+        switch timing {
+        case .cron(let text, let zone): (text, zone, nil)
+        case .every(let interval): (nil, nil, interval.clampedMilliseconds)
+        }
+    }
+}
+
+extension ScheduleStatus: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("schedule", as: Schemas.scheduleName) { $0.schedule.name },
+        .keys(of: Schedule.settingsTable) { $0.schedule },
+        .key("paused") { $0.isPaused },
+        .key("next") { $0.next },
+        .key("last_run") { $0.lastRun },
+        .key("runs", "Jobs posted.") { $0.runs },
+        .key("missed", "Runs that were too late or refused.") { $0.missed },
+        .key("skipped", "Runs left out since an earlier one had not ended.") { $0.skipped },
+        .key("live", "Its unclaimed and claimed jobs.") { $0.live },
+        .key("problem", "Why the node can't compute its times.") { $0.problem },
+        .key("last_outcome", "How an attempt at one of its jobs last ended.") { $0.lastOutcome },
+        .key("last_success", "When one of its jobs was last consumed.") { $0.lastSuccess },
+    ])
+}
+
+extension ScheduleOutcome: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("kind", as: .word(Kind.allCases.map(\.name)), "After failed, the job is tried again.") { $0.kind.name },
+        .key("job") { $0.job },
+        .key("time") { $0.time },
+    ]).named("ScheduleOutcome")
+}
+
+/// A schedule's job in the form in which it can be posted, with only the fields that are set.
+package struct ScheduledJob: JSONObject {
+    private let job: NewJob
+
+    package init(_ job: NewJob) { self.job = job }
+
+    package static let jsonTable = JSONTable<Self>([
+        .key("name") { $0.job.name },
+        .key("priority") { $0.job.priority.name },
+        .ifSet("group") { $0.job.group },
+        .ifSet("key") { $0.job.key },
+        .ifSet("key_until") { $0.job.keyUntil == .ended ? nil : $0.job.keyUntil.text },
+        .ifSet("key_for_ms") { $0.job.keyMilliseconds },
+        .ifSet("expires_after_ms") { $0.job.expiresAfterMilliseconds },
+        .ifSet("lease_ms") { $0.job.leaseMilliseconds },
+        .ifSet("max_failures") { $0.job.failureLimit },
+        .ifSet("max_lost_claims") { $0.job.lostClaimLimit },
+        .ifSet("max_run_ms") { $0.job.maxRunMilliseconds },
+        .ifSet("tags") { $0.job.tags.unlessEmpty },
+        .ifSet("book") { $0.job.book },
+        .ifSet("details") { $0.job.details.unlessEmpty.map(RawJSON.init) },
+    ])
+}
