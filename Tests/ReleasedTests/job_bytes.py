@@ -1,16 +1,20 @@
-"""Reads the jobs in a node's binary answers as 0.2.0 does, which skips the flow fields that it doesn't know."""
+"""Reads the jobs in a node's binary answers as a release does, which skips the flow fields that it doesn't know."""
 
 import re
 
 _FLOW = 1 << 22
 # A job's length, and four bytes of flags that announce flow fields.
 _JOB = re.compile(rb"(?s)..\0\0[\x80-\xff]{3}[\x02\x03]")
-# The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; (…): a list.
+# The optional fields in their order, by flag. s: a text; v: a varint; b: a byte; i: an id; e: a time or none; p: parents;
+# (…): a list.
 _JOB_FIELDS = {
     0: "s", 1: "v", 2: "v", 20: "v", 3: "is", 4: "s", 5: "v", 6: "v", 7: "v", 8: "v", 9: "s", 10: "s", 12: "v", 13: "v",
     14: "(s)", 15: "s", 16: "s", 17: "s", 18: "e", 19: "(i)v",
 }
-_FLOW_FIELDS = {0: "s", 1: "(iv)", 2: "s", 3: "b", 5: "s", 6: "v", 7: "v"}
+_FLOW_FIELDS = {0: "s", 1: "(iv)", 2: "s", 3: "b", 5: "s", 6: "v", 7: "v", 8: "v", 9: "p", 10: "v", 11: "s", 12: "vv", 13: "b"}
+_PARENTS_FIELDS = {0: "iv", 1: "svvv", 2: "v"}
+# The flow fields that the release with a data format knows.
+_KNOWN = {2: 0xFF, 3: 0x3FFF}
 
 
 class Reader:
@@ -40,6 +44,8 @@ def _skip(reader, layout):
             _skip(reader, field[1:-1] * reader.varint())
         elif field == "e":
             reader.varints(reader.take(1)[0])
+        elif field == "p":
+            _read(reader, reader.varint(), _PARENTS_FIELDS, always="(iv)")
         elif field == "v":
             reader.varint()
         else:
@@ -56,20 +62,20 @@ def varint(value):
     return bytes([value]) if value < 0x80 else bytes([value & 0x7F | 0x80]) + varint(value >> 7)
 
 
-def _as_released(job):
+def _as_released(job, data_format):
     reader = Reader(job)
     flags = reader.varint()
     fields = _read(reader, flags, _JOB_FIELDS, always="bbisssvvvvv")
-    if flow := reader.varint() & 0xFF:
+    if flow := reader.varint() & _KNOWN[data_format]:
         return varint(flags) + fields + varint(flow) + _read(reader, flow, _FLOW_FIELDS)
     return varint(flags & ~_FLOW) + fields
 
 
-def without_additions(body):
-    """An answer whose jobs are cut to what 0.2.0 reads."""
+def without_additions(body, data_format):
+    """An answer whose jobs are cut to what the release with this data format reads."""
     done = b""
     while match := _JOB.search(body):
         reader = Reader(body[match.start() :])
-        job = _as_released(reader.take(int.from_bytes(reader.take(4), "little")))
+        job = _as_released(reader.take(int.from_bytes(reader.take(4), "little")), data_format)
         done, body = done + body[: match.start()] + len(job).to_bytes(4, "little") + job, reader.rest
     return done + body

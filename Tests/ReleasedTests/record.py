@@ -1,4 +1,4 @@
-"""Records a release: its conversations, its interface, its Python API, stored clusters and a backup.
+"""Records a release: its conversations, its interface, its Python API, stored clusters, a backup and unfinished work.
 
     Scripts/check-python run Tests/ReleasedTests/record.py PROGRAM COMMIT
 
@@ -16,17 +16,30 @@ from pathlib import Path
 
 import interface
 import python_api
+import record_gaps
+import record_programs
+import record_stopped
 import record_stored
 import scenarios
+import scenarios_results
 import wire
 from Harness.cluster import Cluster
 from jobboard._nodes import free_port, is_ready, wait_for
 from releases import RELEASES, ROOT, full_hash, save
-from steps import Conversation
+from steps import Conversation, marked_port
 
 # Docs/Formats/Messages.md lists them.
 REQUEST_TAGS = {*range(1, 14), 20, 21, 22, 30, 40, 50, 51, 60, 61, 70, 71, 72, 80, 90, 100}
 WAIT_FOR_END, CANCEL = 8, 10
+CLIENT_COMMANDS = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios_results.COMMANDS
+# Each has a name, the number of nodes, and steps.
+CONVERSATIONS = [
+    ("commands", 1, CLIENT_COMMANDS + scenarios.OTHER_COMMANDS + scenarios_results.OTHER_COMMANDS),
+    ("http", 1, scenarios.ROUTES + scenarios_results.ROUTES),
+    ("security", 1, scenarios.SECURITY + scenarios_results.ROLES),
+    ("members", 4, scenarios.MEMBERS),
+    ("copy", 2, scenarios_results.COPY),
+]
 # No command sends these to a single node, or not in the same way twice. Each is a tag and a body.
 SPELLED_OUT = [
     (7, b"\x04mail\x64"), (7, b"\x05empty\x64"),  # Wait 100 ms for a claimable job.
@@ -47,11 +60,12 @@ CLUSTER_FILES = [
         "secret_file": "secret", "http_hosts": ["jobs.example"], "http_origins": ["https://tools.example"], "data": "data",
         "insecure": True, "log_level": "warning", "heartbeat_ms": 100, "election_timeout_ms": 1000, "segment_bytes": 8 << 20,
         "journal_bytes": 1 << 20, "journal_days": 7, "memory_bytes": 64 << 20, "snapshot_bytes": 1 << 16,
+        "finished_bytes": 1 << 20,
     },
 ]
 
 
-def conversation(program, steps, size=1):
+def conversation(program, steps, size):
     with Cluster(program, size) as cluster:
         return list(map(Conversation.begin(cluster, steps).record, steps))
 
@@ -62,10 +76,10 @@ def tags(frames):
 
 def binary_conversation(program):
     with Cluster(program) as cluster:
-        proxy = wire.Proxy(cluster.start().nodes[1]["client_port"])
+        proxy = wire.Proxy(marked_port(cluster), record_stored.newest_format(program))
         cluster.environment["JOBBOARD_NODES"] = proxy.address
         talk = Conversation(cluster, free_port())
-        for step in scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS:
+        for step in CLIENT_COMMANDS:
             talk.perform(step)
         cluster.spawn(["gateway", "--port", talk.http_port], stderr=subprocess.DEVNULL)
         wait_for(lambda: is_ready(talk.http_port), "the gateway")
@@ -135,23 +149,22 @@ def output(*command, **options):
 
 
 def record(program, sources, folder):
-    commands = scenarios.CLIENT_COMMANDS + scenarios.FLOW_COMMANDS + scenarios.OTHER_COMMANDS
     found = names(program)
-    steps = commands + scenarios.ROUTES + scenarios.SECURITY + scenarios.MEMBERS
+    steps = [step for _, _, steps in CONVERSATIONS for step in steps]
     if missing := sorted(without_steps(found, steps, sources)):
         sys.exit(f"record.py: no step uses {', '.join(missing)}; add some to scenarios.py")
     records = {
         "interface": found,
         "python": python_api.promised(python_api.listing(sources / "Clients")),
-        "commands": conversation(program, commands),
-        "http": conversation(program, scenarios.ROUTES),
         "binary": binary_conversation(program),
-        "security": conversation(program, scenarios.SECURITY),
-        "members": conversation(program, scenarios.MEMBERS, size=4),
+        **{name: conversation(program, steps, size) for name, size, steps in CONVERSATIONS},
     }
     for name, value in records.items():
         save(folder / f"{name}.json.xz", value)
     record_stored.record(program, folder)
+    record_gaps.record(program, folder)
+    record_stopped.record(program, folder / "stopped")
+    record_programs.record(program, sources / "Clients/python", folder / "programs")
 
 
 def main():

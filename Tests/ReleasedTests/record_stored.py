@@ -105,7 +105,7 @@ class Writer(Conversation):
         """Writes what follows the last snapshot."""
         self.do(*phase("filling", late), *phase("starts", late), *phase("settled", early + late), *phase("changes", early + late))
 
-    def record_reads(self, topics):
+    def record_reads(self, topics, about_nodes=ABOUT_NODES):
         """The answers before the nodes stop, so that they don't depend on how the program reads its files."""
         reads = phase("reads", topics)
         history = self.perform(get("/v1/boards"))["fields"]["jobboard-cluster"]
@@ -116,15 +116,16 @@ class Writer(Conversation):
             get(count, headers={"Jobboard-Cluster": history}, **LOST),
             get(count, headers={"Jobboard-Cluster": other}, shows=["other_cluster"]),
         ]
-        return {"mark": f"{name}.{began}.{mark}", "reads": list(map(self.record, reads + ABOUT_NODES))}
+        return {"mark": f"{name}.{began}.{mark}", "reads": list(map(self.record, reads + about_nodes))}
 
-    def store(self, archive, nodes):
+    def store(self, archive, nodes, *other_files):
         cluster = self.cluster
         for node in reversed(nodes):
-            cluster.stop(node)
+            if node in cluster.running:
+                cluster.stop(node)
         with tarfile.open(archive, "w:xz", preset=9) as files:
-            for node in nodes:
-                files.add(cluster.folder / f"n{node}", f"n{node}")
+            for name in [*(f"n{node}" for node in nodes), *other_files]:
+                files.add(cluster.folder / name, name)
         settings = cluster.settings | {"nodes": [{"id": node} for node in nodes]}
         archive.with_name(archive.name.replace(".tar.xz", ".cluster.json")).write_text(json.dumps(settings, indent=1) + "\n")
 

@@ -12,6 +12,8 @@ UNNUMBERED = RELEASES / "8e58e42"
 NUMBERED = sorted(RELEASES.glob("*.*.*"))
 # These have every kind of record; 0.1.0 had no Python packages, backups, TLS or changes of members.
 SINCE_0_2 = [release for release in NUMBERED if release.name != "0.1.0"]
+# These also have work that their Python package has begun, and a stopped node.
+SINCE_0_3 = [release for release in SINCE_0_2 if release.name != "0.2.0"]
 # Stored clusters that a commit between two releases wrote.
 FORMATS = sorted(RELEASES.glob("format-*"))
 # record_stored.py wrote these, so they have the cluster `compacted` and its backup.

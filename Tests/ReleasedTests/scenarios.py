@@ -12,9 +12,9 @@ HOUR = 3_600_000
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 LATER = "2099-01-01T00:00:00Z"
 DETAILS = {"words": "grüß 😀", "big": 123456789012345678901234567890, "deep": [[{"a": None}]]}
-STATUS = ["<number>", "address", "client_address", "http_address", "state_digest", "version"]
+STATUS = ["<number>", "address", "client_address", "http_address", "state_digest", "version", "history", "finished_since?"]
 # A later version starts its clusters at a later format.
-FORMATS = ["address", "version", "format", "old_format", "newest_format", "folder_format"]
+FORMATS = ["address", "version", "format", "old_format", "newest_format", "folder_format", "can_go_back_to?"]
 # As rare as a schedule can be. Its next run depends on the date, and is null until the leader has planned it.
 LEAP_DAY, NEXT_RUN = "0 0 29 2 *", ["next?"]
 SUCCESS = '"exit": 0'
@@ -378,8 +378,10 @@ SECURITY = [
     run("certs gateway --dir pki --out gateway --host jobs.example", varies=["out"]),
     run(f"tokens add ops --roles admin --file ops.token {ACCESS}"),
     run(f"tokens add mailer --roles post,work --boards web --who-prefix mailer- --file mailer.token {ACCESS}"),
+    run(f"tokens add support --roles cancel --file support.token {ACCESS}"),
+    run(f"tokens add planner --roles schedule --boards web --file planner.token {ACCESS}"),
     # From here on, the tokens and the access file are those of the release.
-    {"files": ["access.json", "ops.token", "mailer.token"]},
+    {"files": ["access.json", "ops.token", "support.token", "planner.token", "mailer.token"]},
     run(f"tokens add guest --roles read --valid-for 5h {ACCESS}", varies=["<string>"]),
     run(f"tokens list {ACCESS}", varies=["id"]),
     run(f"tokens revoke guest --id {{id}} --yes {ACCESS}", varies=["id"]),
@@ -393,7 +395,7 @@ SECURITY = [
     acting("mailer", f"claim {A} --who stranger --board web"),
     acting("mailer", f"claim {A} --who mailer-1 --lease 1h --board web"),
     acting("ops", "list --board web"),
-    acting("ops", "status -o json", varies=["<number>", "<string>", "state_digest?"]),
+    acting("ops", "status -o json", varies=["<number>", "<string>", "state_digest?", "finished_since?"]),
     run("count", variables={"JOBBOARD_TLS_CA": "pki/ca.pem", "JOBBOARD_TOKEN_FILE": "ops.token"}),
     run("count --tls-ca pki/ca.pem"),
     get("/v1/whoami", **BEARER),

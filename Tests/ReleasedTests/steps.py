@@ -5,8 +5,9 @@ A step is a command (`run`, with `stdin` and `variables`) or a request (`http`, 
 `{token}`, `{cursor}`, `{id}` and `{uuid}` stand for the last value that an answer had under that key. A step with `commands`
 sends these to the leader in the binary protocol; see session_commands.py.
 
-Two kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
-`files` writes files that the release wrote; one that ends in `.token` sets `{token}`.
+Three kinds of step have no answer. `serve` writes a cluster file, has the running nodes reload it, and starts its other nodes.
+`beside` starts a node as a cluster of its own, with the cluster file `file`. `files` writes files that the release wrote; one
+that ends in `.token` sets `{token}`.
 
 An answer is `exit` (the exit code or status), `out` (a list of JSON values and other lines), and `error` (the code on standard
 error) or `fields` (the response's header fields). `above` names keys whose values must all exceed a number.
@@ -47,6 +48,18 @@ def _write_cluster_file(cluster, settings):
     return [node["id"] for node in nodes]
 
 
+def marked_port(cluster):
+    """Starts a new cluster, and returns node 1's client port once it has its mark. Getting one disconnects clients."""
+    talk = Conversation(cluster.start())
+
+    def has_mark():
+        history = talk.perform({"http": ["GET", "/v1/cluster"]})["out"][0].get("history")
+        return history and history.split(".")[2] != "0"
+
+    wait_for(has_mark, "the cluster's mark")
+    return cluster.nodes[1]["client_port"]
+
+
 class Conversation:
     def __init__(self, cluster, http_port=None):
         self.cluster = cluster
@@ -61,6 +74,8 @@ class Conversation:
     def perform(self, step):
         if "serve" in step:
             return self._serve(step["serve"])
+        if "beside" in step:
+            return self._serve_beside(step["beside"], step["file"])
         if "files" in step:
             return self._write(step["files"])
         if "commands" in step:
@@ -120,6 +135,12 @@ class Conversation:
             else:
                 # It won't be ready until it is added.
                 cluster.launch(node)
+
+    def _serve_beside(self, node, file):
+        cluster = self.cluster
+        (cluster.folder / file).write_text(json.dumps(cluster.settings | {"cluster": "beside", "nodes": [cluster.nodes[node]]}))
+        cluster.launch(node, "--config", file)
+        cluster.start(node)
 
     def _write(self, files):
         for name, text in files.items():

@@ -4,8 +4,8 @@ from scenarios import DETAILS, HOUR, get
 from session_commands import cancel, consume, together
 from stored_steps import CLAIMED, DAY, LOST, TRASHED, Board, Topic, id_of, job, names
 
-# Long enough for the recorder to have a snapshot taken meanwhile.
-SECONDS = 4
+# Long enough for the recorder to have a snapshot taken meanwhile, also on a busy machine.
+SECONDS = 12
 BULK_JOBS = [f"job-{number}" for number in range(SECONDS + 1)]
 RAN_TOO_LONG = "max_run exceeded"
 

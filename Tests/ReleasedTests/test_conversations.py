@@ -5,8 +5,8 @@ import unittest
 import pytest
 import wire
 from Harness.cluster import Cluster, program
-from releases import NUMBERED, SINCE_0_2, load
-from steps import Conversation
+from releases import NUMBERED, SINCE_0_2, SINCE_0_3, load
+from steps import Conversation, marked_port
 
 
 def allow_bodies(step):
@@ -43,13 +43,18 @@ class Conversations(unittest.TestCase):
                     record = [allow_own_address(allow_bodies(step)) for step in record]
                 if release.name == "0.2.0":
                     record = list(map(allow_later_replay, record))
-                found = differences(record, cluster)
+                found = differences(record, cluster, release)
                 self.assertEqual(len(found), 0, "\n" + "\n".join(found[:20]))
 
     @staticmethod
-    def check_steps(steps, cluster):
+    def check_steps(steps, cluster, _):
         talk = Conversation.begin(cluster, steps)
         return [line for step in steps for line in talk.check(step)]
+
+    @staticmethod
+    def check_frames(frames, cluster, release):
+        # The record of 0.1.0 has no flow fields, so it reads like that of format 2.
+        return wire.replay(frames, marked_port(cluster), 3 if release in SINCE_0_3 else 2)
 
     @pytest.mark.long
     def test_command_line(self):
@@ -59,7 +64,7 @@ class Conversations(unittest.TestCase):
         self.replay("http", self.check_steps)
 
     def test_binary_protocol(self):
-        self.replay("binary", lambda frames, cluster: wire.replay(frames, cluster.start().nodes[1]["client_port"]))
+        self.replay("binary", self.check_frames)
 
     @pytest.mark.long
     def test_security(self):
@@ -68,3 +73,7 @@ class Conversations(unittest.TestCase):
     @pytest.mark.long
     def test_members(self):
         self.replay("members", self.check_steps, SINCE_0_2, size=4)
+
+    @pytest.mark.long
+    def test_copies_of_boards(self):
+        self.replay("copy", self.check_steps, SINCE_0_3, size=2)

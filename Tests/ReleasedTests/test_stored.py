@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from Harness.cluster import Cluster, contents, program
-from releases import COMPACTED, FORMATS, NUMBERED, SINCE_FORMAT_3, UNNUMBERED, load
+from releases import COMPACTED, FORMATS, NUMBERED, SINCE_0_3, SINCE_FORMAT_3, UNNUMBERED, load
 from scenarios import get
 from steps import Conversation
 
@@ -107,6 +107,12 @@ class StoredClusters(StoredCase):
         for archive in (release / "compacted.tar.xz" for release in SINCE_FORMAT_3):
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
                 self.check_answers(cluster.start(), expected_of(archive)["reads"], [], node=4)
+
+    @pytest.mark.long
+    def test_a_stopped_node_stays_stopped_until_it_is_resumed(self):
+        for archive in (release / "stopped/node.tar.xz" for release in SINCE_0_3):
+            with self.subTest(archive=archive), Cluster.stored(program(), archive) as cluster:
+                self.check_answers(cluster, [], expected_of(archive))
 
     @pytest.mark.long
     def test_upgraded_clusters_open_whole_from_their_snapshot_of_format_2(self):

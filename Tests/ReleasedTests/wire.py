@@ -1,7 +1,8 @@
 """Records and replays the binary client protocol (Docs/Formats/Messages.md).
 
 A conversation is a list of frames in the order in which a proxy saw them. Each has its `connection`, and either `sent`, the
-client's bytes in hexadecimal, or `answer`, the node's bytes as `described` returns them.
+client's bytes in hexadecimal, or `answer`, the node's bytes as `described` returns them. That leaves out what was
+added after the release, which is named by its newest `data_format`.
 """
 
 import re
@@ -88,21 +89,23 @@ def _schedule(reader):
     return [flags & ~0b10, counters, _text(reader.rest)]
 
 
-def _without_history(hello):
-    """Released clients skip this extension, which is the last one."""
+def _without_history(hello, data_format):
+    """This extension is the last one. Clients before format 3 skip it."""
     if not (history := re.search(rb"\x04.\d+(\.\d+){5}\Z", hello, re.S)):
         return hello
+    if data_format >= 3:
+        return hello[: history.start()] + b"<history>"
     reader = Reader(hello[8:])
     reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
     count = len(hello) - len(reader.rest)
     return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : history.start()]
 
 
-def described(body):
+def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        return {"number": "hello", "body": _text(_without_history(body))}
-    reader = Reader(without_additions(body))
+        return {"number": "hello", "body": _text(_without_history(body, data_format))}
+    reader = Reader(without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
         return answer | _status(reader)
@@ -114,10 +117,11 @@ def described(body):
         reader.take(8)
     elif answer["tag"] == _ALIVE:
         answer |= {"session": reader.varint(), "hours": round(reader.varint() / 3_600_000)}
-        # Released clients skip what follows the fences.
-        fences = reader.rest
-        reader.varints(reader.varint())
-        reader.rest = fences[: len(fences) - len(reader.rest)]
+        if data_format < 3:
+            # Those clients skip what follows the fences.
+            fences = reader.rest
+            reader.varints(reader.varint())
+            reader.rest = fences[: len(fences) - len(reader.rest)]
     elif answer["tag"] == _BACKUP:
         # The file's magic and format.
         reader.rest = reader.take(reader.varint())[:8]
@@ -158,7 +162,8 @@ def _send(connection, body):
 
 
 class _Connection:
-    def __init__(self, port, stack):
+    def __init__(self, port, data_format, stack):
+        self._format = data_format
         self._socket = stack.enter_context(socket.create_connection(("127.0.0.1", port), PATIENCE))
         self._stream = stack.enter_context(self._socket.makefile("rb"))
         self._arrived = defaultdict(list)
@@ -176,15 +181,15 @@ class _Connection:
             if _is_pending(body):
                 self.send(self.last_request)
             elif not _is_keepalive(body):
-                answer = described(body)
+                answer = described(body, self._format)
                 self._arrived[answer["number"]].append(answer)
         return self._arrived[number].pop(0)
 
 
-def replay(frames, port):
+def replay(frames, port, data_format):
     """Sends a conversation's requests to a node. Returns the differences of the first answer that has any."""
     with ExitStack() as stack:
-        connections = defaultdict(lambda: _Connection(port, stack))
+        connections = defaultdict(lambda: _Connection(port, data_format, stack))
         for index, frame in enumerate(frames):
             connection = connections[frame["connection"]]
             if "sent" in frame:
@@ -202,10 +207,10 @@ def replay(frames, port):
 class Proxy:
     """Passes connections on to a node and keeps their frames."""
 
-    def __init__(self, node_port):
+    def __init__(self, node_port, data_format):
         self.frames = []
         self.address = f"127.0.0.1:{(port := free_port())}"
-        self._node_port = node_port
+        self._node_port, self._format = node_port, data_format
         self._listener = socket.create_server(("127.0.0.1", port))
         threading.Thread(target=self._accept, daemon=True).start()
 
@@ -234,7 +239,7 @@ class Proxy:
                 elif _is_pending(body):
                     self.frames.remove(next(frame for frame in reversed(self.frames) if frame["connection"] == name))
                 elif not _is_keepalive(body):
-                    self.frames.append({"connection": name, "answer": described(body)})
+                    self.frames.append({"connection": name, "answer": described(body, self._format)})
                 # A client that learned the node's own address would go around the proxy.
                 _send(target, body.replace(f"127.0.0.1:{self._node_port}".encode(), self.address.encode()))
         with suppress(OSError):
