@@ -30,7 +30,7 @@ else:
         raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
 
 
-__version__ = "0.3.0"
+__version__ = "0.4.0"
 __all__ = [
     "Abandon",
     "App",
