@@ -3,10 +3,8 @@
 Scripts/check-python downloads them. The output of each process is in .build-python/suites.
 """
 
-import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
@@ -17,6 +15,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 import redis
+from Harness.suites import run_pytest
 from jobboard._nodes import free_port, wait_for
 from jobboard.testing import LocalCluster
 
@@ -71,7 +70,7 @@ def run_shard(package, broker, arguments, shard="0/1"):
         nodes = [f"127.0.0.1:{port}"]
         if broker == "jobboard":
             nodes = [url.partition("://")[2] for url in stack.enter_context(LocalCluster(3, os.environ["JOBBOARD"])).urls]
-        environment = {name: value for name, value in os.environ.items() if not name.startswith(("PYTEST_", "CELERY_"))} | {
+        variables = {
             "TEST_BROKER": f"{broker}://{','.join(nodes)}",
             "TEST_BROKER_NODES": " ".join(f"{broker}://{node}" for node in nodes),
             "TEST_BACKEND": f"redis://127.0.0.1:{port}",
@@ -81,28 +80,11 @@ def run_shard(package, broker, arguments, shard="0/1"):
             "WORKER_LOGLEVEL": "INFO",
             "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1",
             "PYTEST_PLUGINS": "pytest_timeout,suite_plugin" + (",celery.contrib.pytest" if package == "celery" else ""),
-            "PYTHONPATH": os.pathsep.join(filter(None, [os.environ.get("PYTHONPATH"), str(HERE)])),
             "SUITE_SHARD": shard,
-            "SUITE_OUTCOMES": str(folder / "outcomes"),
         }
         settings = ["-c", "pyproject.toml"] if package == "celery" else ["-oaddopts=", f"--rootdir={HERE}", "--noconftest"]
-        command = [sys.executable, "-m", "pytest", "-v", "--durations=0", "-pno:cacheprovider", *settings, *arguments]
-        log = stack.enter_context((folder / "log").open("w"))
-        process = subprocess.Popen(command, cwd=source, env=environment, stdout=log, stderr=log, start_new_session=True)
-        try:
-            # Ctrl-C reaches Redis, but not this session.
-            wait_for(lambda: process.poll() is not None or server.poll() is not None, f"pytest, with {log.name}", 1500)
-        finally:
-            # Also the pool of a worker that hangs.
-            with suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGKILL)
-    assert process.wait() in (0, 1), f"pytest could not run the tests:\n{(folder / 'log').read_text()[-3000:]}"
-    outcomes = {}
-    for test, outcome, detail in map(json.loads, (folder / "outcomes").read_text().splitlines()):
-        # A test passes even if one of its subtests has failed.
-        if outcomes.get(test, ("", ""))[0] != "failed" or outcomes[test][1] == "did not run":
-            outcomes[test] = (outcome, detail)
-    return outcomes
+        # Ctrl-C reaches Redis, but not pytest's session.
+        return run_pytest(settings + arguments, source, variables, folder, [HERE], is_abandoned=lambda: server.poll() is not None)
 
 
 def explanation(test, broker):

@@ -1,0 +1,132 @@
+"""Runs each release's own Python tests and examples, from git, against today's packages and the program JOBBOARD.
+
+Arguments choose releases or suites, such as 0.2.0 or 0.2.0/PythonTests. The logs are in .build-python/releases.
+"""
+
+import ast
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections import Counter
+from pathlib import Path
+
+from Harness import inherited
+from Harness.suites import run_pytest
+from old_differences import DIFFERENCES, explanation, problems, unexplained
+from releases import NUMBERED, ROOT
+
+HERE = Path(__file__).resolve().parent
+BUILT = ROOT / ".build-python"
+# The others test what a release doesn't promise (the console's pages, benchmarks, packaging), or its predecessors.
+SUITES = ["Examples"] + [f"{name}Tests" for name in ("Python", "TaskFlow", "Celery")]
+SUITES += [f"{name}Tests" for name in ("World", "Security", "Flow", "Backup", "Member")]
+#: More unexplained failures in a suite than this are no accidents, so they don't get a second run.
+MOST_REPEATS = 20
+
+
+def with_optional_private_imports(source):
+    """If a private name is gone, only the tests that use it should fail, and not their whole file. Keeps the line numbers."""
+    lines = source.split("\n")
+    for node in ast.parse(source).body:
+        if not isinstance(node, ast.Import | ast.ImportFrom):
+            continue
+        module = getattr(node, "module", None)
+        names = [(f"{module}.{alias.name}" if module else alias.name, ast.unparse(alias)) for alias in node.names]
+        private = {name for name, _ in names if re.match(r"(taskflow_)?jobboard\b.*\._[^_]", name)}
+        statements = []
+        for name, text in names:
+            statement = f"from {module} import {text}" if module else f"import {text}"
+            optional = f"try: {statement}\nexcept ImportError: pass"
+            statements.append(f"exec({optional!r})" if name in private else statement)
+        if private:
+            lines[node.lineno - 1 : node.end_lineno] = ["; ".join(statements)] + [""] * (node.end_lineno - node.lineno)
+    return "\n".join(lines)
+
+
+def unpack(release, tree):
+    """Without the release's packages, so that no test can import them."""
+    command = ["git", "-C", ROOT, "archive", (release / "commit").read_text().strip(), "--", ".", ":!Clients"]
+    subprocess.run(["tar", "-xC", tree], input=subprocess.run(command, stdout=subprocess.PIPE, check=True).stdout, check=True)
+    for file in tree.glob("Tests/**/*.py"):
+        file.write_text(with_optional_private_imports(file.read_text()))
+    (tree / "Tests/Examples").mkdir()
+    shutil.copy(HERE / "old_examples.py", tree / "Tests/Examples/test_old_examples.py")
+    # It has the suites of Celery and kombu.
+    (tree / BUILT.name).symlink_to(BUILT)
+
+
+def check_imports(notes):
+    """Returns how many processes have imported our packages. Fails unless all got today's."""
+    imports = [line.split(" ", 1) for line in notes.splitlines()]
+    foreign = {path for _, path in imports if not Path(path).is_relative_to(ROOT / "Clients")}
+    assert not foreign, f"the tests imported {', '.join(sorted(foreign))} instead of the packages in {ROOT / 'Clients'}"
+    assert imports, "no import of our packages was seen"
+    return len({process for process, _ in imports})
+
+
+def run(tree, tests, logs, processes):
+    """Returns the outcomes, and the number of processes that used our packages."""
+    logs.mkdir(parents=True)
+    (logs / "imports").touch()
+    program = os.path.abspath(shutil.which(os.environ["JOBBOARD"]) or os.environ["JOBBOARD"])
+    variables = {"JOBBOARD": program, "JOBBOARD_PROGRAM": program, "SUITE_IMPORTS": str(logs / "imports")}
+    path = [HERE / "Injected"]
+    if not (tree / "pytest.ini").exists():
+        # As Scripts/check-runbooks of 0.2.0 sets it.
+        path += [tree / f"Tests/{name}Tests" for name in ("Released", "Backup", "Member")]
+    options = [f"--rootdir={tree}", "--continue-on-collection-errors", "--timeout=900", "--dist=loadscope", f"-n{processes}"]
+    outcomes = run_pytest(options + tests, tree, variables, logs, path, seconds=7200)
+    return outcomes, check_imports((logs / "imports").read_text())
+
+
+def prove(release, suite, tree):
+    """Prints what differs. Returns the number of problems, and the number of tests by outcome or kind of difference."""
+    rows = [row for row in DIFFERENCES if row.release == release and row.tests.startswith(f"{suite}/")]
+    logs = BUILT / "releases" / release / suite
+    shutil.rmtree(logs, ignore_errors=True)
+    # The tests mostly wait, so there are more processes than cores.
+    outcomes, importers = run(tree, [f"Tests/{suite}"], logs, 0 if suite == "Examples" else 4)
+    # Old tests can't be fixed, and some depend on timing.
+    again = [test for test in unexplained(rows, outcomes) if outcomes[test][0] == "failed"]
+    if 0 < len(again) <= MOST_REPEATS:
+        print(*(f"running again: {test}" for test in again), sep="\n", flush=True)
+        outcomes |= run(tree, again, logs / "again", 0)[0]
+    counts = Counter()
+    for test, (outcome, detail) in sorted(outcomes.items()):
+        if row := outcome != "passed" and explanation(rows, test, detail):
+            print(f"{row.kind}: {test}: {row.reason}")
+        counts[row.kind if row else outcome] += 1
+    found = problems(rows, outcomes)
+    print(*found, f"{release}/{suite}: {summary(counts)}; today's packages in {importers} processes", sep="\n", flush=True)
+    return len(found), counts
+
+
+def summary(counts):
+    return ", ".join(f"{count} {name}" for name, count in counts.most_common())
+
+
+def main(chosen):
+    inherited.reset()
+    inherited.restore_hangup()
+    with tempfile.TemporaryDirectory(prefix="jobboard-releases-") as folder:
+        suites = {}
+        for release in NUMBERED:
+            (tree := Path(folder).resolve() / release.name).mkdir()
+            unpack(release, tree)
+            present = [suite for suite in SUITES if (tree / "Tests" / suite).exists()]
+            suites |= {f"{release.name}/{suite}": (release.name, suite, tree) for suite in present}
+        for name in [*chosen, *(f"{row.release}/{row.tests.partition('/')[0]}" for row in DIFFERENCES)]:
+            if not any(name in (key, release) for key, (release, _, _) in suites.items()):
+                print(f"jobboard: there is no release or suite '{name}'; known: {' '.join(suites)}", file=sys.stderr)
+                return 2
+        results = [prove(*suite) for key, suite in suites.items() if not chosen or {key, suite[0]} & set(chosen)]
+    bad, counts = sum(found for found, _ in results), sum((each for _, each in results), Counter())
+    print(f"{bad} problems" if bad else "every difference is explained", f"({summary(counts)})")
+    return int(bool(bad))
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

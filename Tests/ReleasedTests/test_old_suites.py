@@ -1,0 +1,73 @@
+"""The proof `releases` fails when it should. These tests give it a small release of their own."""
+
+import textwrap
+
+import old_suites
+import pytest
+from old_differences import PRIVATE, Difference, problems
+
+ROW = Difference("9.0.0", "PythonTests/test_a.py::test_gone", "'gone' is not defined", PRIVATE, "it was renamed")
+GONE, FINE = "Tests/PythonTests/test_a.py::test_gone", {"Tests/PythonTests/test_a.py::test_fine": ("passed", "")}
+AS_LISTED = ("failed", "E   NameError: name 'gone' is not defined")
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "expected"),
+    [
+        (FINE | {GONE: AS_LISTED}, []),
+        (FINE | {GONE: AS_LISTED, "Tests/other": AS_LISTED}, ["UNEXPLAINED"]),
+        (FINE | {GONE: AS_LISTED, "Tests/other": ("skipped", "no such module")}, ["UNEXPLAINED"]),
+        (FINE | {GONE: ("failed", "    # 'gone' is not defined\nE   TimeoutError")}, ["UNEXPLAINED"]),
+        (FINE | {GONE: ("passed", "")}, ["OUTDATED"]),
+        (FINE | {f"{GONE}[1]": AS_LISTED, f"{GONE}[2]": ("passed", "")}, ["OUTDATED"]),
+        (FINE, ["OUTDATED"]),
+        ({GONE: AS_LISTED}, ["EMPTY"]),
+    ],
+)
+def test_only_listed_differences_are_accepted(outcomes, expected):
+    assert [text.partition(":")[0] for text in problems([ROW], outcomes)] == expected
+
+
+@pytest.fixture
+def run(tmp_path):
+    def run(**files):
+        for name, text in files.items():
+            (tmp_path / f"{name}.py").write_text(old_suites.with_optional_private_imports(textwrap.dedent(text)))
+        return old_suites.run(tmp_path, ["."], tmp_path / "logs", 0)
+
+    return run
+
+
+def test_a_missing_private_name_fails_only_its_tests_and_a_public_one_its_file(run):
+    private = """
+        import subprocess, sys
+        from jobboard._nodes import (
+            PATIENCE,
+            gone,
+        )
+        def test_gone(): gone()
+        def test_fine(): subprocess.run([sys.executable, "-c", "import jobboard"], check=True, timeout=PATIENCE)
+    """
+    outcomes, importers = run(test_a=private, test_b="from jobboard import gone\ndef test_fine(): pass")
+    assert {test: outcome for test, (outcome, _) in outcomes.items()} == {
+        "test_a.py::test_gone": "failed",
+        "test_a.py::test_fine": "passed",
+        "test_b.py": "failed",
+    }
+    assert "test_a.py:7: NameError" in outcomes["test_a.py::test_gone"][1] and importers == 2
+
+
+def test_another_package_in_a_subprocess_is_noticed(run):
+    test = """
+        import subprocess, sys
+        def test_a(tmp_path):
+            (tmp_path / "jobboard.py").touch()
+            subprocess.run([sys.executable, "-c", "import jobboard"], cwd=tmp_path, check=True)
+    """
+    with pytest.raises(AssertionError, match=r"imported .*/jobboard\.py instead"):
+        run(test_a=test)
+
+
+def test_a_suite_without_tests_fails(run):
+    with pytest.raises(AssertionError, match="could not run the tests"):
+        run(test_a="")
