@@ -1,5 +1,6 @@
 """The tests of releases that don't pass today, and why."""
 
+import re
 from typing import NamedTuple
 
 BREAK = "KNOWN BREAK"  # A program of that release no longer works. Fix it, and remove the row.
@@ -10,7 +11,7 @@ SKIPPED = "skipped"  # The release skips it too.
 
 class Difference(NamedTuple):
     release: str
-    #: The start of the ids of its tests, after `Tests/`. None of them may pass.
+    #: The start of the ids of its tests, after `Tests/`; `*` stands for any text. None of them may pass.
     tests: str
     #: A part of the error's text, so that the row hides no other failure.
     symptom: str
@@ -18,10 +19,34 @@ class Difference(NamedTuple):
     reason: str
 
     def covers(self, test):
-        return test.startswith(f"Tests/{self.tests}")
+        return bool(re.match(".*".join(map(re.escape, f"Tests/{self.tests}".split("*"))), test))
 
 
 DIFFERENCES = [
+    Difference(
+        "0.2.0", "PythonTests/test_flow.py::test_a_refused_follow_up_is_a_failure[options1-", "expected 1, got 0", BREAK,
+        "a follow-up with an unknown dependency trashes the job that posts it; in 0.2.0 that job fails and is retried",
+    ),
+    Difference(
+        "0.2.0", "PythonTests/test_client.py::test_a_bad_post_is_a_value_error[*-arguments5-", "DID NOT RAISE", ALLOWED,
+        "a duration may now be a text, such as '5'",
+    ),
+    Difference(
+        "0.2.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method_and_acts_once", "{id}/cancel", ALLOWED,
+        "its last line finds new routes that it hasn't called",
+    ),
+    Difference(
+        "0.2.0", "SecurityTests/test_access.py::test_each_route_with_each_role", "Extra items in the left set", ALLOWED,
+        "its table of roles lacks the new routes",
+    ),
+    Difference(
+        "0.2.0", "SecurityTests/test_tls.py::test_a_new_token_new_certificates_and", "= datagram_key(", PRIVATE,
+        "it takes the end of a peer's hello for the datagram key, but further extensions follow now",
+    ),
+    Difference(
+        "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
+        "it is for older versions of Celery",
+    ),
 ]
 
 

@@ -28,22 +28,25 @@ MOST_REPEATS = 20
 
 
 def with_optional_private_imports(source):
-    """If a private name is gone, only the tests that use it should fail, and not their whole file. Keeps the line numbers."""
+    """A private name that is gone gets its stand-in, or else fails only the tests that use it. Keeps the line numbers."""
     lines = source.split("\n")
     for node in ast.parse(source).body:
-        if not isinstance(node, ast.Import | ast.ImportFrom):
-            continue
-        module = getattr(node, "module", None)
-        names = [(f"{module}.{alias.name}" if module else alias.name, ast.unparse(alias)) for alias in node.names]
-        private = {name for name, _ in names if re.match(r"(taskflow_)?jobboard\b.*\._[^_]", name)}
-        statements = []
-        for name, text in names:
-            statement = f"from {module} import {text}" if module else f"import {text}"
-            optional = f"try: {statement}\nexcept ImportError: pass"
-            statements.append(f"exec({optional!r})" if name in private else statement)
-        if private:
-            lines[node.lineno - 1 : node.end_lineno] = ["; ".join(statements)] + [""] * (node.end_lineno - node.lineno)
+        if isinstance(node, ast.Import | ast.ImportFrom):
+            statements = [import_statement(getattr(node, "module", None), alias) for alias in node.names]
+            if any(statement.startswith("exec(") for statement in statements):
+                lines[node.lineno - 1 : node.end_lineno] = ["; ".join(statements)] + [""] * (node.end_lineno - node.lineno)
     return "\n".join(lines)
+
+
+def import_statement(module, alias):
+    """One line that imports one name."""
+    text = ast.unparse(alias)
+    statement, name = (f"from {module} import {text}", f"{module}.{alias.name}") if module else (f"import {text}", alias.name)
+    if not re.match(r"(taskflow_)?jobboard\b.*\._[^_]", name):
+        return statement
+    stand_in = f"from stand_ins import {text}" if module else "pass"
+    optional = f"try: {statement}\nexcept ImportError:\n try: {stand_in}\n except ImportError: pass"
+    return f"exec({optional!r})"
 
 
 def unpack(release, tree):

@@ -43,15 +43,17 @@ def test_a_missing_private_name_fails_only_its_tests_and_a_public_one_its_file(r
         import subprocess, sys
         from jobboard._nodes import (
             PATIENCE,
-            gone,
+            gone, _free_ports,
         )
         def test_gone(): gone()
+        def test_stand_in(): assert len(set(_free_ports(2))) == 2
         def test_fine(): subprocess.run([sys.executable, "-c", "import jobboard"], check=True, timeout=PATIENCE)
     """
     outcomes, importers = run(test_a=private, test_b="from jobboard import gone\ndef test_fine(): pass")
     assert {test: outcome for test, (outcome, _) in outcomes.items()} == {
         "test_a.py::test_gone": "failed",
         "test_a.py::test_fine": "passed",
+        "test_a.py::test_stand_in": "passed",
         "test_b.py": "failed",
     }
     assert "test_a.py:7: NameError" in outcomes["test_a.py::test_gone"][1] and importers == 2
