@@ -44,6 +44,10 @@ DIFFERENCES = [
         "it takes the end of a peer's hello for the datagram key, but further extensions follow now",
     ),
     Difference(
+        "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_an_old_node_is_refused", "KeyError: 3", ALLOWED,
+        "a node whose cluster was replaced by a restore now stops, so it reports no status",
+    ),
+    Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
     ),
