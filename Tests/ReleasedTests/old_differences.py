@@ -48,6 +48,10 @@ DIFFERENCES = [
         "a node whose cluster was replaced by a restore now stops, so it reports no status",
     ),
     Difference(
+        "0.2.0", "MemberTests/test_members.py::Growing::test_bootstrap_on_new_nodes", "waiting for the second cluster", ALLOWED,
+        "new nodes ignore --bootstrap if a listed node runs a cluster, so the mistake that it stages no longer has an effect",
+    ),
+    Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
     ),
