@@ -10,7 +10,7 @@ extension BoardMachine {
             remembered += memory.count + pinned.count
             if !memory.isOwn { (shared.jobs, shared.bytes) = (shared.jobs + memory.count, shared.bytes + memory.bytes) }
         }
-        try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared retention differs from a recount")
+        try require(shared.jobs == completed.count && shared.bytes == completed.bytes, "the shared totals differ from a recount")
         var complete = 0
         for slot in slots.indices where slots[slot].state == .complete { complete += 1 }
         try require(complete == remembered, "a complete job is not in the list of remembered ones")
