@@ -13,10 +13,12 @@ class Difference(NamedTuple):
     release: str
     #: The start of the ids of its tests, after `Tests/`; `*` stands for any text. None of them may pass.
     tests: str
-    #: A part of the error's text, so that the row hides no other failure.
+    #: A part of the error's text, so that the row hides no other failure. `|` separates alternatives.
     symptom: str
     kind: str
     reason: str
+    #: The test races with the change, so it may also pass.
+    is_race: bool = False
 
     def covers(self, test):
         return bool(re.match(".*".join(map(re.escape, f"Tests/{self.tests}".split("*"))), test))
@@ -44,8 +46,9 @@ DIFFERENCES = [
         "it takes the end of a peer's hello for the datagram key, but further extensions follow now",
     ),
     Difference(
-        "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_an_old_node_is_refused", "KeyError: 3", ALLOWED,
-        "a node whose cluster was replaced by a restore now stops, so it reports no status",
+        "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_an_old_node_is_refused",
+        "KeyError: 3|the backup from node 3 failed|node 3: other generation", ALLOWED,
+        "a node whose cluster was replaced by a restore now stops, and the test goes on asking it", is_race=True,
     ),
     Difference(
         "0.2.0", "MemberTests/test_members.py::Growing::test_bootstrap_on_new_nodes", "waiting for the second cluster", ALLOWED,
@@ -61,7 +64,7 @@ DIFFERENCES = [
 def explanation(rows, test, detail):
     # pytest also quotes the test's source, and marks the error's own lines.
     error = "\n".join(line for line in detail.splitlines() if line.startswith("E ")) or detail
-    return next((row for row in rows if row.covers(test) and row.symptom in error), None)
+    return next((row for row in rows if row.covers(test) and any(text in error for text in row.symptom.split("|"))), None)
 
 
 def unexplained(rows, outcomes):
@@ -73,7 +76,7 @@ def problems(rows, outcomes):
     found = [f"UNEXPLAINED: {test} {outcomes[test][0]}\n{outcomes[test][1][-3000:]}" for test in unexplained(rows, outcomes)]
     for row in rows:
         covered = {outcome for test, (outcome, _) in outcomes.items() if row.covers(test)}
-        if not covered or "passed" in covered:
+        if not covered or ("passed" in covered and not row.is_race):
             found.append(f"OUTDATED: {row.tests} is listed as a difference, but {'passes' if covered else 'does not exist'}")
     if not any(outcome == "passed" for outcome, _ in outcomes.values()):
         found.append("EMPTY: no test passed")

@@ -28,6 +28,11 @@ def test_only_listed_differences_are_accepted(outcomes, expected):
     assert [text.partition(":")[0] for text in problems([ROW], outcomes)] == expected
 
 
+@pytest.mark.parametrize(("outcome", "count"), [(("passed", ""), 0), (("failed", "E   refused"), 0), (("failed", "E   lost"), 1)])
+def test_a_race_may_pass_or_fail_in_its_listed_ways(outcome, count):
+    assert len(problems([ROW._replace(symptom="timed out|refused", is_race=True)], FINE | {GONE: outcome})) == count
+
+
 @pytest.fixture
 def run(tmp_path):
     def run(**files):
