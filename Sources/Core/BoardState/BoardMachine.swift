@@ -54,8 +54,8 @@ package struct BoardMachine: Sendable {
     var timers = SortedPages<Timer>()
     /// The sessions that number requests.
     var sessions = SessionTable()
-    /// One element, stored apart, since the machine is copied often and few boards use what is in it.
-    private var rare: ContiguousArray<RareState> = [RareState()]
+    /// What plain jobs don't use.
+    private var rare = RareState()
     /// The slots of jobs that became ready in the current block; see `newlyReady`. Not part of the replicated state.
     var newlyReadySlots: [Slot] = []
     /// The consumed jobs that the node has yet to store on its disk; nil if it stores none. Not part of the replicated state.
@@ -68,70 +68,70 @@ package struct BoardMachine: Sendable {
     package var limits: BoardLimits { sharedLimits.values }
 
     /// The format whose rules apply. Every log starts in format 1, until an entry raises it.
-    package var format: DataFormat { rare[0].format }
+    package var format: DataFormat { rare.format }
 
     /// A format never falls.
     package mutating func raise(to format: DataFormat) {
-        let old = rare[0].format
-        rare[0].format = max(old, format)
+        let old = rare.format
+        rare.format = max(old, format)
         if old < .three, format >= .three { enterFormatThree() }
     }
 
     /// Events up to here happened under the rules of format 1 or 2.
     var lastPositionOfOldFormats: UInt64 {
-        get { rare[0].lastPositionOfOldFormats }
-        set { rare[0].lastPositionOfOldFormats = newValue }
+        get { rare.lastPositionOfOldFormats }
+        set { rare.lastPositionOfOldFormats = newValue }
     }
 
     var parentIndex: ParentIndex {
-        _read { yield rare[0].parentIndex }
-        _modify { yield &rare[0].parentIndex }
+        _read { yield rare.parentIndex }
+        _modify { yield &rare.parentIndex }
     }
 
     var batches: BatchTable {
-        _read { yield rare[0].batches }
-        _modify { yield &rare[0].batches }
+        _read { yield rare.batches }
+        _modify { yield &rare.batches }
     }
 
     var deletions: Deletions {
-        _read { yield rare[0].deletions }
-        _modify { yield &rare[0].deletions }
+        _read { yield rare.deletions }
+        _modify { yield &rare.deletions }
     }
 
     /// The sessions that own claims. Both kinds of session share one sequence of ids.
     var owningSessions: OwningSessions {
-        get { rare[0].owningSessions }
-        _modify { yield &rare[0].owningSessions }
+        get { rare.owningSessions }
+        _modify { yield &rare.owningSessions }
     }
 
     var idempotencyKeys: IdempotencyKeys {
-        get { rare[0].idempotencyKeys }
-        _modify { yield &rare[0].idempotencyKeys }
+        get { rare.idempotencyKeys }
+        _modify { yield &rare.idempotencyKeys }
     }
 
     var bulk: BulkOperations {
-        get { rare[0].bulk }
-        _modify { yield &rare[0].bulk }
+        get { rare.bulk }
+        _modify { yield &rare.bulk }
     }
 
     var groups: GroupTable {
-        get { rare[0].groups }
-        _modify { yield &rare[0].groups }
+        get { rare.groups }
+        _modify { yield &rare.groups }
     }
 
     var schedules: ScheduleTable {
-        get { rare[0].schedules }
-        _modify { yield &rare[0].schedules }
+        get { rare.schedules }
+        _modify { yield &rare.schedules }
     }
 
     var dependencies: Dependencies {
-        get { rare[0].dependencies }
-        _modify { yield &rare[0].dependencies }
+        get { rare.dependencies }
+        _modify { yield &rare.dependencies }
     }
 
     var deferred: DeferredQueue {
-        get { rare[0].deferred }
-        _modify { yield &rare[0].deferred }
+        get { rare.deferred }
+        _modify { yield &rare.deferred }
     }
 
     /// Starts a block of the log: advances the log time, which never goes back, and fires up to `timersPerBlock` due timers.
@@ -139,11 +139,11 @@ package struct BoardMachine: Sendable {
         spareSessions(until: time)
         now = max(now, time)
         forgetNewlyReady()
-        if !rare[0].owningSessions.ended.isEmpty { owningSessions.ended = [] }
+        if !rare.owningSessions.ended.isEmpty { owningSessions.ended = [] }
         if !idempotencyKeys.isEmpty { idempotencyKeys.forgetOld(at: now, limits, most: limits.timersPerBlock) }
         fireTimers(into: &events)
-        if rare[0].deferred.stepsInBlock > 0 { deferred.beginBlock() }
-        if !rare[0].deferred.isEmpty { continueDeferredWork(into: &events) }
+        if rare.deferred.stepsInBlock > 0 { deferred.beginBlock() }
+        if !rare.deferred.isEmpty { continueDeferredWork(into: &events) }
     }
 
     /// Applies one command at the time of the block. A refused command changes nothing but the session's state.
@@ -162,7 +162,7 @@ package struct BoardMachine: Sendable {
 
     @inline(__always)
     private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
-        defer { if !rare[0].deferred.isEmpty { continueDeferredWork(into: &events) } }
+        defer { if !rare.deferred.isEmpty { continueDeferredWork(into: &events) } }
         do throws(JobboardError) {
             guard call.command.needsSession else { return try perform(call, isChecked: isChecked, events: &events) }
             return applyInSession(call, try sessionSlot(of: call), isChecked: isChecked, events: &events)
