@@ -6,7 +6,7 @@ import Testing
 
 /// Checks every state that a power loss can leave at any disk call, within bounds, like ALICE (Pillai et al., "All File Systems
 /// Are Not Created Equal").
-@Suite(.long) struct CrashStateTests {
+@Suite(.proof) struct CrashStateTests {
     /// After the start of a segment, two batches fit.
     private static let options = EventLogOptions(segmentBytes: 12 << 10, maxSpares: 1)
     private static let statesPerCall = 300

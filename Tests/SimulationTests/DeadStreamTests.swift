@@ -2,7 +2,7 @@ import Simulation
 import TestSupport
 import Testing
 
-@Suite(.long) struct DeadStreamTests {
+@Suite(.proof) struct DeadStreamTests {
     @Test func `a stream that is open and delivers nothing is closed, and what it swallowed is sent again`() throws {
         var plan = FaultPlan()
         plan.deadStreamEvery = 500

@@ -3,7 +3,7 @@ import Simulation
 import TestSupport
 import Testing
 
-@Suite(.long) struct DiskFaultTests {
+@Suite(.proof) struct DiskFaultTests {
     /// A plan with only the given faults.
     private static func plan(_ change: (inout FaultPlan) -> Void) -> FaultPlan {
         var plan = FaultPlan()

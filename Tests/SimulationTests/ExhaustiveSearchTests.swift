@@ -14,7 +14,7 @@ import Testing
     }
 
     @Test(
-        .long,
+        .proof,
         arguments: [
             ("an election", bounds { ($0.terms, $0.messages) = (1, 2) }, 1),
             (
@@ -34,7 +34,7 @@ import Testing
 
     /// A node that lost its vote and the end of its log continues after hearing from all peers, and votes only in much later
     /// terms.
-    @Test(.long) func `who has lost something breaks nothing`() throws {
+    @Test(.proof) func `who has lost something breaks nothing`() throws {
         var search = ExhaustiveSearch(Self.loss)
         let report = try search.run()
         #expect(report.isExhausted && report.returns > 0 && report.led > 0 && report.longestCommitted == 3, "\(report)")
@@ -42,7 +42,7 @@ import Testing
 
     private static let loss = bounds { ($0.start, $0.losses, $0.terms, $0.timeouts, $0.messages) = (.led, 1, 6, 2, 1) }
 
-    @Test(.long) func `the word of one is not enough`() throws {
+    @Test(.proof) func `the word of one is not enough`() throws {
         // Without skipping terms, fewer elections suffice to show the problem. With so few, nothing breaks if all peers are
         // heard.
         var weakened = Self.loss
@@ -56,7 +56,7 @@ import Testing
     }
 
     /// It may have elected a leader in the newest term that its peers report, and must not elect another one there.
-    @Test(.long) func `a node that lost its vote must abstain where it may have voted`() throws {
+    @Test(.proof) func `a node that lost its vote must abstain where it may have voted`() throws {
         var weakened = Self.loss
         (weakened.votesAgain, weakened.start) = (true, .empty)
         var search = ExhaustiveSearch(weakened)
@@ -65,13 +65,13 @@ import Testing
     }
 
     /// A client sends one payload twice. Once it was told that the payload has no effect, the payload is never committed.
-    @Test(.long) func `a late copy of what was refused is never carried out`() throws {
+    @Test(.proof) func `a late copy of what was refused is never carried out`() throws {
         var search = ExhaustiveSearch(try #require(SearchBounds.named["late-copies"]))
         let report = try search.run()
         #expect(report.isExhausted && report.refused > 0 && report.twiceLed > 0 && report.longestCommitted >= 3, "\(report)")
     }
 
-    @Test(.long, arguments: ["takesAnyTerm", "remembersNothing", "answersTooSoon", "turnsBack"])
+    @Test(.proof, arguments: ["takesAnyTerm", "remembersNothing", "answersTooSoon", "turnsBack"])
     func `each rule about late copies is needed`(rule: String) throws {
         let weakness: WritableKeyPath<SearchBounds, Bool> =
             switch rule {
@@ -90,7 +90,7 @@ import Testing
     }
 
     /// Raft paper, section 5.4.2. `Scripts/mutants` shows that the search finds the bug that figure 8 describes.
-    @Test(.long) func `around figure8 every world is good`() throws {
+    @Test(.proof) func `around figure8 every world is good`() throws {
         var bounds = try #require(SearchBounds.named["figure-8"])
         bounds.timeouts = 1
         var search = ExhaustiveSearch(bounds)
@@ -115,7 +115,7 @@ import Testing
         #expect(failure.path.count == 6 && failure.path[0] == "node 1 times out", "\(failure)")
     }
 
-    @Test(.long) func `a disk that lies makes a node vote twice`() throws {
+    @Test(.proof) func `a disk that lies makes a node vote twice`() throws {
         let weakened = Self.bounds {
             ($0.diskLies, $0.checksPromises, $0.crashes, $0.timeouts, $0.terms, $0.messages) = (true, false, 1, 2, 1, 1)
         }
@@ -124,7 +124,7 @@ import Testing
         #expect(failure.violation.contains("voted for") && failure.path.contains { $0.contains("crashes") }, "\(failure)")
     }
 
-    @Test(.long) func `a disk that lies loses what was committed`() throws {
+    @Test(.proof) func `a disk that lies loses what was committed`() throws {
         let weakened = Self.bounds {
             ($0.start, $0.diskLies, $0.checksPromises) = (.led, true, false)
             ($0.proposals, $0.crashes, $0.messages) = (1, 1, 1)

@@ -5,7 +5,7 @@ import Testing
 @testable import Simulation
 
 struct MemberChangeTests {
-    @Test(.long, arguments: [SearchBounds.Start.grow, .shrink, .replace, .rivalChanges])
+    @Test(.proof, arguments: [SearchBounds.Start.grow, .shrink, .replace, .rivalChanges])
     func `a change with one timeout is safe in every order`(start: SearchBounds.Start) throws {
         var bounds = SearchBounds.nothing
         (bounds.start, bounds.terms) = (start, 4)

@@ -6,7 +6,7 @@ import Testing
 @testable import Simulation
 
 /// A leader whose streams are cut while its datagrams get through: all followers get heartbeats, none gets entries.
-@Suite(.long) struct StreamCutTests {
+@Suite(.proof) struct StreamCutTests {
     private struct Run {
         var cluster: SimulatedCluster
         let leader: Int
