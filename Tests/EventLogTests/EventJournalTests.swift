@@ -153,44 +153,10 @@ import Testing
         }
     }
 
-    @Test func `an index finds the last event that ended a job, and is made again if it is damaged`() throws {
-        let disk = SimulatedDisk()
-        try filled(disk, 50, small)
-        let journal = try journal(disk, small)
-        let file = try #require(journal.file(before: 50))
-        #expect(try journal.ending(of: 3, in: file.first, before: 50) == .unknown)
-        // More entries than a page has, of a few jobs.
-        var index = JournalIndex(first: file.first)
-        for position in file.first..<file.first + 3000 {
-            index.add(position, ended: position % 3 == 0 ? nil : UInt32(position % 7))
-        }
-        try journal.write(index)
-        for reader in [journal, try self.journal(disk, small)] {
-            for job in 0..<8 as Range<UInt32> {
-                for position in stride(from: file.first, to: file.first + 3001, by: 97) {
-                    let last = (file.first..<position).last { $0 % 3 != 0 && $0 % 7 == UInt64(job) }
-                    #expect(index.last(job, before: position) == last)
-                    guard position > file.first else { continue }
-                    #expect(
-                        try reader.ending(of: job, in: file.first, before: position) == last.map { EventJournal.Ending.at($0) }
-                            ?? .absent)
-                }
-            }
-        }
-        disk.flipBit(3, ofByte: 2000, in: FileNames.journalIndex(file.first))
-        #expect(try journal.ending(of: 1, in: file.first, before: file.first + 3) == .unknown)
-        #expect(disk.contents(FileNames.journalIndex(file.first)) == nil)
-    }
-
     @Test func `an index goes with its file`() throws {
         let disk = SimulatedDisk()
         let full = try journal(disk, small)
-        for number in 0..<500 as Range<UInt64> {
-            try full.append(block(number))
-            if let file = full.file(before: full.next), file.end - file.first == 10, let before = full.file(before: file.first) {
-                try full.write(JournalIndex(first: before.first))
-            }
-        }
+        for number in 0..<500 as Range<UInt64> { try full.append(block(number)) }
         let (files, indexes) = (try files(disk), try disk.list().filter { $0.hasPrefix("index-") })
         #expect(indexes.count == files.count - 1 && full.bytes == disk.usedSpace && full.bytes <= small.maxBytes)
         disk.kill()
@@ -215,18 +181,13 @@ import Testing
             guard let oldest = journal.oldest else { continue }
             var position = oldest
             while position < journal.next {
-                do {
-                    if let read = try journal.block(at: position) {
-                        #expect(read == block((position - 1) / 10))
-                    } else {
-                        #expect(journal.oldest.map { $0 > position } ?? true)
-                    }
-                } catch {
-                    damaged += 1
-                    #expect(error.code == .damaged)
+                if let read = try journal.block(at: position) {
+                    #expect(read == block((position - 1) / 10))
+                } else {
                     #expect(journal.oldest.map { $0 > position } ?? true)
+                    if journal.takeFailure() != nil { damaged += 1 }
                     // It is reported once.
-                    #expect(try journal.block(at: position) == nil)
+                    #expect(try journal.block(at: position) == nil && journal.takeFailure() == nil)
                 }
                 position += 10
             }
@@ -297,7 +258,7 @@ import Testing
         #expect(try disk.freeSpace() >= 9 << 10)
         disk.capacity = 8 << 10
         #expect(code { try journal.append(block(51)) } == .noSpace)
-        try journal.removeAll()
+        journal.giveUp(after: EventLogError(.noSpace, "full"))
         #expect(try files(disk).isEmpty)
         disk.capacity = .max
         try journal.append(block(52))

@@ -1,7 +1,9 @@
 import BoardState
 import FuzzTargets
-import NodeEngine
 import Testing
+import WireFormat
+
+@testable import NodeEngine
 
 /// What fuzzing found worth keeping, once more with each run of the tests.
 @Suite struct CorpusTests {
@@ -43,6 +45,37 @@ import Testing
     @Test func `the seed of finished jobs is found by id and as parts`() throws {
         #expect(try Corpus.holds(FinishedReading.sample, as: "parts", of: "finished"))
         #expect(FinishedReading.check(FinishedReading.sample) == 3)
+    }
+
+    /// These are golden bytes too.
+    @Test func `the seeds of messages about the archive are what is written`() throws {
+        let (id, time, range) = (JobID(high: 1, low: 1), JobTimestamp(milliseconds: 5), SearchRange(1..<20))
+        let job = Job(
+            id: id, board: "b", name: "n", details: [], priority: .normal, createdOn: time, position: 1, lastModified: time)
+        var (mark, report) = (FinishedJob(job, consumed: 5).outline, ArchiveReport())
+        mark.fate = .purged
+        (report.position, report[.finished].held, report[.finished].end) = (19, RangeSet(3..<20), 20)
+        let event = JobEvent(position: 5, kind: .consumed, time: time, board: "b", job: id, name: "n")
+        let messages: [String: ArchiveMessage] = [
+            "report": .report(report),
+            "forward": .question(7, .forward(from: 1, end: 20, board: "b", JobFilter())),
+            "back": .question(7, .back(from: 5, limit: 10)),
+            "last": .question(7, .last(of: id, board: "b", range)),
+            "job": .question(7, .finished(FinishedSearch(board: nil, keys: [.job(.init(id: id))]), range)),
+            "part": .question(7, .finished(FinishedSearch(board: "b", keys: [.part(BatchPart(series: 2, number: 1))]), range)),
+            "scan": .question(7, .scan(FinishedScan(board: "b", filter: JobFilter(), time: time, limit: 9), 1..<20)),
+            "scanned": .answer(7, .scanned([FinishedJob(job, consumed: 5)], next: 6)),
+            "copy": .question(7, .copy(.finished, 6..<9)),
+            "events": .answer(7, .events([event], next: 6)),
+            "records": .answer(7, .finished([nil, mark], before: 3, FinishedReach())),
+            "blocks": .answer(7, .blocks([1, 2, 3])),
+            "missing": .answer(7, .missing), "unfinished": .answer(7, .unfinished(before: 3)),
+            "unavailable": .answer(7, .unavailable),
+        ]
+        for (name, message) in messages {
+            #expect(try Corpus.holds(message.bytes, as: name, of: "archive"))
+            #expect(try message.bytes.withUnsafeBytes { try ArchiveMessage.decode($0) } == message)
+        }
     }
 
     /// These are the golden bytes of format 1.

@@ -110,6 +110,38 @@ import WireFormat
         #expect(missing.isEmpty && remade == indexes)
     }
 
+    @Test func `an index that is made again does not hide a damaged block from the next process`() throws {
+        let files = SimulatedDisk()
+        var node = try StoringNode(files: files)
+        try node.finish(0..<100, padding: 500)
+        let before = node.store.reach
+        node.damage(try node.names()[2])
+        try files.remove(try node.names(indexes: true)[2])
+        for _ in 0..<2 {
+            let (missing, reach) = try node.reopened(lacking: 0..<100)
+            #expect(missing == Array(40..<60) && (reach.position ?? 0) > (before.position ?? .max))
+        }
+    }
+
+    @Test func `a read error hides jobs only while it lasts`() throws {
+        let files = SimulatedDisk()
+        var node = try StoringNode(files: files)
+        try node.finish(0..<20)
+        files.failNext(.read)
+        let missing = try node.missing(0..<20)
+        #expect(missing == [0])
+    }
+
+    @Test func `a failed write costs only its own jobs`() throws {
+        let files = SimulatedDisk()
+        var node = try StoringNode(files: files)
+        try node.finish(0..<20)
+        files.failNext(.write)
+        try node.finish(20..<60)
+        let missing = try node.missing(0..<60)
+        #expect(missing == Array(20..<40) && node.store.failures == 1)
+    }
+
     @Test func `a full disk costs only the jobs until it has space again`() throws {
         let files = SimulatedDisk(capacity: 0)
         var node = try StoringNode(files: files)
@@ -187,148 +219,4 @@ import WireFormat
         let error = #expect(throws: JobboardError.self) { try node.parents(of: 1000) }
         #expect(error?.reason == .forgotten)
     }
-}
-
-/// An engine that has two complete jobs in memory, and the others on its disk.
-private struct StoringNode {
-    private let log: SimulatedDisk
-    private let files: SimulatedDisk
-    let service: JournalService
-    let store: FinishedStore
-    var node: LoneEngine
-
-    init(log: SimulatedDisk = SimulatedDisk(), files: SimulatedDisk = SimulatedDisk(), maxBytes: UInt64 = 1 << 20) throws {
-        let finished = JournalOptions(maxBytes: maxBytes)
-        let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
-        self.log = log
-        self.files = files
-        self.service = service
-        store = try #require(service.finished)
-        let isNew = try log.list().isEmpty
-        // After a restart it only reads: its session would repeat the numbers of its requests.
-        var node = try LoneEngine(on: log, journal: service, { $0.limits.completedJobs = 2 }, leads: isNew)
-        try node.lead()
-        if !isNew { try node.turn([.connectionOpened(1)]) }
-        self.node = node
-    }
-
-    static func id(_ number: Int) -> JobID { JobID(high: 9, low: UInt64(number)) }
-    static func job(_ number: Int) -> NewJob { NewJob(id: id(number), name: "work", details: Array("[\(number)]".utf8)) }
-
-    private mutating func answer(_ input: EngineInput) throws -> Response {
-        try node.turn([input])
-        let replies = node.takeReplies()
-        let reply = replies.first { $0.client == input.client }
-        return try #require(reply).response
-    }
-
-    mutating func ask(_ request: Request) throws -> Response {
-        let input = node.request(1, request)
-        return try answer(input)
-    }
-
-    /// Throws a refusal.
-    @discardableResult mutating func write(_ command: Command) throws -> Outcome {
-        let input = node.write(command)
-        let response = try answer(input)
-        let outcome = try #require(response.commandOutcome)
-        if case .refused(let error) = outcome { throw error }
-        return outcome
-    }
-
-    mutating func configure(_ change: (inout BoardSettings) -> Void) throws {
-        var settings = BoardSettings()
-        change(&settings)
-        try write(.configure(board: "default", settings, resets: true))
-        try node.tick()
-    }
-
-    /// Posts and consumes jobs, twenty to a block. A job's result is its number, and then a text of this length.
-    mutating func finish(_ numbers: Range<Int>, group: String? = nil, padding: Int = 0) throws {
-        for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 20) {
-            let block = start..<min(start + 20, numbers.upperBound)
-            var jobs = block.map { Self.job($0) }
-            for index in jobs.indices { jobs[index].group = group }
-            try write(.post(board: "default", jobs: jobs))
-            try write(.claimNext(ClaimNext(board: "default", who: "w", count: UInt32(block.count))))
-            var inputs: [EngineInput] = []
-            for number in block {
-                let claim = ClaimCredential(board: "default", job: Self.id(number), who: "w")
-                inputs.append(node.write(.consume(claim, result: Self.result(number, padding: padding), followUps: [])))
-            }
-            try node.turn(inputs)
-            try node.tick()
-            store.flush()
-        }
-    }
-
-    static func result(_ number: Int, padding: Int = 0) -> [UInt8] {
-        // Letters that don't compress.
-        var random = SplitMix64(seed: UInt64(number))
-        let noise = (0..<min(padding, 1000)).map { _ in UInt8(97 + random.below(26)) }
-        return Array("[\(number),\"".utf8) + noise + repeatElement(120, count: padding - noise.count) + "\"]".utf8
-    }
-
-    mutating func read(_ number: Int) throws -> Response { try ask(.read(.job(board: "default", Self.id(number)), fresh: true)) }
-
-    /// Those of these jobs that are not served.
-    mutating func missing(_ numbers: Range<Int>) throws -> [Int] {
-        var missing: [Int] = []
-        for number in numbers {
-            let response = try read(number)
-            guard case .job(let job) = response else {
-                #expect(response.failure?.code == .notFound)
-                missing.append(number)
-                continue
-            }
-            #expect(job.id == Self.id(number) && job.state == .complete && job.result?.starts(with: "[\(number),".utf8) == true)
-        }
-        return missing
-    }
-
-    /// Throws the error of any page.
-    mutating func parents(of number: Int) throws -> [Job] {
-        var jobs: [Job] = []
-        var cursor: String? = ""
-        while let from = cursor {
-            let response = try ask(
-                .read(.flow(board: "default", .parents(Self.id(number), from: from, limit: 1000)), fresh: true))
-            guard case .flow(.related(let page)) = response else {
-                throw response.failure ?? JobboardError(.unavailable, "no page")
-            }
-            try #require(!page.jobs.isEmpty)
-            jobs += page.jobs
-            cursor = page.cursor
-        }
-        return jobs
-    }
-
-    /// The files of jobs, or their indexes, the oldest first.
-    func names(indexes: Bool = false) throws -> [String] {
-        try files.list().filter { $0.hasPrefix("finished-") && $0.hasPrefix("finished-index-") == indexes }.sorted()
-    }
-
-    func damage(_ name: String) { files.flipBit(0, ofByte: UInt64((files.contents(name)?.count ?? 0) / 2), in: name) }
-
-    func restarted() throws -> StoringNode {
-        files.kill()
-        return try StoringNode(log: log.copy(), files: files)
-    }
-
-    /// Asks the files alone, as a new process finds them. Returns the jobs that they lack.
-    func reopened(lacking numbers: Range<Int>) throws -> (missing: [Int], reach: FinishedReach) {
-        files.kill()
-        let finished = JournalOptions(maxBytes: 1 << 20)
-        let service = try JournalService(on: files, cluster: "test", options: JournalOptions(), finished: finished)
-        let missing = numbers.filter { number in
-            let query = FinishedQuery(board: "default", jobs: [JobExtras.Dependency(id: Self.id(number))])
-            guard case .finished(let found, _) = service.answer(.finished(query)) else { return true }
-            return found.isEmpty
-        }
-        return (missing, service.finished?.reach ?? FinishedReach())
-    }
-}
-
-extension Response {
-    fileprivate var failure: JobboardError? { if case .failed(let error) = self { error } else { nil } }
 }

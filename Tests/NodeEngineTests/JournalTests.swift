@@ -229,15 +229,14 @@ import WireFormat
         let indexes = try disk.list().filter { $0.hasPrefix("index-") }
         #expect(indexes.count > 3)
 
-        // Without its indexes, a journal makes them again, some blocks at a time.
+        // Without its indexes, a journal makes them again, some files at a time.
         for name in indexes { try disk.remove(name) }
         let again = try journal(disk, maxBytes: 2 << 20)
         var (before, rounds) = (UInt64.max, 0)
-        while case .unfinished(let position) = again.answer(.last(of: job.id, board: "default", before: before)) {
-            (before, rounds) = (position, rounds + 1)
-        }
+        var answer: JournalAnswer { again.answer(.last(of: job.id, board: "default", SearchRange(1..<before, skipsHoles: true))) }
+        while before > 1, case .unfinished(let position) = answer { (before, rounds) = (position, rounds + 1) }
         #expect(rounds > 0)
-        guard case .events(let events, _) = again.answer(.last(of: job.id, board: "default", before: before)) else {
+        guard case .events(let events, _) = answer else {
             Issue.record("the last event is not found")
             return
         }

@@ -118,6 +118,7 @@ extension GoldenSamples {
             "1e0000004a020705010402ac02e807ad02000102030405060708090a0b0c0d0e0f70"),
         transfer("logEnd of a node that lost it", .logEnd(nonce: 7, term: 5, last: nil), "050000004a02070500"),
         transfer("grewOlder", .grewOlder(OpeningMark(number: 300, chance: 0x0102, age: 5)), "080000004e02ac0202010500"),
+        transfer("archive", .archive([19, 7]), "080000005002020000001307"),
     ]
 
     static let handshakes = [

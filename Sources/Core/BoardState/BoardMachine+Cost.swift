@@ -14,7 +14,12 @@ extension BoardMachine {
     }
 
     private var flowBytes: Int {
-        follows(.hasNoFlow)
-            ? 0 : groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
+        guard !follows(.hasNoFlow) else { return 0 }
+        return groups.bytes + schedules.bytes + deferred.count * StateCost.deferredWork + batches.bytes + deletions.bytes
+            + archiveBytes
+    }
+
+    private var archiveBytes: Int {
+        archive.values.reduce(0) { $0 + StateCost.archivePlan * (1 + $1.limits.count + $1.lost.ranges.count) }
     }
 }

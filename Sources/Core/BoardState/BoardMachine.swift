@@ -24,6 +24,7 @@ package struct BoardMachine: Sendable {
         var parentIndex = ParentIndex()
         var batches = BatchTable()
         var deletions = Deletions()
+        var archive: [ArchivePart: ArchivePlan] = [:]
         var format = DataFormat.one
         var lastPositionOfOldFormats: UInt64 = 0
     }
@@ -96,6 +97,12 @@ package struct BoardMachine: Sendable {
     var deletions: Deletions {
         _read { yield rare.deletions }
         _modify { yield &rare.deletions }
+    }
+
+    /// What the cluster keeps of each part, once a leader has logged that.
+    package internal(set) var archive: [ArchivePart: ArchivePlan] {
+        get { rare.archive }
+        _modify { yield &rare.archive }
     }
 
     /// The sessions that own claims. Both kinds of session share one sequence of ids.

@@ -106,6 +106,7 @@ package struct AppliedState: Sendable {
 
     /// Gives the journal all full pages that it lacks, beginning with what a snapshot contained.
     package mutating func record(in journal: any EventRecorder) {
+        if machine.hasArchive { journal.beginArchive() }
         if !history.hasJournal { history.beginRecording(at: journal.next) }
         if machine.finished == nil, journal.storesFinishedJobs { beginStoring() }
         while let page = history.takePage() { journal.write(page) }
@@ -129,7 +130,7 @@ package struct AppliedState: Sendable {
     /// The jobs that were consumed since the last page; nil if they are fewer, or if nothing has happened.
     mutating func takeFinished(atLeast count: Int) -> FinishedPage? {
         guard machine.finished?.count ?? -1 >= count, machine.storesFinished, unstored <= machine.lastPosition else { return nil }
-        let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished.take() ?? [])
+        let page = FinishedPage(positions: unstored..<machine.lastPosition + 1, jobs: machine.finished.take() ?? [], time: time)
         beginStoring()
         machine.finished?.reserveCapacity(page.jobs.count)
         return page
@@ -139,8 +140,10 @@ package struct AppliedState: Sendable {
     /// ones, for example those that a snapshot has skipped.
     mutating func takeFinishedForRead() -> FinishedPage {
         if let page = takeFinished(atLeast: 0) { return page }
-        return FinishedPage(positions: unstored..<unstored, jobs: [])
+        return FinishedPage(positions: unstored..<unstored, jobs: [], time: time)
     }
+
+    private var time: UInt64 { machine.hasArchive ? UInt64(clamping: machine.now.milliseconds) : 0 }
 
     /// This state replaces the one with that history, whose journal continues.
     mutating func continueRecording(of former: EventHistory, storesFinished: Bool) {

@@ -74,7 +74,10 @@ extension Engine {
         invariant(state.index >= log.base.index, "the log begins behind \(log.base.index), the state at \(state.index)")
         let commit = max(log.commit, state.index)
         var bytesSinceMark: UInt64 = 0
-        if let journal { state.record(in: journal) }
+        if let journal {
+            journal.cutDamage(events: state.history.firstRecent, finished: state.history.nextPosition)
+            state.record(in: journal)
+        }
         while state.index < commit {
             for entry in try read(state.index + 1, commit) {
                 _ = try state.replay(entry, blockDecoder: blockDecoder)

@@ -78,6 +78,8 @@ package struct Engine: Sendable {
         answerReads()
         advanceWatches()
         startJournalReads()
+        // A write whose lookup needed no read may have been refused just now.
+        if reads.hasUnstarted { startReads() }
         replica.checkInvariants()
         checkInvariants()
         #if DEBUG
@@ -186,6 +188,7 @@ package struct Engine: Sendable {
         tendMembers()
         storeFinished(atLeast: 0)
         drive(.tick)
+        if state.machine.hasArchive { tendArchive() }
         expireSilentSessions()
         proposeTickWhenDue()
         proposeMarkWhenDue()

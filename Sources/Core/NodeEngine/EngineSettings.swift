@@ -40,6 +40,8 @@ package struct EngineSettings: Sendable {
     package var journalReads = Budget.journalReads.limit
     /// Histories that wait for the journal, at most; then `overloaded`.
     package var journalHistories = Budget.journalHistories.limit
+    /// How often a node tends its archive and tells its peers what it holds, in milliseconds.
+    package var archiveInterval: UInt64 = 500
     /// Claims held while an index of names is built, at most; then `overloaded`.
     package var heldClaims = Budget.heldClaims.limit
     /// Sessions that one tick examines for their silence.
@@ -64,7 +66,7 @@ package struct EngineSettings: Sendable {
     /// Returns the TZif file of a time zone, such as `Europe/Berlin`; nil if there is none.
     package var timeZoneFile: @Sendable (String) -> [UInt8]? = { _ in nil }
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
-    package var newestFormat = DataFormat.newest
+    package var newestFormat = DataFormat.offered
     package var cluster: String
     /// "host:port" for clients, by node, when the node starts.
     package var clientAddresses: [NodeID: String]

@@ -40,6 +40,9 @@ package enum Transfer: Sendable, Equatable {
     /// that it recognises a copy of the folder that was made before.
     case grewOlder(OpeningMark)
 
+    /// An `ArchiveMessage`, which the engine decodes. Only from format 4 on.
+    case archive([UInt8])
+
     /// Whether this is a request for a block, which the log answers.
     package var isAboutBlock: Bool {
         switch self {
@@ -52,7 +55,7 @@ package enum Transfer: Sendable, Equatable {
     package var isQuestion: Bool {
         switch self {
         case .askContents, .askContentsAt, .askChunk, .askBlock, .askCorruptBlock, .askLogEnd: true
-        case .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot, .logEnd, .grewOlder: false
+        case .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot, .logEnd, .grewOlder, .archive: false
         }
     }
 }

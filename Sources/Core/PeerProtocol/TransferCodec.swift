@@ -21,6 +21,7 @@ package enum TransferCodec {
         case grewOlder = 78
         /// From a log that has a configuration, or may have one.
         case logEndWithMembers = 79
+        case archive = 80
     }
 
     /// Whether a frame's body is a transfer.
@@ -95,6 +96,9 @@ package enum TransferCodec {
             head(.grewOlder)
             writer.varint(UInt64(opening.number))
             writer.u32(opening.stamp)
+        case .archive(let message):
+            head(.archive)
+            writer.longByteString(message)
         }
         writer.endFrame(offset)
         writer.append(to: &output)
@@ -130,6 +134,7 @@ package enum TransferCodec {
             let last = try reader.bool() ? try SnapshotReferenceCodec.summary(&reader) : nil
             transfer = .logEnd(nonce: nonce, term: term, last: last, members: tag == .logEnd ? .founders : try members(&reader))
         case .grewOlder: transfer = .grewOlder(OpeningMark(number: try reader.varint32(), stamp: try reader.u32()))
+        case .archive: transfer = .archive(Array(try reader.longView()))
         }
         try reader.finish()
         return (from, transfer)

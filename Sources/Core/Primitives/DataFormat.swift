@@ -7,8 +7,12 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case two = 2
     /// Gives the cluster's history a mark, which tells it from other clusters of the same name.
     case three = 3
+    /// Replicates finished jobs and old events.
+    case four = 4
 
-    package static let newest = DataFormat.three
+    package static let newest = DataFormat.four
+    /// The newest format that the programs give a cluster. Format 4 is incomplete, and runs only in tests and the simulator.
+    package static let offered = DataFormat.three
 
     package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 

@@ -47,7 +47,7 @@ package struct EventLogError: Error, Sendable, Equatable, CustomStringConvertibl
         )
     }
 
-    init(_ error: DiskError) {
+    package init(_ error: DiskError) {
         let code: Code =
             switch error.reason {
             case .locked: .locked

@@ -95,7 +95,7 @@ extension NodeRepair {
             case false?: return [logEnd.peers.mayFoundCluster ? .noteNewCluster : .refuseToFound]
             case nil: return []
             }
-        case .askBlock, .askCorruptBlock, .askContents, .askContentsAt, .askChunk, .tookSnapshot, .grewOlder: return []
+        case .askBlock, .askCorruptBlock, .askContents, .askContentsAt, .askChunk, .tookSnapshot, .grewOlder, .archive: return []
         }
     }
 

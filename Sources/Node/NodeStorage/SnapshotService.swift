@@ -125,7 +125,7 @@ package final class SnapshotService {
                 return .chunk(wanted, number: number, stored: try file.storedChunk(Int(number)))
             }
         case .askBlock, .askCorruptBlock, .contents, .chunk, .noSnapshot, .block, .noBlock, .corruptBlock, .tookSnapshot,
-            .askLogEnd, .logEnd, .grewOlder:
+            .askLogEnd, .logEnd, .grewOlder, .archive:
             return nil
         }
     }

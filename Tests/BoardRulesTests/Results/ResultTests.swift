@@ -1,3 +1,4 @@
+import Primitives
 import Testing
 
 @testable import BoardRules
@@ -30,7 +31,7 @@ import Testing
         board.post(1...3, group: "a")
         for number in 1...3 as ClosedRange<UInt64> { board.finish(number) }
         let sum = board.post(newJob(4) { $0.afterGroup = "a" })[0]
-        let stored = try #require(board.machine.finished).map(\.job)
+        let stored = try #require(board.machine.finished)
         let step = try board.machine.related(
             .parents(sum.id, from: "", limit: 10), of: sum, stored: stored, at: board.machine.now)
         var found: [UInt64] = []
@@ -99,7 +100,7 @@ import Testing
     }
 
     @Test func `a job that only the disks have is purged once, and a floor takes the place of old tombstones`() throws {
-        var board = BoardFixture(changing: { ($0.completedJobs, $0.tombstones) = (0, 2) })
+        var board = BoardFixture(format: .three, changing: { ($0.completedJobs, $0.tombstones) = (0, 2) })
         board.machine.finished = []
         for number in 1...5 as ClosedRange<UInt64> {
             board.post(newJob(number))
@@ -131,10 +132,14 @@ import Testing
     }
 
     @Test func `the board with the most tombstones makes room for those of others`() {
-        var board = BoardFixture(changing: { $0.tombstones = 2 })
+        var board = BoardFixture(format: .three, changing: { $0.tombstones = 2 })
         func purge(_ number: UInt64, on name: String) {
-            let stone = Tombstone(job: jobID(number), position: number, part: nil, completedOn: Int64(number))
-            board.machine.bury(stone, on: name)
+            let time = JobTimestamp(milliseconds: Int64(number))
+            let job = Job(
+                id: jobID(number), board: name, name: "n", details: [], priority: .normal, createdOn: time, position: number,
+                state: .complete, lastModified: time)
+            var events: [JobEvent] = []
+            _ = board.machine.purge(FinishedJob(job, consumed: 0), into: &events)
         }
         let names = ["a", "b", "c", "d", "quiet"]
         for number in 0..<8 { purge(UInt64(number + 1), on: names[number / 2]) }

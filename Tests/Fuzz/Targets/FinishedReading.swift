@@ -28,18 +28,16 @@ package enum FinishedReading {
     @discardableResult package static func check(_ content: [UInt8]) -> Int {
         let store = store(with: content)
         let id = JobID(high: 1, low: 1)
-        let byID = find(FinishedQuery(board: "b", jobs: [.init(id: id)]), in: store)
+        let byID = find(FinishedSearch(board: "b", keys: [.job(.init(id: id))]), in: store)
         hold(byID.count <= 1 && byID.allSatisfy { $0.job.id == id && $0.job.board == "b" }, "a search by id found \(byID)")
-        var query = FinishedQuery(board: "b")
-        (query.firstPart, query.lastPart) = (BatchPart(series: 2, number: 1), 9)
-        let parts = find(query, in: store)
+        let parts = find(FinishedSearch(board: "b", keys: (1...9).map { .part(BatchPart(series: 2, number: $0)) }), in: store)
         let numbers = parts.compactMap { $0.job.extras?.values.part }.filter { $0.series == 2 }.map(\.number)
         hold(numbers.count == parts.count && numbers == numbers.sorted(), "a search for parts found \(parts)")
-        hold(numbers.allSatisfy { $0 >= 1 && $0 <= query.lastPart }, "a search for parts found the numbers \(numbers)")
+        hold(numbers.allSatisfy { $0 >= 1 && $0 <= 9 }, "a search for parts found the numbers \(numbers)")
         return byID.count + parts.count
     }
 
-    private static func store(with content: [UInt8]) -> JournalService {
+    static func store(with content: [UInt8]) -> JournalService {
         let disk = SimulatedDisk()
         var options = JournalOptions()
         options.kind = .finished
@@ -54,10 +52,11 @@ package enum FinishedReading {
         }
     }
 
-    private static func find(_ query: FinishedQuery, in store: JournalService) -> [FinishedJob] {
-        guard case .finished(let found, _) = store.answer(.finished(query)) else {
+    private static func find(_ search: FinishedSearch, in store: JournalService) -> [FinishedJob] {
+        guard case .finished(let records, _, _) = store.answer(.finished(search, SearchRange(positions, skipsHoles: true))) else {
             fatalError("broken promise: a search fails without a reason")
         }
+        let found = records.compactMap(\.self)
         hold(found.allSatisfy { $0.job.state == .complete && positions.contains($0.consumed) }, "a search found \(found)")
         return found
     }

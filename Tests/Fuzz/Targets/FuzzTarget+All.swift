@@ -8,7 +8,7 @@ extension FuzzTarget {
         superblock, superblockSealed, patches,
         snapshot, snapshotSealed, state, stateSealed,
         backup, backupSealed,
-        journal, journalSealed, journalIndex, finished,
+        journal, journalSealed, journalIndex, finished, archive,
         json, jobJSON, texts, filter, cron, history, config,
     ]
 }

@@ -1,5 +1,7 @@
 import BoardRules
 import EventLog
+import NodeEngine
+import NodeStorage
 
 extension FuzzTarget {
     /// A file of the event journal, unchanged.
@@ -17,4 +19,12 @@ extension FuzzTarget {
 
     /// The content of a block of finished jobs. Their files and indexes are those of the event journal.
     static let finished = FuzzTarget("finished") { FinishedReading.check($0) }
+
+    /// A peer's message about the archive. A node's files must answer any question.
+    static let archive = FuzzTarget("archive") { bytes in
+        guard let message = bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) }) else { return }
+        let again = message.bytes.withUnsafeBytes { try? ArchiveMessage.decode($0) }
+        hold(again == message, "\(message) changes in a round trip")
+        if case .question(_, let question) = message { _ = FinishedReading.store(with: FinishedReading.sample).answer(question) }
+    }
 }

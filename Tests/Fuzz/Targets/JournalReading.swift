@@ -54,11 +54,12 @@ enum JournalReading {
     private static func last(in journal: JournalService, before end: UInt64 = .max) -> JobEvent? {
         var before = end
         for _ in 0..<100 {
-            switch journal.answer(.last(of: JournalMaker.job, board: "b", before: before)) {
+            guard before > 1 else { return nil }
+            switch journal.answer(.last(of: JournalMaker.job, board: "b", SearchRange(1..<before, skipsHoles: true))) {
             case .events(let events, _): return events.first
-            case .missing: return nil
             case .unfinished(let position): before = position
-            case .unavailable, .finished: fatalError("broken promise: a search fails without a reason")
+            case .missing, .unavailable, .finished, .scanned, .blocks:
+                fatalError("broken promise: a search fails without a reason")
             }
         }
         fatalError("broken promise: a search does not end")

@@ -15,7 +15,7 @@ extension TestWorld {
         var settings = settings
         settings.timeZoneFile = systemTimeZoneFile
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
-        step(node, voters.map { .peerOffers($0, .newest) })
+        step(node, voters.map { .peerOffers($0, .offered) })
     }
 
     /// Ends the process. Writes that were not durable are lost, and the connections of its peers and clients close.

@@ -37,6 +37,13 @@ public struct BulkPreview: Sendable, Equatable {
 
         package init(after: UInt64, last: UInt64) { (self.after, self.last) = (after, last) }
 
+        /// After the jobs in memory, the preview of a purge goes through the archive. Clients see only a larger `after`.
+        package init(archive position: UInt64, last: UInt64) { self.init(after: position | Self.archiveFlag, last: last) }
+
+        package var archivePosition: UInt64? { after & Self.archiveFlag == 0 ? nil : after & ~Self.archiveFlag }
+
+        private static let archiveFlag: UInt64 = 1 << 62
+
         /// The cursor as a text, from which `init(text:)` makes it again.
         public var text: String { "\(after)-\(last)" }
 

@@ -58,10 +58,11 @@ extension BulkRequest {
         }
     }
 
-    /// Whether it also deletes the board's finished jobs from the nodes' disks, where no filter can be applied.
+    package var purgesComplete: Bool { action == .purge && states.contains(.complete) }
+
+    /// Whether it also deletes the board's finished jobs from the nodes' disks in format 3, which can't apply a filter there.
     package var purgesDisks: Bool {
-        action == .purge && states.contains(.complete) && mostJobs == nil
-            && filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
+        purgesComplete && mostJobs == nil && filter.terms.allSatisfy { $0.field == .state || $0.field == .board }
     }
 
     /// Why the filter does not fit the board or the action; nil if it does.

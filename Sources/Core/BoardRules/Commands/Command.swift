@@ -58,6 +58,10 @@ package enum Command: Sendable, Equatable {
     indirect case flow(board: String, FlowCommand)
     /// Posts the runs of a schedule that are due. Only a leader proposes it.
     indirect case stepSchedule(ScheduleStep)
+    /// Changes what the cluster keeps of its archive. Only a leader proposes it.
+    indirect case planArchive(ArchivePart, ArchivePlan)
+    /// Only a leader proposes it.
+    indirect case stepStoredPurge(StoredPurgeStep)
 }
 
 extension Command {
@@ -74,7 +78,7 @@ extension Command {
             // No default: a command that is left out would put its token in the log.
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge:
                 nil
             }
         }
@@ -91,7 +95,7 @@ extension Command {
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge:
                 break
             }
         }

@@ -58,20 +58,3 @@ public struct RelatedJobs: Sendable, Equatable {
 
     package init(jobs: [Job], cursor: String?) { (self.jobs, self.cursor) = (jobs, cursor) }
 }
-
-/// A complete job with its details and last checkpoint, as a node stores it on disk.
-package struct FinishedJob: Sendable, Equatable {
-    package var job: Job
-    /// The position of its CONSUMED event; 0 from a client, which does not know it.
-    package var consumed: UInt64
-
-    package init(_ job: Job, consumed: UInt64) { (self.job, self.consumed) = (job, consumed) }
-
-    /// All that a command needs to purge it.
-    package var outline: FinishedJob {
-        let plain = Job(
-            id: job.id, board: job.board, name: job.name, details: [], priority: job.priority, createdOn: job.createdOn,
-            position: job.position, state: .complete, lastModified: job.lastModified)
-        return FinishedJob(plain, consumed: consumed)
-    }
-}

@@ -24,9 +24,14 @@ extension BoardMachine {
         }
     }
 
-    /// The index of the board for a new operation. Throws `not_found` or `overloaded`.
-    func boardForBulk(_ want: BulkRequest) throws(JobboardError) -> BoardIndex {
-        let board = try existing(want.board)
+    /// Nil if only the archive may have jobs of the board. Throws `not_found`.
+    private func board(of want: BulkRequest) throws(JobboardError) -> BoardIndex? {
+        purgesArchive(want) ? boards.indexes[want.board] : try existing(want.board)
+    }
+
+    /// The board for a new operation. Throws `not_found` or `overloaded`.
+    func boardForBulk(_ want: BulkRequest) throws(JobboardError) -> BoardIndex? {
+        let board = try board(of: want)
         let own = bulk.all.count { $0.isRunning && $0.request.board == want.board }
         guard hasShare(of: limits.bulkOperations, all: bulk.running, own: own, adding: 1) else {
             throw JobboardError(
@@ -35,10 +40,14 @@ extension BoardMachine {
         return board
     }
 
-    mutating func startBulk(_ want: BulkRequest, on board: BoardIndex, into events: inout [JobEvent]) -> BulkOperation {
-        let expected = recordCount(of: want, on: board)
+    mutating func startBulk(_ want: BulkRequest, on board: BoardIndex?, into events: inout [JobEvent]) -> BulkOperation {
+        let expected = board.map { recordCount(of: want, on: $0) } ?? 0
         emit(.bulkStarted, of: want, id: lastPosition + 1, text: want.reason, into: &events)
-        if want.purgesDisks { deleteFinished(on: want.board, through: now.milliseconds) }
+        if purgesArchive(want) {
+            bulk.inArchive[lastPosition] = 1
+        } else if want.purgesDisks {
+            deleteFinished(on: want.board, through: now.milliseconds)
+        }
         let operation = BulkOperation(id: lastPosition, want, startedOn: now, expected: expected)
         bulk.add(operation, remembered: limits.endedBulkOperations)
         return operation
@@ -55,7 +64,7 @@ extension BoardMachine {
     /// Looks at the next jobs of an operation, and changes those that match. Does nothing if its rate makes it wait
     /// at the time of this block. `changes`: the leader's limit.
     mutating func stepBulk(_ operation: BulkOperation, changes: UInt32, into events: inout [JobEvent]) {
-        guard operation.resumesOn <= now else { return }
+        guard operation.resumesOn <= now, bulk.inArchive[operation.id] == nil else { return }
         var operation = operation
         // The board may be gone, if its last job was purged.
         var search = BulkSearch(cursor: operation.cursor, isComplete: true)
@@ -67,8 +76,13 @@ extension BoardMachine {
         let first = events.count
         var changed = 0
         for slot in search.slots where carryOut(operation.request, slot, into: &events) { changed += 1 }
-        for index in first..<events.count { events[index].bulk = operation.id }
         operation.advance(search, changed: changed, at: now)
+        endStep(of: operation, from: first, in: &events)
+    }
+
+    /// `first`: the offset of the step's first event.
+    mutating func endStep(of operation: BulkOperation, from first: Int, in events: inout [JobEvent]) {
+        for index in first..<events.count { events[index].bulk = operation.id }
         if !operation.isRunning { emit(.bulkDone, of: operation.request, id: operation.id, text: nil, into: &events) }
         bulk.replace(operation, remembered: limits.endedBulkOperations)
     }
@@ -124,7 +138,8 @@ extension BoardMachine {
     package func nextBulk(after last: UInt64, at time: JobTimestamp, hasRoom: (Int) -> Bool = { _ in true }) -> UInt64? {
         guard bulk.running > 0 else { return nil }
         let due = bulk.all.filter {
-            $0.isRunning && $0.resumesOn <= max(now, time) && hasRoom($0.request.growthPerJob(from: $0.startedOn))
+            $0.isRunning && $0.resumesOn <= max(now, time) && bulk.inArchive[$0.id] == nil
+                && hasRoom($0.request.growthPerJob(from: $0.startedOn))
         }
         return (due.first { $0.id > last } ?? due.first)?.id
     }
@@ -136,15 +151,20 @@ extension BoardMachine {
         _ want: BulkRequest, from cursor: BulkPreview.Cursor?, at time: JobTimestamp
     ) throws(JobboardError) -> BulkPreview {
         try check(want)
-        let board = try existing(want.board)
         let last = min(cursor?.last ?? lastPosition, want.filter.lastPosition)
+        let inArchive = purgesArchive(want) ? BulkPreview.Cursor(archive: 1, last: cursor?.last ?? lastPosition) : nil
+        guard let board = try board(of: want) else {
+            return BulkPreview(
+                examined: 0, expected: 0, matched: 0, skipped: 0, sample: [], cursor: inArchive,
+                position: cursor?.last ?? lastPosition)
+        }
         let search = search(
             want, on: board, after: cursor?.after ?? 0, through: last, at: max(now, time), most: limits.pageScan)
         return BulkPreview(
             examined: search.examined, expected: recordCount(of: want, on: board), matched: search.slots.count + search.skipped,
             skipped: search.skipped,
             sample: search.slots.prefix(BulkPreview.mostSamples).map { job(in: $0).withoutBody },
-            cursor: search.isComplete ? nil : BulkPreview.Cursor(after: search.cursor, last: last),
+            cursor: search.isComplete ? inArchive : BulkPreview.Cursor(after: search.cursor, last: inArchive?.last ?? last),
             position: cursor?.last ?? lastPosition)
     }
 }

@@ -17,7 +17,7 @@ extension BulkOperation {
     mutating func advance(_ search: BulkSearch, changed count: Int, at time: JobTimestamp) {
         cursor = search.cursor
         examined += search.examined
-        skipped += search.skipped + search.slots.count - count
+        skipped += search.skipped + max(0, search.slots.count - count)
         changed += count
         if let rate = request.perSecond {
             resumesOn = time.adding(milliseconds: (Int64(count) * 1000 + Int64(rate) - 1) / Int64(rate))

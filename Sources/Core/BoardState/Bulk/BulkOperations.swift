@@ -4,6 +4,8 @@ struct BulkOperations: Sendable, Equatable {
     /// Their accounted size.
     private(set) var bytes = 0
     private(set) var running = 0
+    /// The next position in the archive of each purge that is still going through it, by id. Only looked up, never walked.
+    var inArchive: [UInt64: UInt64] = [:]
 
     func index(of id: UInt64) -> Int? { all.firstIndex { $0.id == id } }
 
@@ -22,6 +24,7 @@ struct BulkOperations: Sendable, Equatable {
         guard let index = index(of: operation.id) else { return }
         running += (operation.isRunning ? 1 : 0) - (all[index].isRunning ? 1 : 0)
         all[index] = operation
+        if !operation.isRunning { inArchive[operation.id] = nil }
         forget(over: remembered)
     }
 

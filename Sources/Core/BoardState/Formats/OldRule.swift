@@ -40,6 +40,9 @@ enum OldRule {
     /// Schedules keep no outcome, and wait for a failing job forever.
     case ignoresRunOutcomes
 
+    /// Each node stores finished jobs for itself, and only tombstones and floors hide the purged ones.
+    case hasNoArchive
+
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
         switch self {
@@ -50,6 +53,7 @@ enum OldRule {
         case .forgetsOldestResult, .keepsNoParents, .hasPlainCascades, .losesTurns, .ignoresKeyHolders, .sharesLimitsFreely,
             .ignoresRunOutcomes:
             .two
+        case .hasNoArchive: .three
         }
     }
 }

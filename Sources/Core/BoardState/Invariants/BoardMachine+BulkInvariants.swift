@@ -11,11 +11,12 @@ extension BoardMachine {
             try require(
                 operation.startedOn <= now && operation.endedOn ?? now <= now && operation.resumesOn >= operation.startedOn,
                 "bulk operation \(id): bad times")
-            // Each job that it has looked at was posted at another position.
+            // Each job that it has looked at was posted at another position, or consumed at one if it was in the archive.
+            let stored = hasArchive && operation.request.purgesComplete ? id : 0
             try require(
                 operation.changed >= 0 && operation.skipped >= 0 && operation.expected >= 0
                     && operation.changed <= operation.examined && operation.skipped <= operation.examined - operation.changed
-                    && operation.examined <= operation.cursor,
+                    && operation.examined <= operation.cursor + stored,
                 "bulk operation \(id) has counted too much")
             try require(
                 operation.request.mostJobs.map { UInt64(operation.changed) <= $0 } ?? true,

@@ -4,6 +4,8 @@ import DequeModule
 extension BoardMachine {
     /// Whether the nodes store finished jobs.
     package var storesFinished: Bool { !follows(.forgetsOldestResult) }
+    /// Whether the nodes replicate them, and their old events.
+    package var hasArchive: Bool { !follows(.hasNoArchive) }
     /// Whether a job that is not in memory may be on a disk.
     package var hasForgottenJobs: Bool {
         storesFinished
@@ -43,24 +45,39 @@ extension BoardMachine {
 
     // MARK: Deleting
 
-    /// A job in memory is about to be purged. A trashed one leaves a tombstone only if it may be asked for as a parent, or to
-    /// hide an earlier job with its id.
-    mutating func bury(_ slot: Slot, hidesEarlier: Bool) {
+    /// A job in memory is about to be purged. A trashed one leaves a trace only if it may be asked for as a parent, or to hide an
+    /// earlier job with its id, which format 3 does only for a purge by id.
+    mutating func bury(_ slot: Slot, byID: Bool) {
         let (record, isComplete) = (slots[slot], slots[slot].state == .complete)
         if !isComplete { losePart(slot) }
-        guard isComplete || hidesEarlier || record.extras?.values.part != nil || parentIndex.isNeeded(slots[slot]) else { return }
+        let isAskedFor = isComplete || record.extras?.values.part != nil || parentIndex.isNeeded(slots[slot])
+        if isAskedFor || hasForgottenJobs { mark(job(in: slot), as: isComplete ? .purged : .purgedFromTrash) }
+        guard isAskedFor || byID && hasForgottenJobs else { return }
         let stone = Tombstone(
             job: record.id, position: record.position, part: record.extras?.values.part,
             completedOn: isComplete ? record.lastModified.milliseconds : nil)
         bury(stone, on: boardName(of: slot))
     }
 
-    mutating func bury(_ stone: Tombstone, on board: String) {
+    /// Gives the archive the mark of a job whose PURGED event comes next.
+    private mutating func mark(_ job: Job, as fate: FinishedJob.Fate) {
+        guard !follows(.hasNoArchive), finished != nil else { return }
+        var mark = FinishedJob(job, consumed: lastPosition + 1).outline
+        (mark.fate, mark.job.lastModified) = (fate, now)
+        if let part = job.extras?.values.part { mark.job.changeRare { $0.extras = JobExtras.changing(nil) { $0.part = part } } }
+        finished?.append(mark)
+    }
+
+    /// In format 4 the mark hides the job, and a tombstone only refuses commands that were in flight. So it may be dropped.
+    private mutating func bury(_ stone: Tombstone, on board: String) {
         guard stone.completedOn ?? .max > deletions.floor(of: board) else { return }
+        var stone = stone
+        if !follows(.hasNoArchive), stone.completedOn != nil { stone.completedOn = 0 }
         deletions.raiseFloor(of: board, to: 0, mostBoards: limits.boards)
         deletions.insert(stone, on: board)
         guard deletions.count(on: board) > limits.tombstones || deletions.count > 4 * limits.tombstones else { return }
-        if let greatest = deletions.greatestHolder { deletions.dropTombstone(on: greatest) }
+        // Another board may have only tombstones of format 3, which would leave a floor.
+        if let loser = follows(.hasNoArchive) ? deletions.greatestHolder : board { deletions.dropTombstone(on: loser) }
     }
 
     /// Deletes from the disks all jobs of a board that were consumed up to a time.
@@ -77,18 +94,23 @@ extension BoardMachine {
         deleteFinished(on: boards[board].name, through: now.milliseconds - Int64(clamping: age))
     }
 
-    /// Throws `not_found`.
-    func checkPurgeable(_ finished: FinishedJob, on board: String) throws(JobboardError) {
+    /// Throws `not_found` or `not_trashed`.
+    func planPurge(of finished: FinishedJob, on board: String) throws(JobboardError) -> Plan {
         let job = finished.job
+        // The id was posted again since the lookup, and a mark would hide that run too.
+        if !follows(.hasNoArchive), self.job(job.id, on: board) != nil { return .purge(try purgeable(job.id, on: board)) }
         let isPossible = job.position >= 1 && max(job.position, finished.consumed) <= lastPosition
         guard isPossible, job.board == board, job.lastModified <= now, self.job(job.id, on: board)?.position != job.position,
             deletion(of: job, at: now) == nil
         else { throw Self.noJob(job.id, on: board) }
+        return .purgeFinished(finished)
     }
 
-    mutating func purge(_ finished: FinishedJob, into events: inout [JobEvent]) -> Job {
+    mutating func purge(_ finished: FinishedJob, leavesTombstone: Bool = true, into events: inout [JobEvent]) -> Job {
         let job = finished.job
-        bury(Tombstone(job: job.id, position: job.position, part: nil, completedOn: job.lastModified.milliseconds), on: job.board)
+        mark(job, as: .purged)
+        let stone = Tombstone(job: job.id, position: job.position, part: nil, completedOn: job.lastModified.milliseconds)
+        if leavesTombstone { bury(stone, on: job.board) }
         lastPosition += 1
         events.append(
             JobEvent(

@@ -10,8 +10,6 @@ package struct FinishedQuery: Sendable, Equatable {
     /// The first wanted part, and the number of the last one, which is in the same run.
     package var firstPart: BatchPart?
     package var lastPart: UInt64 = 0
-    /// Only `FinishedJob.outline` is needed.
-    package var isOutline = false
 
     package init(board: String?, jobs: [JobExtras.Dependency] = []) { (self.board, self.jobs) = (board, jobs) }
 }
@@ -37,8 +35,8 @@ extension BoardMachine {
     }
 
     /// Answers a question about a job. `stored`: what the node's disk has given for an earlier step.
-    package func related(_ query: FlowQuery, of job: Job, stored: [Job], at time: JobTimestamp) throws(JobboardError)
-        -> ParentsStep
+    package func related(_ query: FlowQuery, of job: Job, stored: [FinishedJob], at time: JobTimestamp)
+        throws(JobboardError) -> ParentsStep
     {
         guard !follows(.keepsNoParents) else { throw Self.needsFormatThree }
         func bounded(_ limit: UInt32) -> Int { Int(min(max(limit, 1), limits.pageBoards)) }
@@ -46,7 +44,7 @@ extension BoardMachine {
         case .parents(_, let cursor, let limit):
             try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
         case .dependants(_, let cursor, let limit): .page(try dependants(of: job, from: cursor, limit: bounded(limit)))
-        case .stored: try copy(of: job, among: stored, at: time)
+        case .stored: try copy(of: job, among: stored.filter { $0.fate == .complete }.map(\.job), at: time)
         case .groups, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
         }
     }
@@ -62,7 +60,7 @@ extension BoardMachine {
 
     /// The single jobs come first, and then the parts of the batch by their numbers. It never leaves one out, and throws
     /// `not_found` instead.
-    private func parents(of job: Job, from cursor: String, limit: Int, stored: [Job], at time: JobTimestamp)
+    private func parents(of job: Job, from cursor: String, limit: Int, stored: [FinishedJob], at time: JobTimestamp)
         throws(JobboardError) -> ParentsStep
     {
         let parents = job.extras?.values.parents ?? JobParents()
@@ -117,7 +115,9 @@ extension BoardMachine {
     }
 
     /// Nil if the parent may be on a disk. Throws if it was deleted.
-    private func find(_ parent: Parent, on board: String, _ stored: [Job], at time: JobTimestamp) throws(JobboardError) -> Job? {
+    private func find(_ parent: Parent, on board: String, _ stored: [FinishedJob], at time: JobTimestamp)
+        throws(JobboardError) -> Job?
+    {
         func fits(_ id: JobID, _ position: UInt64, _ part: BatchPart?) -> Bool {
             switch parent {
             case .job(let wanted): id == wanted.id && position == wanted.position
@@ -131,7 +131,11 @@ extension BoardMachine {
                 parentIndex.part(after: BatchPart(series: part.series, number: part.number - 1)).map { job(in: $0.slot) }
             }
         if let near, fits(near.id, near.position, near.extras?.values.part) { return near }
-        let onDisk = stored.first { fits($0.id, $0.position, $0.extras?.values.part) }
+        let record = stored.first { fits($0.job.id, $0.job.position, $0.job.extras?.values.part) }
+        if let record, record.fate == .purgedFromTrash {
+            return Job(goneWith: record.job.id, board: board, position: record.job.position, state: .trashed)
+        }
+        let onDisk = record?.fate == .complete ? record?.job : nil
         if let onDisk, deletion(of: onDisk, at: time) == nil { return onDisk }
         if let stone = tombstone(on: board, where: { fits($0.job, $0.position, $0.part) || $0.job == onDisk?.id }) {
             // The tombstone may belong to a later job with the same id, whose failure says nothing about this one.

@@ -82,7 +82,7 @@ package struct Tombstone: Sendable, Equatable {
     /// Its posting position.
     package var position: UInt64
     package var part: BatchPart?
-    /// When it was consumed, in milliseconds of log time; nil if it was purged from the trash.
+    /// When it was consumed, in log time; nil if it was purged from the trash, and 0 if the archive has its mark.
     package var completedOn: Int64?
 
     package init(job: JobID, position: UInt64, part: BatchPart?, completedOn: Int64?) {

@@ -28,9 +28,10 @@ extension BoardMachine {
         case .revive(let board, let id): return .revive(try restorable(id, on: board))
         case .cancel(let board, let id): return .cancel(try cancellable(id, on: board))
         case .purge(let board, let id): return .purge(try purgeable(id, on: board))
-        case .purgeFinished(let board, let job):
-            try checkPurgeable(job, on: board)
-            return .purgeFinished(job)
+        case .purgeFinished(let board, let job): return try planPurge(of: job, on: board)
+        case .planArchive(let part, let plan):
+            let fits = !follows(.hasNoArchive) && plan.isPossible(before: lastPosition + 1)
+            return fits && plan.first >= archive[part]?.first ?? 0 ? .planArchive(part, plan) : .noOp(.done)
         case .set(let board, let id, let changes): return .set(try changeable(id, on: board), changes)
         case .release(let board, let id, let reason, let toTrash):
             return .release(try claimed(id, on: board), reason: reason, toTrash: toTrash)
@@ -50,6 +51,7 @@ extension BoardMachine {
         case .stepBulk(let id, let changes):
             guard let operation = bulk[id], operation.isRunning else { return .noOp(.done) }
             return .stepBulk(operation, changes: changes)
+        case .stepStoredPurge(let step): return operation(of: step).map { .stepStoredPurge($0, step) } ?? .noOp(.done)
         case .flow(let board, let command): return try plan(command, on: board)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
 
@@ -108,6 +110,7 @@ extension BoardMachine {
         case .cancel(let slot): return .changed(cancel(slot, into: &events))
         case .purge(let slot): return .changed(purge(slot, byID: true, into: &events))
         case .purgeFinished(let job): return .changed(purge(job, into: &events))
+        case .planArchive(let part, let plan): archive[part] = plan
         case .set(let slot, let changes): return .changed(change(slot, changes, into: &events))
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))
@@ -118,6 +121,7 @@ extension BoardMachine {
         case .startBulk(let want, let board): return .other(.bulk(startBulk(want, on: board, into: &events)))
         case .cancelBulk(let operation): return .other(.bulk(cancelBulk(operation, into: &events)))
         case .stepBulk(let operation, let changes): stepBulk(operation, changes: changes, into: &events)
+        case .stepStoredPurge(let operation, let step): apply(step, to: operation, into: &events)
         case .setGroupRules(let rules, let board, let pattern): setRules(rules, on: board, changing: pattern, into: &events)
         case .setSchedule(let schedule, let board): set(schedule, on: board, into: &events)
         case .deleteSchedule(let key): delete(schedule: key, into: &events)

@@ -120,12 +120,12 @@ extension BoardMachine {
     }
 
     /// Deletes the job, and returns it as it was, but without the owner that consumed it: a repeated answer can't name that.
-    /// `byID`: the user has named it, so no earlier job with its id may be served either.
+    /// `byID`: the user has named it; see `bury`.
     mutating func purge(_ slot: Slot, byID: Bool = false, into events: inout [JobEvent]) -> Job {
         var job = self.job(in: slot).withoutBody
         (job.owner, job.fence) = (nil, nil)
         let remembered = job.state == .complete ? slots.completedEntry(slot) : nil
-        if !follows(.keepsNoParents) { bury(slot, hidesEarlier: byID && hasForgottenJobs) }
+        if !follows(.keepsNoParents) { bury(slot, byID: byID) }
         emit(.purged, slot, into: &events)
         if let remembered {
             forgetRemembered(remembered)

@@ -20,7 +20,9 @@ extension BoardMachine {
             guard limits.sessionTTLMilliseconds.contains(ttl) else {
                 throw Self.outside("the session's time to live", limits.sessionTTLMilliseconds)
             }
-        case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk, .stepSchedule: break
+        case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk, .stepSchedule, .planArchive,
+            .stepStoredPurge:
+            break
         case .openOwningSession(_, let who, let ttl):
             try check(who: who)
             guard limits.owningTTLMilliseconds.contains(ttl) else {

@@ -21,6 +21,7 @@ enum Plan {
     case cancel(Slot)
     case purge(Slot)
     indirect case purgeFinished(FinishedJob)
+    indirect case planArchive(ArchivePart, ArchivePlan)
     case set(Slot, JobChanges)
     case release(Slot, reason: String, toTrash: Bool)
 
@@ -28,9 +29,10 @@ enum Plan {
     indirect case pause(PauseRequest)
     indirect case resume(BoardIndex, BoardPause, BoardFlow)
     indirect case configure(String, BoardSettings)
-    indirect case startBulk(BulkRequest, BoardIndex)
+    indirect case startBulk(BulkRequest, BoardIndex?)
     indirect case cancelBulk(BulkOperation)
     indirect case stepBulk(BulkOperation, changes: UInt32)
+    indirect case stepStoredPurge(BulkOperation, StoredPurgeStep)
 
     // Groups and schedules
     case setGroupRules([GroupRule], on: String, pattern: String)

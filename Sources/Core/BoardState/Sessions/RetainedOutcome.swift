@@ -139,7 +139,7 @@ extension Job {
     }
 
     /// The job without details, checkpoint, result and follow-ups, as in the answers to extend, abandon and others.
-    var withoutBody: Job {
+    package var withoutBody: Job {
         var job = self
         job.dropBody()
         return job

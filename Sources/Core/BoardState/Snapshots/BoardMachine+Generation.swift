@@ -17,6 +17,7 @@ extension BoardMachine {
         lastPosition = generation
         lastFence = generation
         if storesFinished { deletions.storedAfter = generation }
+        archive = [:]
         for slot in sessions.byLastUse { closeSession(slot) }
         for var operation in bulk.all where operation.isRunning {
             operation.end(.cancelled, at: now)

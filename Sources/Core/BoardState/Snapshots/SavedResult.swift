@@ -1,6 +1,6 @@
 import DequeModule
 
-/// A part of the state that format 3 has added. The `ParentIndex` follows from the jobs.
+/// A part of the state that formats 3 and 4 have added. The `ParentIndex` follows from the jobs.
 package enum SavedResult: Sendable, Equatable {
     /// `board`: the number of the board in the snapshot.
     case batch(board: UInt32, group: String, Batch)
@@ -11,6 +11,9 @@ package enum SavedResult: Sendable, Equatable {
     case positions(ofOldFormats: UInt64, storedAfter: UInt64, floor: Int64)
     case deletions(board: String, floor: Int64)
     case tombstone(board: String, Tombstone)
+    case archive(ArchivePart, ArchivePlan)
+    /// A bulk purge that is going through the archive.
+    case storedPurge(operation: UInt64, position: UInt64)
 }
 
 extension BoardMachine {
@@ -35,7 +38,9 @@ extension BoardMachine {
         for (name, record) in deletions.boards.sorted(by: { $0.key < $1.key }) {
             parts += [.deletions(board: name, floor: record.floor)] + record.tombstones.map { .tombstone(board: name, $0) }
         }
+        parts += ArchivePart.allCases.compactMap { part in archive[part].map { .archive(part, $0) } }
         return parts
+            + bulk.all.compactMap { purge in bulk.inArchive[purge.id].map { .storedPurge(operation: purge.id, position: $0) } }
     }
 }
 
@@ -74,6 +79,15 @@ extension BoardRestorer {
             try require(
                 count < machine.limits.tombstones && times.contains(stone.completedOn ?? 0), "a tombstone is out of place")
             machine.deletions.insert(stone, on: name)
+        case .archive(let part, let plan):
+            let fits = machine.hasArchive && machine.archive[part] == nil && plan.isPossible(before: last + 1)
+            try require(fits, "the archive has an impossible plan")
+            machine.archive[part] = plan
+        case .storedPurge(let id, let position):
+            let runs = machine.bulk[id].map { $0.isRunning && $0.request.purgesComplete } ?? false
+            let isNew = machine.hasArchive && machine.bulk.inArchive[id] == nil
+            try require(runs && isNew && position >= 1 && position <= id, "bulk operation \(id) can't be in the archive")
+            machine.bulk.inArchive[id] = position
         }
     }
 
@@ -125,6 +139,11 @@ extension Mixer {
             combine(stone.job)
             for number in [stone.position, stone.part?.series, stone.part?.number] { combine(number) }
             combine(stone.completedOn.map(JobTimestamp.init))
+        case .storedPurge(let id, let position): for number in [id, position] { combine(number) }
+        case .archive(let part, let plan):
+            for number in [UInt64(part.rawValue), plan.first, UInt64(plan.limits.count)] { combine(number) }
+            for limits in plan.limits { for number in [limits.node, limits.bytes, limits.age] { combine(number) } }
+            for range in plan.lost.ranges { for number in [range.lowerBound, range.upperBound] { combine(number) } }
         }
     }
 

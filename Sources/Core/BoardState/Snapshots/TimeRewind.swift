@@ -111,9 +111,9 @@ struct TimeRewind {
             return .positions(ofOldFormats: old, storedAfter: stored, floor: moved(milliseconds: floor))
         case .deletions(let board, let floor): return .deletions(board: board, floor: moved(milliseconds: floor))
         case .tombstone(let board, var stone):
-            stone.completedOn = stone.completedOn.map { moved(milliseconds: $0) }
+            stone.completedOn = stone.completedOn.map { $0 == 0 ? 0 : moved(milliseconds: $0) }
             return .tombstone(board: board, stone)
-        case .formerRule: return part
+        case .formerRule, .archive, .storedPurge: return part
         }
     }
 

@@ -6,6 +6,8 @@ package struct LeaderFitness: Sendable {
     var isShuttingDown = false
     /// The lowest memory limit with which a learner may become a voter.
     var neededMemory: UInt64 = 0
+    /// The members that the next change of voters must wait for.
+    var lackingArchive: [NodeID] = []
 
     /// Another node should lead if one can.
     var isLow: Bool { headroom.isShort || isShuttingDown }

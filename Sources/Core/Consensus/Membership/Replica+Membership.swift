@@ -52,11 +52,15 @@ extension Replica {
 
     /// The members that keep these nodes from becoming the voters: learners that are not ready, and unhealthy voters if the
     /// others are no majority, since a joint configuration could then never be left; or else voters whose clocks would
-    /// take log time with them. Nodes that are not members yet count as healthy. Empty if this node does not lead.
+    /// take log time with them; or else those that lack parts of the archive. Nodes that are not members yet count as healthy.
+    /// Empty if this node does not lead.
     package func obstacles(to wanted: [NodeID]) -> [(node: NodeID, trouble: MemberTrouble)] {
         let troubled = wanted.compactMap { node in trouble(of: node).map { (node: node, trouble: $0) } }
         let unready = troubled.count > (wanted.count - 1) / 2 ? troubled : troubled.filter { !configuration.isVoter($0.node) }
-        return unready.isEmpty ? misleadingClocks(among: wanted).map { (node: $0.node, trouble: .clock($0.offset)) } : unready
+        guard unready.isEmpty else { return unready }
+        let clocks = misleadingClocks(among: wanted).map { (node: $0.node, trouble: MemberTrouble.clock($0.offset)) }
+        guard clocks.isEmpty, isLeader else { return clocks }
+        return wanted.filter(fitness.lackingArchive.contains).map { (node: $0, trouble: .lacksArchive) }
     }
 
     private func trouble(of node: NodeID) -> MemberTrouble? {

@@ -123,6 +123,7 @@ package struct Replica: Sendable {
             considerLeadershipTransfer(&outputs)
         case .reconfigure(let next): reconfigure(next, &outputs)
         case .neededMemory(let bytes): fitness.neededMemory = bytes
+        case .lackingArchive(let nodes): fitness.lackingArchive = nodes
         case .shutdown:
             fitness.isShuttingDown = true
             considerLeadershipTransfer(&outputs)

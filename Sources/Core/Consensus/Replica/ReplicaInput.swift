@@ -9,6 +9,8 @@ package enum ReplicaInput: Sendable {
     indirect case reconfigure(Configuration)
     /// The lowest memory limit with which a learner may become a voter.
     case neededMemory(UInt64)
+    /// The members that have yet to copy parts of the archive.
+    case lackingArchive([NodeID])
     /// Every write up to this number is durable.
     case persisted(upTo: UInt64)
     /// The answer to `.load`: entries from disk, or none if they could not be read.

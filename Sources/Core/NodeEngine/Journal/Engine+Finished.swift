@@ -2,24 +2,7 @@ import BoardState
 import Consensus
 import WireFormat
 
-/// A request that waits for finished jobs from the node's disk.
-struct FinishedRead: Sendable {
-    enum Purpose: Sendable {
-        case job
-        case owner
-        /// The job that a question is about.
-        case subject(FlowQuery)
-        case parents(of: Job, FlowQuery)
-        /// The jobs that a command names, for the leader of this term.
-        case write(Write, term: Term)
-    }
-
-    let client: ClientReference
-    let query: FinishedQuery
-    let purpose: Purpose
-}
-
-// Complete jobs that the boards have forgotten are on the nodes' disks. See `Docs/Design/Results.md`.
+// Complete jobs that the boards have forgotten are in the archive. See `Docs/Design/Results.md`.
 extension Engine {
     /// The most jobs that are looked up for one write.
     private static let mostLookups = 256
@@ -35,28 +18,67 @@ extension Engine {
         _ id: JobID, on board: String?, _ client: ClientReference, for purpose: FinishedRead.Purpose = .job
     ) {
         guard state.machine.hasForgottenJobs else { return reply(.failed(BoardMachine.noJob(id, on: board)), to: client) }
-        find(FinishedRead(client: client, query: FinishedQuery(board: board, jobs: [.init(id: id)]), purpose: purpose))
+        find(FinishedSearch(board: board, keys: [.job(.init(id: id))]), for: purpose, client)
     }
 
-    private mutating func find(_ read: FinishedRead) {
-        guard state.machine.finished != nil else { return take(.finished([], FinishedReach()), for: read) }
-        wait(.finished(read), read.client)
+    private var mayFindFinished: Bool { state.machine.finished != nil || archivePlan(.finished) != nil }
+
+    private mutating func find(_ search: FinishedSearch, for purpose: FinishedRead.Purpose, _ client: ClientReference) {
+        let read = FinishedRead(search, before: state.machine.lastPosition + 1, for: purpose, client)
+        if mayFindFinished { wait(.finished(read), client) } else { finish(read) }
+    }
+
+    /// The next step of a search; nil if it has ended, and was answered.
+    mutating func question(of read: FinishedRead) -> JournalQuestion? {
+        if let (search, positions) = read.rest, let range = nextRange(of: .finished, in: positions) {
+            return .finished(search, range)
+        }
+        finish(read)
+        return nil
     }
 
     mutating func take(_ answer: JournalAnswer, for read: FinishedRead) {
-        guard case .finished(let found, let reach) = answer else { return reply(.failed(Self.unreadable), to: read.client) }
+        var read = read
+        switch answer {
+        case .finished(let found, let before, let reach):
+            read.take(found, before: before)
+            read.reach = reach
+        // The plan has changed since the question.
+        case .missing where archivePlan(.finished) != nil: break
+        default:
+            if case .scanned(let scan, _, _) = read.purpose { return fail(scan) }
+            var error = unreadable(.finished)
+            if case .write(let write, _) = read.purpose, write.isRepeated { error.outcome = .unknown }
+            return reply(.failed(error), to: read.client)
+        }
+        let hasEnded = read.rest.flatMap { nextRange(of: .finished, in: $0.positions) } == nil
+        if hasEnded { finish(read) } else { parked.journal.add(.finished(read)) }
+    }
+
+    private mutating func finish(_ read: FinishedRead) {
+        let records = read.found.compactMap(\.self)
+        let found = records.filter { $0.fate == .complete }
         switch read.purpose {
         case .job, .owner, .subject:
-            let id = read.query.jobs[0].id
+            guard case .job(let wanted) = read.wanted.keys[0] else { preconditionFailure("a part is read by its id") }
             guard var job = found.first?.job else {
-                return reply(.failed(noJob(id, on: read.query.board, reach)), to: read.client)
+                let error = BoardMachine.noJob(wanted.id, on: read.wanted.board)
+                return reply(.failed(records.isEmpty ? explained(error, read.reach) : error), to: read.client)
             }
             if let error = state.machine.deletion(of: job, at: time) { return reply(.failed(error), to: read.client) }
             if case .owner = read.purpose { return reply(.owner(nil), to: read.client) }
             job.setCheckpoint(nil)
             guard case .subject(let query) = read.purpose else { return reply(.job(job), to: read.client) }
             answerRelated(query, of: job, read.client)
-        case .parents(let job, let query): answerRelated(query, of: job, read.client, stored: (found.map(\.job), reach))
+        case .parents where read.wanted.isOutline && !records.isEmpty:
+            // The parts are now known by their ids, and only a search by id meets the marks that hide them.
+            let keys = records.map { FinishedSearch.Key.job(.init(id: $0.job.id, position: $0.job.position)) }
+            let search = FinishedSearch(board: read.wanted.board, keys: keys)
+            parked.journal.add(
+                .finished(FinishedRead(search, before: state.machine.lastPosition + 1, for: read.purpose, read.client)))
+        case .parents(let job, let query): answerRelated(query, of: job, read.client, stored: (records, read.reach))
+        case .scanned(let scan, let jobs, let next):
+            end(scan, with: zip(jobs, read.found).filter { $1?.consumed == $0.consumed }.map(\.0), next: next)
         case .write(var write, let term):
             guard leader.term == term else { return redirectToLeader(read.client) }
             write.call.command.resolve(with: found.filter { state.machine.deletion(of: $0.job, at: time) == nil })
@@ -64,17 +86,30 @@ extension Engine {
         }
     }
 
-    private mutating func reply(_ response: Response, to client: ClientReference) {
+    mutating func reply(_ response: Response, to client: ClientReference) {
         guard connections.contains(client.connection) else { return }
         turn.bytes -= response.byteCount
         effects.append(.reply(client, response))
     }
 
-    private func noJob(_ id: JobID, on board: String?, _ reach: FinishedReach) -> JobboardError {
-        var error = BoardMachine.noJob(id, on: board)
+    /// Says why a job that was not found may have existed.
+    private func explained(_ miss: JobboardError, _ reach: FinishedReach) -> JobboardError {
+        var error = miss
+        if let plan = archivePlan(.finished) {
+            let hasDropped = plan.first > state.machine.finishedStoredAfter + 1
+            if hasDropped || !plan.lost.isEmpty { error.message += ", or it is forgotten: \(Self.text(of: plan))" }
+            if !plan.lost.isEmpty { error.reason = .forgotten }
+            return error
+        }
         if reach.isFull { error.message += ", or it is forgotten: \(Self.text(of: reach))" }
         if mayOthersKnow(reach) { error.reason = .askOthers }
         return error
+    }
+
+    private static func text(of plan: ArchivePlan) -> String {
+        plan.lost.isEmpty
+            ? "it may be older than the archive (see finished_bytes and journal_days)"
+            : "all nodes have lost a part of the archive"
     }
 
     private func mayOthersKnow(_ reach: FinishedReach) -> Bool {
@@ -96,15 +131,17 @@ extension Engine {
     /// `stored`: the disk's answer to an earlier attempt.
     private mutating func answerRelated(
         _ query: FlowQuery, of job: Job, _ client: ClientReference,
-        stored: (jobs: [Job], reach: FinishedReach)? = nil
+        stored: (jobs: [FinishedJob], reach: FinishedReach)? = nil
     ) {
         turn.records -= settings.limits.pageScan
         do throws(JobboardError) {
             switch try state.machine.related(query, of: job, stored: stored?.jobs ?? [], at: time) {
             case .page(let page): reply(.flow(.related(page)), to: client)
             case .needs(let wanted):
-                guard let stored else {
-                    return find(FinishedRead(client: client, query: wanted, purpose: .parents(of: job, query)))
+                guard let stored else { return find(FinishedSearch(wanted), for: .parents(of: job, query), client) }
+                if let plan = archivePlan(.finished) {
+                    let why = plan.lost.isEmpty ? "it was purged, or is older than the archive" : Self.text(of: plan)
+                    throw JobboardError(.notFound, "\(query.loss(of: job.id)): \(why)", reason: .forgotten)
                 }
                 let text = "\(query.loss(of: job.id)): \(Self.text(of: stored.reach))"
                 throw JobboardError(.notFound, text, reason: replica.peers.isEmpty ? .forgotten : .askOthersForParent)
@@ -118,7 +155,7 @@ extension Engine {
 
     /// A write was refused with `not_found`. Returns true if the leader looks for the jobs on its disk, and then takes it again.
     mutating func looksUpJobs(of write: Write) -> Bool {
-        guard !write.isLookedUp, state.machine.hasForgottenJobs, state.machine.finished != nil else { return false }
+        guard !write.isLookedUp, state.machine.hasForgottenJobs, mayFindFinished else { return false }
         let facts = write.call.command.facts
         guard let board = facts.board else { return false }
         var (ids, seen) = ([JobID](), Set(facts.newJobs.map(\.id)))
@@ -127,9 +164,10 @@ extension Engine {
             if state.machine.lastEvent(of: id, on: board) == nil { ids.append(id) }
         }
         guard !ids.isEmpty else { return false }
-        var (query, write) = (FinishedQuery(board: board, jobs: ids.map { .init(id: $0) }), write)
-        (query.isOutline, write.isLookedUp) = (true, true)
-        find(FinishedRead(client: write.client, query: query, purpose: .write(write, term: leader.term)))
+        var write = write
+        write.isLookedUp = true
+        let search = FinishedSearch(board: board, keys: ids.map { .job(.init(id: $0)) }, isOutline: true)
+        find(search, for: .write(write, term: leader.term), write.client)
         return true
     }
 
@@ -142,6 +180,18 @@ extension Engine {
         else { return }
         let jobs = facts.newJobs.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
         command.resolve(with: jobs.filter { $0.state == .complete }.map { FinishedJob($0, consumed: 0) })
+    }
+}
+
+extension FinishedSearch {
+    /// Parts are first looked up in outline, to learn their ids.
+    fileprivate init(_ query: FinishedQuery) {
+        guard let first = query.firstPart else {
+            self.init(board: query.board, keys: query.jobs.map { .job($0) })
+            return
+        }
+        let keys = (first.number...query.lastPart).map { Key.part(BatchPart(series: first.series, number: $0)) }
+        self.init(board: query.board, keys: keys, isOutline: true)
     }
 }
 

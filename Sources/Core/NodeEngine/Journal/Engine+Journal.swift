@@ -11,17 +11,26 @@ extension Engine {
     }
 
     /// The oldest position that a watch can begin with.
-    var oldestKept: UInt64 { min(state.history.oldestInMemory, parked.journal.oldest ?? .max) }
+    var oldestKept: UInt64 {
+        let stored = archivePlan(.events).map { $0.lost.ranges.last?.upperBound ?? $0.first } ?? parked.journal.oldest
+        return min(state.history.oldestInMemory, stored ?? .max)
+    }
+
+    private var mayFindEvents: Bool { state.history.hasJournal || archivePlan(.events) != nil }
 
     /// Starts reads for those that wait, as many as may run at a time.
     mutating func startJournalReads() {
         while let reader = parked.journal.nextReader(limit: settings.journalReads) {
             guard let question = question(of: reader) else { continue }
-            if case .finished = question {
+            guard state.history.hasJournal else {
+                take(ownAnswer: .missing, to: question, for: reader)
+                continue
+            }
+            if question.start.part == .finished {
                 let page = state.takeFinishedForRead()
                 effects.append(.journal(.store(page)))
             }
-            effects.append(.journal(.read(parked.journal.begin(reader), question)))
+            effects.append(.journal(.read(parked.journal.begin(reader, question), question)))
         }
     }
 
@@ -43,8 +52,17 @@ extension Engine {
             return .back(from: position, limit: walk.left)
         case .search(let walk, let position):
             guard connections.contains(walk.client.connection) else { return nil }
-            return .last(of: walk.job, board: walk.board, before: position)
-        case .finished(let read): return connections.contains(read.client.connection) ? .finished(read.query) : nil
+            if let range = nextRange(of: .events, in: 1..<max(1, position)) {
+                return .last(of: walk.job, board: walk.board, range)
+            }
+            var error = BoardMachine.noJob(walk.job, on: walk.board)
+            if archivePlan(.events)?.lost.isEmpty == false { error.reason = .forgotten }
+            effects.append(.reply(walk.client, .failed(error)))
+            return nil
+        case .finished(let read):
+            return read.client == .own || connections.contains(read.client.connection) ? question(of: read) : nil
+        case .scan(let scan): return question(of: scan)
+        case .peer(_, _, let question): return question
         }
     }
 
@@ -53,13 +71,26 @@ extension Engine {
         case .oldest(let position): parked.journal.oldest = position
         case .reach(let reach): parked.journal.finished = reach
         case .answer(let number, let answer):
-            switch parked.journal.end(number) {
-            case .watch(let ticket): take(answer, forWatch: ticket)
-            case .history(let walk): take(answer, for: walk)
-            case .search(let walk, _): take(answer, forSearch: walk)
-            case .finished(let read): take(answer, for: read)
-            case nil: break
-            }
+            if let (reader, question) = parked.journal.end(number) { take(ownAnswer: answer, to: question, for: reader) }
+        case .tended(let report, let hasMore): tended(report, hasMore: hasMore)
+        case .filled(let position): filled(to: position)
+        }
+    }
+
+    private mutating func take(ownAnswer answer: JournalAnswer, to question: JournalQuestion, for reader: JournalReads.Reader) {
+        if answer == .missing, asksPeers(question, for: reader) { return }
+        take(answer, for: reader)
+    }
+
+    /// The answer is this node's or a peer's.
+    mutating func take(_ answer: JournalAnswer, for reader: JournalReads.Reader) {
+        switch reader {
+        case .watch(let ticket): take(answer, forWatch: ticket)
+        case .history(let walk): take(answer, for: walk)
+        case .search(let walk, let position): take(answer, forSearch: walk, before: position)
+        case .finished(let read): take(answer, for: read)
+        case .scan(let scan): take(answer, for: scan)
+        case .peer(let peer, let number, _): send(.answer(number, answer), to: peer)
         }
     }
 
@@ -73,7 +104,7 @@ extension Engine {
             parked.watches.stopAwaitingJournal(ticket, isQueued: !canReceive)
             if canReceive { send(events, next: next, records: events.count, to: slice) }
         case .missing, .unfinished: end(slice, compacted(slice.from))
-        case .unavailable, .finished: end(slice, Self.unreadable)
+        case .unavailable, .finished, .scanned, .blocks: end(slice, unreadable(.events))
         }
     }
 
@@ -86,24 +117,30 @@ extension Engine {
             }
             follow(walk)
         case .missing, .unfinished: answerHistory(walk, isLast: true)
-        case .unavailable, .finished: effects.append(.reply(walk.client, .failed(Self.unreadable)))
+        case .unavailable, .finished, .scanned, .blocks: effects.append(.reply(walk.client, .failed(unreadable(.events))))
         }
     }
 
-    private mutating func take(_ answer: JournalAnswer, forSearch walk: HistoryWalk) {
+    private mutating func take(_ answer: JournalAnswer, forSearch walk: HistoryWalk, before: UInt64) {
         switch answer {
         case .events(let events, _):
             var walk = walk
             for event in events { _ = walk.add(event) }
             follow(walk)
         case .unfinished(let position): parked.journal.add(.search(walk, before: position))
-        case .missing: effects.append(.reply(walk.client, .failed(BoardMachine.noJob(walk.job, on: walk.board))))
-        case .unavailable, .finished: effects.append(.reply(walk.client, .failed(Self.unreadable)))
+        // The plan has changed since the question.
+        case .missing where archivePlan(.events) != nil: parked.journal.add(.search(walk, before: before))
+        case .missing, .unavailable, .finished, .scanned, .blocks:
+            effects.append(.reply(walk.client, .failed(unreadable(.events))))
         }
     }
 
-    static let unreadable = JobboardError(
-        .unavailable, "this node can't read its event journal right now; try again shortly")
+    func unreadable(_ part: ArchivePart) -> JobboardError {
+        let text =
+            archivePlan(part) == nil
+            ? "this node can't read its event journal right now" : "no node that can be reached has this part of the archive"
+        return JobboardError(.unavailable, "\(text); try again shortly")
+    }
 
     // MARK: Histories
 
@@ -114,12 +151,12 @@ extension Engine {
             return effects.append(.reply(client, .failed(JobboardError(.invalidArgument, text))))
         }
         // The board forgets jobs that have ended, but not their events.
-        let last = known ?? state.history.lastUnrecorded(of: query.job, on: query.board)
+        let last = known ?? (mayFindEvents ? state.history.lastRecent(of: query.job, on: query.board) : nil)
         if let position = query.from ?? last { return follow(HistoryWalk(query, from: position, client), isNew: true) }
-        guard state.history.hasJournal else {
+        guard mayFindEvents else {
             return effects.append(.reply(client, .failed(BoardMachine.noJob(query.job, on: query.board))))
         }
-        wait(.search(HistoryWalk(query, from: nil, client), before: state.history.nextPosition), client)
+        wait(.search(HistoryWalk(query, from: nil, client), before: state.history.firstRecent), client)
     }
 
     /// Looks up the events that are in memory, and then waits for the journal if the answer has space for older ones.
@@ -132,7 +169,7 @@ extension Engine {
             turn.records -= 1
         }
         guard walk.next != nil, walk.left > 0 else { return answerHistory(walk, isLast: false) }
-        guard state.history.hasJournal else { return answerHistory(walk, isLast: true) }
+        guard mayFindEvents else { return answerHistory(walk, isLast: true) }
         if isNew { wait(.history(walk), walk.client) } else { parked.journal.add(.history(walk)) }
     }
 

@@ -26,7 +26,7 @@ package struct EventHistory: Sendable {
     /// The position that the next event will have.
     package private(set) var nextPosition: UInt64
     /// The first position that the journal was not given; nil without a journal.
-    private var unrecorded: UInt64?
+    private(set) var unrecorded: UInt64?
 
     package init(capacity: Int, nextPosition: UInt64 = 1) {
         invariant(capacity > 0, "a history remembers something")
@@ -97,11 +97,12 @@ package struct EventHistory: Sendable {
         if let position = former.unrecorded { beginRecording(at: position) }
     }
 
-    /// The position of a job's last event among those that the journal was not given, which are less than two pages; nil if it
-    /// has none there.
-    func lastUnrecorded(of job: JobID, on board: String) -> UInt64? {
-        guard let unrecorded, unrecorded < nextPosition else { return nil }
-        return (unrecorded..<nextPosition).last { self[$0].job == job && self[$0].board == board }
+    /// The events from here on may not have reached a journal yet, here or on a peer.
+    var firstRecent: UInt64 { max(oldestInMemory, nextPosition - min(nextPosition, 2 * Self.pageEvents)) }
+
+    /// The position of a job's last event from `firstRecent` on; nil if it has none there.
+    func lastRecent(of job: JobID, on board: String) -> UInt64? {
+        (firstRecent..<nextPosition).last { self[$0].job == job && self[$0].board == board }
     }
 
     /// The next events for the journal: the rest of a full page. Nil if there is none.

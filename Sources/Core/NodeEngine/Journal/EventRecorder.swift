@@ -8,6 +8,10 @@ package protocol EventRecorder: AnyObject {
     func write(_ page: EventPage)
     /// Removes the events from this position on.
     func cut(at position: UInt64)
+    /// Removes what a power loss may have torn, from these positions on. The replay begins there.
+    func cutDamage(events: UInt64, finished: UInt64)
+    /// The cluster has format 4.
+    func beginArchive()
     var storesFinishedJobs: Bool { get }
     /// Skips the jobs that it has already.
     func store(_ page: FinishedPage)

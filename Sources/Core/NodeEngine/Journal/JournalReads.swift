@@ -11,6 +11,9 @@ struct JournalReads: Sendable {
         /// Looks for the last event of a job that the board has forgotten, among those before a position.
         case search(HistoryWalk, before: UInt64)
         case finished(FinishedRead)
+        case scan(PurgeScan)
+        /// A peer's question, with its number.
+        case peer(NodeID, UInt64, JournalQuestion)
 
         var isHistory: Bool {
             if case .watch = self { false } else { true }
@@ -19,7 +22,7 @@ struct JournalReads: Sendable {
 
     private var waiting: Deque<Reader> = []
     /// By the number of the read. Only looked up, never walked.
-    private var running: [UInt64: Reader] = [:]
+    private var running: [UInt64: (reader: Reader, question: JournalQuestion)] = [:]
     private var lastNumber: UInt64 = 0
     /// The number of histories that wait or are being read.
     private(set) var historyCount = 0
@@ -53,16 +56,16 @@ struct JournalReads: Sendable {
     }
 
     /// Returns the number for the read.
-    mutating func begin(_ reader: Reader) -> UInt64 {
+    mutating func begin(_ reader: Reader, _ question: JournalQuestion) -> UInt64 {
         lastNumber += 1
-        running[lastNumber] = reader
+        running[lastNumber] = (reader, question)
         if reader.isHistory { historyCount += 1 }
         return lastNumber
     }
 
-    mutating func end(_ number: UInt64) -> Reader? {
-        guard let reader = running.removeValue(forKey: number) else { return nil }
-        if reader.isHistory { historyCount -= 1 }
-        return reader
+    mutating func end(_ number: UInt64) -> (reader: Reader, question: JournalQuestion)? {
+        guard let read = running.removeValue(forKey: number) else { return nil }
+        if read.reader.isHistory { historyCount -= 1 }
+        return read
     }
 }

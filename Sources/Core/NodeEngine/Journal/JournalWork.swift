@@ -8,6 +8,10 @@ package enum JournalWork: Sendable {
     case store(FinishedPage)
     /// `JournalReport.answer` answers under the same number.
     case read(UInt64, JournalQuestion)
+    /// `JournalReport.tended` answers.
+    case tend(ArchiveOrders)
+    /// Store what a peer has copied for the start of a hole. `JournalReport.filled` answers.
+    case fill(ArchivePart, hole: Range<UInt64>, [UInt8])
 }
 
 /// The jobs that were consumed at some consecutive positions.
@@ -16,12 +20,14 @@ package struct FinishedPage: Sendable {
     package let jobs: [FinishedJob]
     /// The `answerBytes` of each job.
     package let sizes: [Int]
+    /// The log time, from format 4 on; before that 0.
+    package let time: UInt64
 
-    init(positions: Range<UInt64>, jobs: consuming [FinishedJob]) {
+    init(positions: Range<UInt64>, jobs: consuming [FinishedJob], time: UInt64) {
         var sizes: [Int] = []
         sizes.reserveCapacity(jobs.count)
         jobs.lendEach { sizes.append($0.job.answerBytes) }
-        (self.positions, self.jobs, self.sizes) = (positions, jobs, sizes)
+        (self.positions, self.jobs, self.sizes, self.time) = (positions, jobs, sizes, time)
     }
 
     package var byteCount: Int { sizes.reduce(64, +) }
@@ -33,9 +39,47 @@ package enum JournalQuestion: Sendable, Equatable {
     case forward(from: UInt64, end: UInt64, board: String?, JobFilter)
     /// The event at a position, the one that it names as its job's previous event, and so on; at most `limit`.
     case back(from: UInt64, limit: Int)
-    /// The last event before a position that ended a job, after which its board may have forgotten it.
-    case last(of: JobID, board: String, before: UInt64)
-    case finished(FinishedQuery)
+    /// The last event that ended a job, after which its board may have forgotten it.
+    case last(of: JobID, board: String, SearchRange)
+    case finished(FinishedSearch, SearchRange)
+    /// The finished jobs that meet a filter, without their bodies, from the start of these positions on.
+    case scan(FinishedScan, Range<UInt64>)
+    /// Stored blocks for a peer, from the start of these positions on.
+    case copy(ArchivePart, Range<UInt64>)
+
+    /// Where the answer begins.
+    var start: (part: ArchivePart, position: UInt64) {
+        switch self {
+        case .forward(let from, _, _, _), .back(let from, _): (.events, from)
+        case .last(_, _, let range): (.events, range.positions.upperBound &- 1)
+        case .finished(_, let range): (.finished, range.positions.upperBound &- 1)
+        case .scan(_, let positions): (.finished, positions.lowerBound)
+        case .copy(let part, let positions): (part, positions.lowerBound)
+        }
+    }
+}
+
+package struct FinishedScan: Sendable, Equatable {
+    package var board: String
+    package var filter: JobFilter
+    /// By which the age of jobs counts.
+    package var time: JobTimestamp
+    package var limit: Int
+
+    package init(board: String, filter: JobFilter, time: JobTimestamp, limit: Int) {
+        (self.board, self.filter, self.time, self.limit) = (board, filter, time, limit)
+    }
+}
+
+/// The positions that a search goes through, the newest first.
+package struct SearchRange: Sendable, Equatable {
+    package var positions: Range<UInt64>
+    /// Otherwise it stops at the first hole, which may have something newer than the files behind it.
+    package var skipsHoles: Bool
+
+    package init(_ positions: Range<UInt64>, skipsHoles: Bool = false) {
+        (self.positions, self.skipsHoles) = (positions, skipsHoles)
+    }
 }
 
 /// How far a node's finished jobs reach back.
@@ -53,9 +97,12 @@ package struct FinishedReach: Sendable, Equatable {
 package enum JournalAnswer: Sendable, Equatable {
     /// `next`: where to continue. When going back: 0 after a job's first event.
     case events([JobEvent], next: UInt64)
-    /// Those of the wanted jobs that the node has, from the first one on as far as they fit.
-    case finished([FinishedJob], FinishedReach)
-    /// The journal does not have the first event that was asked for.
+    /// What was found for each key, from the first one on as far as it fits, and from which position on the node has searched.
+    case finished([FinishedJob?], before: UInt64, FinishedReach)
+    /// `next`: where to continue.
+    case scanned([FinishedJob], next: UInt64)
+    case blocks([UInt8])
+    /// The question starts in a hole.
     case missing
     /// The search is to go on with the events before this position.
     case unfinished(before: UInt64)
@@ -69,4 +116,8 @@ package enum JournalReport: Sendable, Equatable {
     case oldest(UInt64?)
     case reach(FinishedReach)
     case answer(UInt64, JournalAnswer)
+    /// `hasMore`: work is left that should not wait.
+    case tended(ArchiveReport, hasMore: Bool)
+    /// The position after the blocks; nil if they could not be stored.
+    case filled(UInt64?)
 }

@@ -73,6 +73,7 @@ extension Engine {
             case .behind: "node \(node) is catching up"
             case .shortOfDisk: "node \(node) is short of disk space"
             case .shortOfMemory: "node \(node) has too little memory for the jobs"
+            case .lacksArchive: "node \(node) is still copying the archive"
             case .clock(let offset): ClockStatus.text(node: node.rawValue, offset: offset)
             }
         }.joined(separator: " and ")
@@ -85,6 +86,7 @@ extension Engine {
             // Posts are refused at nine tenths of the lowest limit.
             drive(.neededMemory(UInt64(state.machine.accountedBytes) / 9 * 10))
         }
+        if state.machine.hasArchive, replica.isLeader { drive(.lackingArchive(membersLackingArchive)) }
         let unlisted = replica.peers.filter { routes.directory.addresses[$0] == nil }
         // A node that catches up passes through configurations whose members are long gone.
         guard unlisted != routes.directory.reportedUnlisted, replica.configuration.isVoter(replica.id) else { return }

@@ -91,7 +91,8 @@ extension Engine {
     /// Sends the next events from memory, or lets the watch wait for the journal.
     private mutating func send(_ slice: Watches.Slice) {
         guard slice.from >= state.history.oldestInMemory else {
-            guard parked.journal.has(slice.from) else { return end(slice, compacted(slice.from)) }
+            let isKept = archivePlan(.events)?.keeps(slice.from) ?? parked.journal.has(slice.from)
+            guard isKept else { return end(slice, compacted(slice.from)) }
             parked.watches.awaitJournal(slice.ticket)
             parked.journal.add(.watch(slice.ticket))
             return parked.journal.forgetEnded(parked.watches)

@@ -80,6 +80,8 @@ extension Engine {
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
         case .query(.history(let query)): startHistory(query, read.client)
+        case .query(.bulkPreview(let want, let cursor?)) where state.machine.purgesArchive(want) && cursor.archivePosition != nil:
+            startPreview(want, inArchiveFrom: cursor.archivePosition ?? 1, last: cursor.last, read.client)
         case .query(.flow(let board, let query)) where query.subject != nil:
             if let id = query.subject { startRelated(query, of: id, on: board, read.client) }
         case .query(let query):

@@ -8,6 +8,8 @@ private enum SavedResultTag: UInt8 {
     case positions = 4
     case deletions = 5
     case tombstone = 6
+    case archive = 7
+    case storedPurge = 8
 }
 
 extension ByteWriter {
@@ -45,6 +47,12 @@ extension ByteWriter {
             varint(stone.position)
             if let number = stone.part { self.part(number) }
             if let time = stone.completedOn { signedVarint(time) }
+        case .archive(let part, let plan):
+            u8(SavedResultTag.archive.rawValue)
+            archivePlan(plan, of: part)
+        case .storedPurge(let operation, let position):
+            u8(SavedResultTag.storedPurge.rawValue)
+            for number in [operation, position] { varint(number) }
         }
     }
 }
@@ -77,6 +85,8 @@ extension ByteReader {
                 job: try jobID(), position: try varint(), part: try flags.has(0) ? part() : nil,
                 completedOn: try flags.has(1) ? signedVarint() : nil)
             return .tombstone(board: board, stone)
+        case .archive: return .archive(try archivePart(), try archivePlan())
+        case .storedPurge: return .storedPurge(operation: try varint(), position: try varint())
         }
     }
 }

@@ -201,6 +201,7 @@ extension Engine {
             if copy == nil, index > replica.snapshot?.index ?? 0 { replaceBlockBySnapshot() }
             receive(copy, of: MissingBlock(index: index, digest: digest), from: peer)
         case .grewOlder(let opening): effects.append(.meet(peer, grownTo: opening))
+        case .archive(let message): receive(archive: message, from: peer)
         case .logEnd: break
         }
     }

@@ -11,6 +11,7 @@ struct LeaderRequests: Sendable {
     var noOpAnswers = NoOpAnswers()
     var heartbeats = Heartbeats()
     var bulk = BulkSteps()
+    var storedPurges = StoredPurgeSteps()
     var schedules = ScheduleSteps()
 
     /// Whose requests ended with the leadership, in the order in which they are told.
@@ -35,7 +36,7 @@ struct LeaderRequests: Sendable {
         term = 0
         noOpAnswers.removeAll()
         heartbeats = Heartbeats()
-        bulk = BulkSteps()
+        (bulk, storedPurges) = (BulkSteps(), StoredPurgeSteps())
         schedules = ScheduleSteps()
         let (unproposed, proposed) = writes.loseLeadership()
         var ended = Ended()

@@ -107,7 +107,8 @@ extension Command {
         case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
         case .flow(let board, let command): AccessRule(command.action, command.roles, .board(board))
-        case .stepBulk, .stepSchedule, .expireSession: AccessRule("send internal commands", .admin, .cluster)
+        case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge:
+            AccessRule("send internal commands", .admin, .cluster)
         }
     }
 }

@@ -4,7 +4,7 @@ package import BoardRules
 // The encoding of the parts of responses other than jobs: events, errors and a node's status.
 
 extension ByteWriter {
-    mutating func optionalString(_ value: String?) {
+    package mutating func optionalString(_ value: String?) {
         bool(value != nil)
         if let value { string(value) }
     }
@@ -152,7 +152,7 @@ extension ByteReader {
     /// The size of the smallest budget reading in bytes: a length and three numbers.
     private static let smallestBudget = 4
 
-    mutating func optionalString() throws(WireError) -> String? {
+    package mutating func optionalString() throws(WireError) -> String? {
         try bool() ? string() : nil
     }
 

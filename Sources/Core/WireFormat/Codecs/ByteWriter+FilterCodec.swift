@@ -1,9 +1,9 @@
-import BoardRules
+package import BoardRules
 
 // The encoding of filters: the number of conditions, then each with its field and value. There is one encoding for each filter.
 
 extension ByteWriter {
-    mutating func filter(_ filter: JobFilter) {
+    package mutating func filter(_ filter: JobFilter) {
         varint(UInt64(filter.terms.count))
         for term in filter.terms {
             u8(term.field.rawValue)
@@ -20,7 +20,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func filter() throws(WireError) -> JobFilter {
+    package mutating func filter() throws(WireError) -> JobFilter {
         let count = try count(minimumSize: 2, maximum: RequestBounds.filterTerms)
         var terms: [JobFilter.Term] = []
         for _ in 0..<count { terms.append(try filterTerm()) }

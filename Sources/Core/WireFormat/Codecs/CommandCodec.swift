@@ -35,6 +35,8 @@ package enum CommandCodec {
         case expireSession = 140
         case stepBulk = 141
         case stepSchedule = 142
+        case planArchive = 143
+        case stepStoredPurge = 144
     }
 
     /// The size of the smallest command in bytes: its tag, the flags and the three session numbers.
@@ -159,6 +161,8 @@ package enum CommandCodec {
             writer.u8(FlowTag.purgeFinished.rawValue)
             writer.finished(job)
         case .stepSchedule(let step): writer.scheduleStep(step)
+        case .planArchive(let part, let plan): writer.archivePlan(plan, of: part)
+        case .stepStoredPurge(let step): writer.storedPurgeStep(step)
         }
     }
 
@@ -204,6 +208,8 @@ package enum CommandCodec {
         case .stepBulk: .stepBulk
         case .flow, .revive, .cancel, .purgeFinished: .flow
         case .stepSchedule: .stepSchedule
+        case .planArchive: .planArchive
+        case .stepStoredPurge: .stepStoredPurge
         }
     }
 
@@ -279,6 +285,8 @@ package enum CommandCodec {
         case .stepBulk: return .stepBulk(try reader.varint(), changes: try reader.varint32())
         case .flow: return try reader.flowCommand()
         case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
+        case .planArchive: return .planArchive(try reader.archivePart(), try reader.archivePlan())
+        case .stepStoredPurge: return .stepStoredPurge(try reader.storedPurgeStep())
         }
     }
 
@@ -295,28 +303,6 @@ package enum CommandCodec {
         ClaimCredential(
             board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
             fence: try flags.has(0) ? reader.varint() : nil)
-    }
-
-    private static func append(_ want: PauseRequest, to writer: inout ByteWriter) {
-        writer.varint(
-            flag(want.name != nil, 0) | flag(want.reason != nil, 1) | flag(want.until != nil, 2)
-                | flag(want.milliseconds != nil, 3))
-        writer.string(want.board)
-        writer.u8(want.flow.rawValue)
-        if let name = want.name { writer.string(name) }
-        if let reason = want.reason { writer.string(reason) }
-        if let until = want.until { writer.timestamp(until) }
-        if let milliseconds = want.milliseconds { writer.varint(milliseconds) }
-    }
-
-    private static func decodePause(_ reader: inout ByteReader) throws(WireError) -> PauseRequest {
-        let flags = try reader.flags(known: 0b1111)
-        var want = PauseRequest(board: try reader.name(), flow: try reader.flow())
-        if flags.has(0) { want.name = try reader.name() }
-        if flags.has(1) { want.reason = try reader.string(maximum: RequestBounds.failureBytes) }
-        if flags.has(2) { want.until = try reader.timestamp() }
-        if flags.has(3) { want.milliseconds = try reader.varint() }
-        return want
     }
 
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {

@@ -45,6 +45,8 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case corruptSnapshots = "corrupt_snapshots"
     case unreadableSnapshots = "unreadable_snapshots"
     case emptiedFolders = "emptied_folders"
+    case archivesDamaged = "archives_damaged"
+    case archivesEmptied = "archives_emptied"
     case oldCopies = "old_copies"
     /// Those of them that were made while the node ran, and not started since.
     case runningCopies = "running_copies"
@@ -146,6 +148,9 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case parentsRead = "parents_read"
     /// Jobs that a node served from its disk.
     case finishedJobsRead = "finished_jobs_read"
+    /// Answers to questions that began in a hole of the asking node's archive.
+    case readsFromPeers = "reads_from_peers"
+    case holesFilled = "holes_filled"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts
@@ -159,7 +164,8 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
         .appendConflicts,
         .followerReads, .snapshotInstalls, .emptiedFolders, .emptyLogs, .beginnings, .endsLearned, .unidentifiedSnapshots,
         .snapshotsRepaired, .repairs, .blocksRepaired, .leadershipTransfers, .sharedCorruption,
-        .blocksCombined, .oldCopies, .runningCopies, .oldCopiesFound,
+        .blocksCombined, .oldCopies, .runningCopies, .oldCopiesFound, .archivesDamaged, .archivesEmptied, .readsFromPeers,
+        .holesFilled,
     ]
 
     /// With peers, a node refuses to start only if both copies of its superblock and a segment are corrupt, which is too rare to

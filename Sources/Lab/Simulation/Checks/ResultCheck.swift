@@ -23,6 +23,8 @@ struct ResultCheck {
     private var cancelled: [JobID: UInt64] = [:]
     /// The jobs of the group, in posting order.
     private var parts: [JobID] = []
+    /// Later purges leave marks.
+    var lastPositionWithoutArchive: UInt64 = 0
 
     /// A command that had an effect.
     mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
@@ -95,6 +97,17 @@ struct ResultCheck {
     }
 
     // MARK: Answers
+
+    /// Whether a job was posted up to a position, and is not purged.
+    func isKept(_ id: JobID, postedBy position: UInt64) -> Bool {
+        jobs[id].map { (1...max(1, position)).contains($0.position) && $0.purgedAt == .max } ?? false
+    }
+
+    /// The same for a job and all that can be its parents.
+    func hasParents(_ id: JobID, postedBy position: UInt64) -> Bool {
+        guard let job = jobs[id], isKept(id, postedBy: position) else { return false }
+        return (job.singles + (job.isAfterGroup ? parts : [])).allSatisfy { jobs[$0]?.purgedAt == .max }
+    }
 
     /// A job in the answer to a read that began when `position` was committed.
     func check(_ job: Job, askedAt position: UInt64, _ coverage: inout Coverage) throws(Violation) {

@@ -18,6 +18,8 @@ struct SimulatedResults {
     var nextPage: FlowQuery?
     /// The last committed position when the present request began.
     var askedAt: UInt64 = 0
+    /// The archive of finished jobs had a plan then.
+    var hasArchive = false
 
     init(seed: UInt64) { random = SplitMix64(seed: seed) }
 

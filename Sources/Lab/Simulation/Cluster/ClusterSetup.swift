@@ -22,6 +22,7 @@ struct ClusterSetup {
         settings.rememberedEvents = random.below(2) == 0 ? 64 : 100_000
         if workload.hasJournals { settings.rememberedEvents = SimulatedJournal.rememberedEvents }
         settings.snapshotBytes = (1 << 10) << random.below(5)
+        settings.archiveInterval = 100
         settings.limits.timersPerBlock = 4
         settings.limits.dependantsPerBlock = 2
         // Dead clients leave sessions behind and hostile clients open more. A full table would refuse new sessions.

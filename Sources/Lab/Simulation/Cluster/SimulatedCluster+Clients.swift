@@ -18,7 +18,7 @@ extension SimulatedCluster {
             }
             switch clients[client].goal {
             case .post(let job), .consume(_, _, let job?): checker.record.posts(job.id)
-            case .result: clients[client].choices.results?.askedAt = UInt64(checker.reference.events.count)
+            case .result: noteResultRead(of: client)
             default: break
             }
             if isRead(clients[client].goal) { clients[client].node.number = anyServer() }
@@ -140,6 +140,7 @@ extension SimulatedCluster {
             clients[client].node.number = anyServer()
             askAgainSoon(client)
         case .failed(let error):
+            if case .result(let query) = goal { try checkMiss(error, of: query, client) }
             finish(client, .refused(code: error.code.rawValue, owner: error.owner))
         case .jobs: finish(client, .unknown)
         case .owner(let owner): finish(client, .seen(state: nil, owner: owner, fence: nil))

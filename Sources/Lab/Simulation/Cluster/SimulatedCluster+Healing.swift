@@ -56,6 +56,7 @@ extension SimulatedCluster {
             try drain()
             try settle()
         } while openJobs > 0
+        try checkArchives()
         try checkSchedules()
         try checkSharedCorruption()
         try checker.checkEnd(inService.map { nodes[$0].engine! }, posted: checker.record.postedJobs)

@@ -1,4 +1,4 @@
-import BoardRules
+import BoardState
 import Consensus
 import NodeEngine
 import NodeStorage
@@ -20,6 +20,10 @@ extension SimulatedCluster {
             // Often so slow that events leave the memory meanwhile.
             let longest: UInt64 = number % 2 == 0 ? 5000 : 200_000
             plan(.read(number, question), at: node, after: 1 + nodes[node].journal.random.below(longest))
+        case .tend, .fill:
+            guard let result = service.carryOut(work) else { return }
+            if case .filled(_?) = result { report.coverage.add(.holesFilled) }
+            plan(.report(result), at: node, after: 1 + nodes[node].journal.random.below(5000))
         }
     }
 
@@ -35,12 +39,20 @@ extension SimulatedCluster {
             return plan(task, at: node, after: nodes[node].faults.pausedUntil - time)
         }
         switch task {
+        case .report(let report): try step(node, [.journal(report)])
         case .tell: try step(node, [.journal(.oldest(service.oldest))])
         case .read(let number, let question):
             let answer = service.answer(question)
             if case .events = answer { report.coverage.add(.journalReads) }
             try step(node, [.journal(.oldest(service.oldest)), .journal(.answer(number, answer))])
         }
+    }
+
+    /// Whether a watcher's node can get every event: from the archive if that was planned before the watch, or else from its own
+    /// journal.
+    func hasAllEvents(for watcher: Int) -> Bool {
+        guard checker.reference.state.machine.hasArchive else { return nodes[watchers[watcher].node].journal.isWhole }
+        return watchers[watcher].hasArchive && !mayHaveLostArchive
     }
 
     // MARK: Histories
@@ -69,7 +81,7 @@ extension SimulatedCluster {
     func checkHistory(_ page: HistoryPage, of watcher: Int) throws {
         guard let last = page.events.last, let job = last.job else {
             // Even its last event may be older than the journal.
-            guard !nodes[watchers[watcher].node].journal.isWhole else { throw Violation("the history of a job has no events") }
+            guard !hasAllEvents(for: watcher) else { throw Violation("the history of a job has no events") }
             return
         }
         let all = checker.reference.events.prefix(Int(last.position)).filter { $0.job == last.job }
@@ -77,8 +89,7 @@ extension SimulatedCluster {
             throw Violation("the history of job \(job) has \(page.events), and the log \(Array(all))")
         }
         guard page.isLast, page.events.count < all.count else { return }
-        let journal = nodes[watchers[watcher].node].journal
-        guard !journal.isWhole, page.events[0].previous != nil else {
+        guard !hasAllEvents(for: watcher), page.events[0].previous != nil else {
             throw Violation("the history of job \(job) ends after \(page.events.count) of \(all.count) events")
         }
     }

@@ -181,6 +181,7 @@ extension SimulatedCluster {
             throw Violation("node \(nodes[node].id) halts: \(reason)")
         case .transfer(let peer, let transfer):
             if case .askContentsAt = transfer { report.coverage.add(.unidentifiedSnapshots) }
+            if case .archive(let bytes) = transfer { countArchiveMessage(bytes) }
             send(transfer, from: node, to: Int(peer.rawValue) - 1)
         case .answer(let peer, let question) where question.isAboutBlock: try answerBlock(question, to: peer, at: node)
         case .answer(let peer, let question): plan(.answer(to: peer, question), at: node)
@@ -192,6 +193,7 @@ extension SimulatedCluster {
                 at: node)
         case .takeSnapshot(let state, let last):
             try checkLoadable(state, at: node)
+            try nodes[node].journal.sync()
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
@@ -201,6 +203,7 @@ extension SimulatedCluster {
         case .openSnapshot(let snapshot, let table): plan(.open(snapshot, table: table), at: node)
         case .storeChunk(let snapshot, let number, let bytes): plan(.put(snapshot, number: number, bytes), at: node)
         case .finishSnapshot(let snapshot, let readingState):
+            try nodes[node].journal.sync()
             plan(.finish(snapshot, readingState: readingState), at: node)
         case .release(let index): try release(through: index, at: node)
         case .meet(let peer, let opening): try note(growth: opening, of: peer, at: node)

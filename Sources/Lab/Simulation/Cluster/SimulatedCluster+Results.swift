@@ -1,8 +1,25 @@
-import BoardRules
+import BoardState
+import NodeEngine
 import WireFormat
 
 extension SimulatedCluster {
-    /// Judges the answer to a read of `SimulatedResults`. A node may lack a finished job, so any error is allowed.
+    mutating func noteResultRead(of client: Int) {
+        clients[client].choices.results?.askedAt = UInt64(checker.reference.events.count)
+        clients[client].choices.results?.hasArchive = checker.reference.state.machine.archive[.finished] != nil
+    }
+
+    /// Without an archive, a node may lack a finished job. With one, only a purge explains a miss.
+    func checkMiss(_ error: JobboardError, of query: Query, _ client: Int) throws(Violation) {
+        guard let read = clients[client].choices.results, read.hasArchive, !mayHaveLostArchive else { return }
+        switch query {
+        case .job(_, let id) where checker.reference.results.isKept(id, postedBy: read.askedAt): break
+        case .flow(_, .parents(let id, _, _)) where checker.reference.results.hasParents(id, postedBy: read.askedAt): break
+        default: return
+        }
+        throw Violation("\(query) fails although nothing of it was purged: \(error)")
+    }
+
+    /// Judges the answer to a read of `SimulatedResults`.
     mutating func takeResult(_ response: Response, to query: Query, _ client: Int) throws(Violation) {
         let (results, askedAt) = (checker.reference.results, clients[client].choices.results?.askedAt ?? 0)
         switch (query, response) {

@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import NodeEngine
 import WireFormat
 
@@ -9,6 +9,8 @@ struct SimulatedWatcher {
     /// 0 if it is not connected.
     var connection: UInt64 = 0
     var isConfirmed = false
+    /// The archive of events had a plan when it connected.
+    var hasArchive = false
     /// The history that it has asked for last; answered unless its connection is the present one.
     var asked: (job: JobID, hasEvents: Bool, connection: UInt64)?
     /// The position of the next event; nil if the watch begins with future events.
@@ -44,6 +46,7 @@ extension SimulatedCluster {
         // Where there is a journal, a watch can begin again with the first event.
         if phase == .faulty, nodes[node].journal.isKept, nodes[node].journal.random.below(3) == 0 { watchers[watcher].next = 1 }
         let connection = watchers.connect(watcher, to: node, at: time)
+        watchers[watcher].hasArchive = checker.reference.state.machine.archive[.events] != nil
         var bytes: [UInt8] = []
         ClientCodec.append(Request.watch(board: nil, after: watchers[watcher].cursor), number: 1, to: &bytes)
         queue.plan(
@@ -105,11 +108,11 @@ extension SimulatedCluster {
             try checkHistory(page, of: watcher)
         // The answer to a history: the job was never posted, or its events are gone.
         case .failed(let error) where error.code == .notFound:
-            if let asked = watchers[watcher].asked, asked.hasEvents, nodes[watchers[watcher].node].journal.isWhole {
+            if let asked = watchers[watcher].asked, asked.hasEvents, hasAllEvents(for: watcher) {
                 throw Violation("job \(asked.job) has no history, and the journal has all events")
             }
             watchers[watcher].asked = nil
-        case .failed(let error) where error.code == .compacted && nodes[watchers[watcher].node].journal.isWhole:
+        case .failed(let error) where error.code == .compacted && hasAllEvents(for: watcher):
             throw Violation("a watch is refused, and the journal has all events: \(error)")
         case .failed(let error)
         where error.code == .compacted && setup.settings.rememberedEvents < checker.reference.events.count:

@@ -25,7 +25,9 @@ struct SimulatedJournal {
     mutating func open() throws {
         guard isKept else { return }
         disk.kill()
-        let options = JournalOptions(maxBytes: 1 << 20)
+        // Files of two pages, so that a run has several.
+        var options = JournalOptions(maxBytes: 1 << 24)
+        options.mostSegmentBytes = 8 << 10
         service = try JournalService(on: disk, cluster: "simulated", options: options, finished: options)
     }
 
@@ -34,6 +36,8 @@ struct SimulatedJournal {
         service = nil
         if withPower { disk.crash(using: &random) } else { disk.kill() }
     }
+
+    func sync() throws { try disk.sync(journalFiles: service?.takeUnsynced() ?? []) }
 
     /// Whether it has all events since the first one.
     var isWhole: Bool { service?.oldest == 1 }
@@ -44,4 +48,5 @@ enum JournalTask {
     /// Tell the engine how far the journal reaches back.
     case tell
     case read(UInt64, JournalQuestion)
+    case report(JournalReport)
 }

@@ -24,11 +24,12 @@ enum Fault: String, CaseIterable {
     case transferRequest = "transfer request"
     case upgrade
     case memberChange = "change of members"
+    case archiveLoss = "loss in the archive"
 
     var strikesNode: Bool {
         switch self {
         case .powerLoss, .kill, .pause, .diskStall, .diskError, .fullDisk, .scarcity, .corruption, .emptying, .oldCopy,
-            .clockJump, .upgrade:
+            .clockJump, .upgrade, .archiveLoss:
             true
         case .blackout, .cut, .datagramCut, .streamCut, .deadStream, .replay, .clientDeath, .sharedCorruption,
             .transferRequest, .memberChange:
@@ -60,6 +61,7 @@ enum Fault: String, CaseIterable {
         case .transferRequest: plan.transferEvery
         case .upgrade: plan.upgradeEvery
         case .memberChange: plan.memberChangeEvery
+        case .archiveLoss: plan.archiveLossEvery
         }
     }
 }

@@ -46,6 +46,8 @@ package struct FaultPlan: Sendable, Equatable {
     /// A node comes back with a copy of its data folder from an earlier time. Together with corruption this affects at any time a
     /// minority only.
     package var oldCopyEvery: UInt64 = 0
+    /// A node's archive is damaged or emptied, while other voters hold all of it.
+    package var archiveLossEvery: UInt64 = 0
     /// 1: power may also fail late in a batch's disk calls, such as while a new segment is created.
     package var deepPowerLoss: UInt64 = 0
     package var replyLoss: UInt64 = 0
@@ -139,6 +141,7 @@ package struct FaultPlan: Sendable, Equatable {
         if random.below(5) < 3 { (calmEvents, hasCalmUpgrade) = (1 + random.below(40), random.below(2) == 0) }
         drawFormats(seed)
         drawMemberChanges(seed)
+        if var random = SplitMix64(seed: seed, for: "archive", percent: 60) { archiveLossEvery = 100 + random.below(1000) }
     }
 
     private mutating func drawFormats(_ seed: UInt64) {
@@ -179,7 +182,7 @@ package struct FaultPlan: Sendable, Equatable {
             ("corruption", \.corruptionEvery), ("shared corruption", \.sharedCorruptionEvery),
             ("unreadable snapshots", \.unreadableSnapshots),
             ("emptied folders", \.emptyingEvery),
-            ("old copies", \.oldCopyEvery),
+            ("old copies", \.oldCopyEvery), ("losses in the archive", \.archiveLossEvery),
             ("deep power losses", \.deepPowerLoss),
             ("lost replies", \.replyLoss),
             ("repeated requests", \.requestRepeat),

@@ -47,6 +47,7 @@ struct ReferenceBoard {
         }
         // Timers that end with an entry which raises the format still follow the old rules.
         state.begin(entry)
+        if !state.machine.hasArchive { results.lastPositionWithoutArchive = state.machine.lastPosition }
         if let configuration { state.configure(configuration) }
         if configuration?.format == .newest { coverage.add(.configurationsInNewestFormat) }
         for call in calls {

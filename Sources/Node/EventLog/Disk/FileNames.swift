@@ -43,6 +43,8 @@ enum FileNames {
     static func journalIndexPosition(_ name: String, _ kind: JournalOptions.Kind) -> UInt64? {
         number(name, after: kind.indexPrefix, atMost: .max)
     }
+    /// Renamed when they are complete: a file that is copied from a peer, and one that is rewritten.
+    static func journalDrafts(_ kind: JournalOptions.Kind) -> [String] { [kind.prefix + "copied", kind.prefix + "new"] }
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }

@@ -1,4 +1,4 @@
-/// Which files a journal has: what is found at the start, and what is removed.
+/// Which files a journal finds at the start.
 extension EventJournal {
     /// What a name of a journal file leads to.
     private enum Found {
@@ -40,10 +40,11 @@ extension EventJournal {
                 case .ignored(let reason): notes.append("\(name): skipped: \(reason)")
                 }
             }
-            while !segments.isEmpty, next == 0 { if let note = try openLast() { notes.append(note) } }
-            notes += findGaps(headers)
+            for slot in segments.indices.reversed() { if let note = try findEnd(slot, headers) { notes.append(note) } }
             findIndexes(names)
+            for name in FileNames.journalDrafts(options.kind) where names.contains(name) { try? disk.remove(name) }
             measureSnapshot()
+            if isFull(at: newestTime ?? 0) { space.retired = segments[0].first }
         } catch {
             throw EventLogError(error)
         }
@@ -80,121 +81,61 @@ extension EventJournal {
         return header.payload(of: block, cluster: cluster) == nil ? nil : header.time
     }
 
-    /// Finds the last gap between two files, and returns a line for each file that ends early.
-    private func findGaps(_ headers: [UInt64: JournalHeader]) -> [String] {
-        var notes: [String] = []
-        for (last, next) in zip(segments, segments.dropFirst()) {
-            guard let header = headers[next.first] else { continue }
-            let isNext = header.former?.first == last.first
-            if isNext, let bytes = header.former?.bytes, bytes <= last.bytes { continue }
-            whole = next.first
-            if isNext { notes.append("\(FileNames.journal(last.first, options.kind)): truncated, so its last events are lost") }
+    /// Finds where a file ends, once that is known of the later ones. Removes it if it has no whole block, or leaves it out if it
+    /// can't be read. Returns a line if it has lost something.
+    private func findEnd(_ slot: Int, _ headers: [UInt64: JournalHeader]) throws(DiskError) -> String? {
+        let segment = segments[slot]
+        let (name, later) = (FileNames.journal(segment.first, options.kind), segments.dropFirst(slot + 1).first?.first)
+        let link = later.flatMap { headers[$0]?.former }.flatMap { $0.first == segment.first ? $0 : nil }
+        if let later, link?.bytes == segment.bytes {
+            segments[slot].end = later
+            return nil
         }
-        return notes
-    }
-
-    /// Opens the last file to continue it. Removes it if it has no whole block, or can't be read; returns why in that case.
-    private func openLast() throws(DiskError) -> String? {
-        let slot = segments.count - 1
-        let first = segments[slot].first
         do {
-            let file = try disk.open(FileNames.journal(first, options.kind), create: false)
-            segments[slot].file = file
-            var (locations, end, bytes) = try blocks(in: file, of: segments[slot])
+            let file = try disk.open(name, create: false)
+            defer { disk.close(file) }
+            var (locations, end, bytes) = try blocks(in: file, of: segment)
             // The end of the file may never have reached the disk, so read it.
-            while let last = locations.last, try !isWhole(last, to: bytes, in: file) {
+            while let last = locations.last, try !isWhole(last, in: file) {
                 (end, bytes) = (last.first, last.offset)
                 locations.removeLast()
             }
-            if !locations.isEmpty {
-                needsNewSegment = bytes != segments[slot].bytes
-                segments[slot].blocks = locations
-                next = end
-                return nil
-            }
+            segments[slot].end = min(end, later ?? .max)
+            if later == nil { needsNewSegment = bytes != segment.bytes }
         } catch {
             if error.reason == .transient { throw error }
-            close(first)
-            segments.removeLast()
-            return "\(FileNames.journal(first, options.kind)): skipped: \(error.description)"
+            segments.remove(at: slot)
+            return "\(name): skipped: \(error.description)"
         }
-        close(first)
-        segments.removeLast()
-        try? disk.remove(FileNames.journal(first, options.kind))
-        return nil
+        let isTruncated = link != nil && segments[slot].end != later
+        if segments[slot].end == segment.first {
+            segments.remove(at: slot)
+            try? disk.remove(name)
+        }
+        return isTruncated ? "\(name): truncated, so its last events are lost" : nil
     }
 
-    private func isWhole(_ block: JournalSegment.Location, to end: UInt64, in file: FileID) throws(DiskError) -> Bool {
-        let bytes = try disk.read(file, at: block.offset, count: Int(end - block.offset))
-        return bytes.withUnsafeBytes { JournalBlockHeader($0) }?.payload(of: bytes, cluster: cluster) != nil
+    private func isWhole(_ block: JournalSegment.Location, in file: FileID) throws(DiskError) -> Bool {
+        let head = try disk.read(file, at: block.offset, count: JournalBlockHeader.byteCount)
+        guard let header = head.withUnsafeBytes({ JournalBlockHeader($0) }) else { return false }
+        return header.payload(of: try disk.read(file, at: block.offset, count: header.blockBytes), cluster: cluster) != nil
     }
+}
 
-    // MARK: Removing
-
-    /// Removes the events from this position on.
-    package func cut(at position: UInt64) throws(EventLogError) {
-        guard position < next else { return }
-        while let last = segments.last, last.first >= position { try remove(segments.count - 1) }
-        next = segments.isEmpty ? 0 : position
-        whole = min(whole, next)
-        needsNewSegment = !segments.isEmpty
-        forgetCached()
-    }
-
-    package func removeAll() throws(EventLogError) {
-        while !segments.isEmpty { try remove(segments.count - 1) }
-        (next, whole) = (0, 0)
-        needsNewSegment = false
-    }
-
-    /// Removes the oldest files while the journal has no space for another full one, or their events are too old.
-    func removeOld(at time: UInt64) throws(EventLogError) {
-        while bytes + options.reservedBytes > options.maxBytes, try removeOldest() {}
-        while segments.count > 1, segments[1].time + options.maxAge < time { try remove(0) }
-    }
-
-    /// Removes the oldest files while the disk is short of space. Throws `noSpace` if that is not enough.
-    func leaveSpace() throws(EventLogError) {
-        while true {
-            let free: UInt64
-            do {
-                free = try disk.freeSpace()
+extension Disk {
+    /// Makes a journal's files and their names durable. It skips removed ones, and tries all before it throws.
+    package func sync(journalFiles names: [String]) throws(DiskError) {
+        var failure: DiskError?
+        for name in names {
+            do throws(DiskError) {
+                let file = try open(name, create: false)
+                defer { close(file) }
+                try sync(file)
             } catch {
-                throw EventLogError(error)
-            }
-            if free >= options.freeBytes + 2 * snapshotBytes { return }
-            guard try removeOldest() else {
-                throw EventLogError(.noSpace, "the disk has only \(free) bytes left, which are reserved for the log")
+                if error.reason != .notFound { failure = error }
             }
         }
-    }
-
-    /// Removes a file that this version can't read, or else the oldest one. Returns false if only the last file is left.
-    private func removeOldest() throws(EventLogError) -> Bool {
-        if let file = foreign.first {
-            foreign.removeFirst()
-            try remove(FileNames.journal(file.first, options.kind))
-            return true
-        }
-        guard segments.count > 1 else { return false }
-        try remove(0)
-        return true
-    }
-
-    private func remove(_ slot: Int) throws(EventLogError) {
-        forgetCached()
-        close(segments[slot].first)
-        removeIndex(slot)
-        try remove(FileNames.journal(segments[slot].first, options.kind))
-        segments.remove(at: slot)
-    }
-
-    private func remove(_ name: String) throws(EventLogError) {
-        do {
-            try disk.remove(name)
-        } catch {
-            // The operator may have removed the file.
-            if error.reason != .notFound { throw EventLogError(error) }
-        }
+        if !names.isEmpty { try syncFolder() }
+        if let failure { throw failure }
     }
 }

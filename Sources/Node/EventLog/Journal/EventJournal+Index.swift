@@ -1,103 +1,163 @@
-/// Index files: each complete file of the journal can have one, which is made again if it is missing or damaged.
+/// Searches by hash. Each complete file can have an index file, which is made again if it is missing or damaged.
 extension EventJournal {
-    /// One of the journal's files.
-    package struct File: Sendable {
-        /// The position of its first event, and the position after its last one.
-        package var first: UInt64
-        package var end: UInt64
-        /// Events are still added to it.
-        package var isLast: Bool
-    }
+    /// One search reads at most this many blocks, and makes at most this many indexes again.
+    private static let searchedBlocks = 256
+    private static let searchedRebuilds = 2
+    /// Indexes in memory besides that of the last file.
+    private static let mostUnsaved = 4
 
-    package enum Ending: Sendable, Equatable {
-        case at(UInt64)
-        case absent
-        /// The file has no index.
-        case unknown
-    }
-
-    /// The time of the first file after the last gap, in milliseconds since the Unix epoch.
-    package var oldestTime: UInt64? { segments.first { $0.first >= whole }?.time }
-
-    package var newestTime: UInt64? { segments.last?.time }
-    /// The size at which a block should end.
-    package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
-
-    /// Whether it has removed files for their size or age, or soon will. `time`: that of its newest block.
-    package func isFull(at time: UInt64) -> Bool {
-        guard let first = segments.first, whole <= first.first else { return false }
-        return bytes + 3 * options.reservedBytes > options.maxBytes || first.time + options.maxAge < time
-    }
-
-    /// The newest file with events before a position.
-    package func file(before position: UInt64) -> File? {
-        guard let slot = segments.lastIndex(where: { $0.first < position }) else { return nil }
-        let isLast = slot == segments.count - 1
-        return File(first: segments[slot].first, end: end(of: slot), isLast: isLast)
-    }
-
-    /// Finds the last event before a position that ended a job with this hash, in the index of the file that begins at `first`.
-    package func ending(of job: UInt32, in first: UInt64, before position: UInt64) throws(EventLogError) -> Ending {
-        guard position > first, let slot = segments.firstIndex(where: { $0.first == first }), segments[slot].indexBytes > 0 else {
-            return .unknown
-        }
-        do {
-            let file = try disk.open(FileNames.journalIndex(first, options.kind), create: false)
-            defer { disk.close(file) }
-            let count = Int(segments[slot].indexBytes) / JournalIndexPage.byteCount
-            let bound = UInt64(job) << 32 | min(position - first, UInt64(UInt32.max))
-            switch try lastEntry(below: bound, in: file, of: first..<end(of: slot), pages: count) {
-            case .at(let entry): return entry >> 32 == UInt64(job) ? .at(first + entry & UInt64(UInt32.max)) : .absent
-            case .absent: return .absent
-            case .unknown: break
+    /// Shows `isDone` the blocks that have an entry with one of these hashes, the newest first. They may reach beyond `range`.
+    /// Throws only `transient`.
+    ///
+    /// Returns the position from which on all of `range` was searched. The search stops early when `isDone`, after a
+    /// bounded amount of work, and at a hole unless it `skipsHoles`. `isDone` returns nil if it can't decode the block.
+    package func search(
+        _ hashes: [UInt32], in range: Range<UInt64>, skipsHoles: Bool, isDone: (JournalBlock) -> Bool?
+    ) throws(EventLogError) -> UInt64 {
+        var (before, blocks, rebuilds) = (range.upperBound, Self.searchedBlocks, Self.searchedRebuilds)
+        runs: while before > range.lowerBound {
+            guard let (slot, run) = run(before: before), run.upperBound > range.lowerBound else {
+                return skipsHoles ? range.lowerBound : before
             }
-        } catch {
-            if error.reason == .transient { throw EventLogError(error) }
+            guard run.upperBound == before || skipsHoles else { return before }
+            before = run.upperBound
+            guard let positions = try positions(of: hashes, in: slot) else {
+                guard rebuilds > 0 else { return before }
+                rebuilds -= 1
+                // This may find damage, so the run is determined again.
+                try makeIndex(slot)
+                continue
+            }
+            for position in positions.reversed() where position < before && position >= run.lowerBound {
+                guard blocks > 0 else { return before }
+                blocks -= 1
+                guard let block = try block(at: position) else { continue runs }
+                guard let isDone = isDone(block) else {
+                    lose(position, because: "they can't be decoded")
+                    continue runs
+                }
+                before = max(block.first, range.lowerBound)
+                if isDone || before == range.lowerBound { return before }
+            }
+            before = max(run.lowerBound, range.lowerBound)
         }
-        removeIndex(slot)
-        return .unknown
+        return before
     }
 
-    /// The largest entry below a bound; `unknown` if the index is damaged.
-    private func lastEntry(below bound: UInt64, in file: FileID, of events: Range<UInt64>, pages: Int) throws(DiskError) -> Ending
-    {
-        func entries(_ number: Int) throws(DiskError) -> [UInt64]? {
-            let bytes = try disk.read(
-                file, at: UInt64(number * JournalIndexPage.byteCount), count: JournalIndexPage.byteCount)
-            return JournalIndexPage(number: number, count: pages, events: events, cluster: cluster).entries(in: bytes)
+    /// The last readable positions before this one, as far back as they are in one file.
+    private func run(before position: UInt64) -> (slot: Int, run: Range<UInt64>)? {
+        for slot in segments.indices.reversed() where segments[slot].first < position {
+            guard let run = segments[slot].held.ranges.last(where: { $0.lowerBound < position }) else { continue }
+            return (slot, run.lowerBound..<min(run.upperBound, position))
         }
-        // The first page without a smaller entry.
-        var (low, high) = (0, pages)
-        // Hashes are spread evenly, so the entry is mostly in this page or next to it.
-        var (guess, guesses) = (Int(((bound >> 32) * UInt64(pages)) >> 32), 3)
-        while low < high {
-            let middle = guesses > 0 ? min(max(guess, low), high - 1) : (low + high) / 2
-            guard let page = try entries(middle) else { return .unknown }
-            if page[0] < bound, page[page.count - 1] >= bound { return page.last { $0 < bound }.map { .at($0) } ?? .absent }
-            if page[0] < bound { low = middle + 1 } else { high = middle }
-            (guess, guesses) = (middle, guesses - 1)
-        }
-        guard low > 0 else { return .absent }
-        guard let page = try entries(low - 1) else { return .unknown }
-        return page.last { $0 < bound }.map { .at($0) } ?? .absent
+        return nil
     }
 
-    /// Writes the index of a complete file.
-    package func write(_ index: JournalIndex) throws(EventLogError) {
-        guard let slot = segments.firstIndex(where: { $0.first == index.first }) else { return }
-        let (name, bytes) = (FileNames.journalIndex(index.first, options.kind), index.file(to: end(of: slot), cluster: cluster))
+    /// The positions with these hashes in the file that covers a position, ascending, and the positions of that file. Nil if
+    /// there is no file from there on. Throws only `transient`.
+    package func positions(
+        of hashes: [UInt32], inFileFrom position: UInt64
+    ) throws(EventLogError) -> (positions: [UInt64], file: Range<UInt64>)? {
+        guard let slot = segments.firstIndex(where: { $0.end > position }) else { return nil }
+        var found = try positions(of: hashes, in: slot)
+        if found == nil {
+            try makeIndex(slot)
+            found = try positions(of: hashes, in: slot)
+        }
+        return (found ?? [], segments[slot].first..<segments[slot].end)
+    }
+
+    /// Ascending; nil if the file has no index.
+    private func positions(of hashes: [UInt32], in slot: Int) throws(EventLogError) -> [UInt64]? {
+        var entries = segments[slot].index?.entries(with: hashes)
+        if entries == nil, segments[slot].indexBytes > 0 {
+            do throws(DiskError) {
+                entries = try savedEntries(with: hashes, of: segments[slot])
+            } catch {
+                if error.reason == .transient { throw EventLogError(error) }
+            }
+            if entries == nil { removeIndex(slot) }
+        }
+        return entries?.map { segments[slot].first + $0 & UInt64(UInt32.max) }.sorted()
+    }
+
+    /// Nil if the index is damaged.
+    private func savedEntries(with hashes: [UInt32], of segment: JournalSegment) throws(DiskError) -> [UInt64]? {
+        let file = try disk.open(FileNames.journalIndex(segment.first, options.kind), create: false)
+        defer { disk.close(file) }
+        let count = Int(segment.indexBytes) / JournalIndexPage.byteCount
+        guard count > 0 else { return nil }
+        var (pages, found): ([Int: [UInt64]], [UInt64]) = ([:], [])
+        func page(_ number: Int) throws(DiskError) -> [UInt64]? {
+            if let page = pages[number] { return page }
+            let bytes = try disk.read(file, at: UInt64(number * JournalIndexPage.byteCount), count: JournalIndexPage.byteCount)
+            let place = JournalIndexPage(number: number, count: count, events: segment.first..<segment.end, cluster: cluster)
+            pages[number] = place.entries(in: bytes)
+            return pages[number]
+        }
+        for hash in hashes.map(UInt64.init) {
+            // Hashes are spread evenly, so the entries are mostly in this page or next to it.
+            var number = Int((hash * UInt64(count)) >> 32)
+            while number > 0 {
+                guard let page = try page(number) else { return nil }
+                if page[0] >> 32 < hash { break }
+                number -= 1
+            }
+            while number < count {
+                guard let page = try page(number) else { return nil }
+                for entry in page where entry >> 32 == hash && entry != .max { found.append(entry) }
+                number = page[page.count - 1] >> 32 > hash ? count : number + 1
+            }
+        }
+        return found
+    }
+
+    /// Makes one index that is missing, so that no search has to. Returns false if none is. Throws only `transient`.
+    package func makeMissingIndex() throws(EventLogError) -> Bool {
+        guard unsaved.count < Self.mostUnsaved, let slot = segments.lastIndex(where: { $0.index == nil && $0.indexBytes == 0 })
+        else { return false }
+        try makeIndex(slot)
+        return true
+    }
+
+    private var unsaved: [Int] { segments.indices.dropLast().filter { segments[$0].index != nil } }
+
+    private func makeIndex(_ slot: Int) throws(EventLogError) {
+        var (index, position) = (JournalIndex(first: segments[slot].first), segments[slot].first)
+        while let run = segments[slot].held.ranges.first(where: { $0.upperBound > position }) {
+            position = max(position, run.lowerBound)
+            guard let block = try read(at: position)?.block else { continue }
+            guard let entries = indexer(block) else {
+                lose(position, because: "they can't be decoded")
+                continue
+            }
+            index.add(entries)
+            position = block.end
+        }
+        segments[slot].index = index
+        if slot < segments.count - 1 { saveIndex(slot) }
+    }
+
+    /// Moves the index of a complete file from memory to the disk, if it can.
+    func saveIndex(_ slot: Int) {
+        guard let index = segments[slot].index else { return }
+        for other in unsaved.filter({ $0 != slot }).dropFirst(Self.mostUnsaved - 1) { segments[other].index = nil }
+        // Without the entries of a damaged block, it would tell the next process that the block has no such jobs.
+        guard segments[slot].damaged.isEmpty else { return }
+        let name = FileNames.journalIndex(index.first, options.kind)
+        let bytes = index.file(to: segments[slot].end, cluster: cluster)
+        try? disk.remove(name)
         do {
             let file = try disk.open(name, create: true)
             defer { disk.close(file) }
             try disk.write(file, at: 0, bytes)
-            segments[slot].indexBytes = UInt64(bytes.count)
+            (segments[slot].indexBytes, segments[slot].index) = (UInt64(bytes.count), nil)
         } catch {
             try? disk.remove(name)
-            throw EventLogError(error)
         }
     }
 
-    /// Removes an index, if there is one.
+    /// Removes an index file, if there is one.
     func removeIndex(_ slot: Int) {
         guard segments[slot].indexBytes > 0 else { return }
         segments[slot].indexBytes = 0
@@ -107,18 +167,12 @@ extension EventJournal {
     /// Finds the indexes of complete files, and removes all others.
     func findIndexes(_ names: [String]) {
         for first in names.compactMap({ FileNames.journalIndexPosition($0, options.kind) }).sorted() {
-            if let slot = segments.dropLast().firstIndex(where: { $0.first == first }), let bytes = sizeOfIndex(first), bytes > 0
-            {
+            let name = FileNames.journalIndex(first, options.kind)
+            if let slot = segments.dropLast().firstIndex(where: { $0.first == first }), let bytes = size(of: name), bytes > 0 {
                 segments[slot].indexBytes = bytes
             } else {
-                try? disk.remove(FileNames.journalIndex(first, options.kind))
+                try? disk.remove(name)
             }
         }
-    }
-
-    private func sizeOfIndex(_ first: UInt64) -> UInt64? {
-        guard let file = try? disk.open(FileNames.journalIndex(first, options.kind), create: false) else { return nil }
-        defer { disk.close(file) }
-        return try? disk.size(file)
     }
 }

@@ -1,70 +1,108 @@
-/// A node's journal of old events: consecutive blocks in a few files, the oldest of which are removed when there are too many.
+/// One part of a node's archive: blocks that cover ranges of positions, in a few files. The oldest files are removed when there
+/// are too many.
 ///
-/// It is not synced, since the log has everything that is in it. After a power loss it may end early, or contain garbage, which
-/// is found by the blocks' digests. A process never writes behind a torn end: it begins a new file.
-///
-/// What can't be read costs only its own events: they leave a gap, and `oldest` is behind the last gap. Errors of the disk are
-/// thrown as `EventLogError`. If a block can't be written, the caller should remove everything, unless the error is `transient`.
+/// It knows which positions it holds. What was never written, or can't be read, is a *hole*, and costs only its own positions.
+/// Appending doesn't sync, since the log has the same facts until the next snapshot. A process never writes behind a torn end: it
+/// begins a new file.
 package final class EventJournal {
+    /// Returns the entries that a block adds to its file's index; nil if it can't be decoded.
+    package typealias Indexer = (JournalBlock) -> [JournalIndex.Entry]?
+
     /// Files that are open at the same time, the last one included.
     private static let openFiles = 8
 
     let disk: any Disk
     let cluster: UInt64
-    let options: JournalOptions
-    /// In order of their events. Blocks are appended to the last one.
+    package let options: JournalOptions
+    let indexer: Indexer
+    /// In order of their positions. Blocks are appended to the last one.
     var segments: [JournalSegment] = []
     /// Files that this version can't read: of a newer version, or of another cluster. They stay until their space is needed.
     var foreign: [(first: UInt64, bytes: UInt64)] = []
-    /// The position after the last event; 0 if there is none.
-    package internal(set) var next: UInt64 = 0
-    /// From this position on, no event is known to be missing.
-    var whole: UInt64 = 0
-    /// The last file can't be continued: it has a torn end, or events that were cut off.
+    /// The last file can't be continued: it has a torn end, or positions that were cut off.
     var needsNewSegment = false
     /// The first positions of the open files but the last, the longest unused one first.
     private var opened: [UInt64] = []
     /// The last block that was read.
     private var cached: JournalBlock?
-    /// The size of the newest snapshot when the journal was opened or its last file begun. The next one needs space, too.
-    private(set) var snapshotBytes: UInt64 = 0
+    var space = JournalSpace()
+    /// The file that takes blocks from a peer.
+    var filling: JournalFileWriter?
+    /// The scrubber continues at this position.
+    var scrubbed: UInt64 = 0
+    /// From format 4 on, the first block after a sync begins a new page, so that a torn write can't damage durable ones.
+    package var keepsSyncedPages = false
+    /// How often positions were lost.
+    package private(set) var failures: UInt64 = 0
+    private var failure: String?
 
-    package init(on disk: any Disk, cluster: UInt64, options: JournalOptions) {
+    package init(on disk: any Disk, cluster: UInt64, options: JournalOptions, indexer: @escaping Indexer = { _ in [] }) {
         self.disk = disk
         self.cluster = cluster
         self.options = options
+        self.indexer = indexer
     }
 
-    /// The position of the oldest event behind the last gap; nil if there is none.
-    package var oldest: UInt64? {
-        guard let first = segments.first?.first, max(first, whole) < next else { return nil }
-        return max(first, whole)
-    }
+    /// The position after the last block; 0 if there is none.
+    package var next: UInt64 { segments.last?.end ?? 0 }
+
+    package var held: RangeSet<UInt64> { segments.reduce(into: RangeSet()) { $0.formUnion($1.held) } }
+
+    /// The first position behind the last hole; nil if there is none.
+    package var oldest: UInt64? { held.ranges.last.flatMap { $0.upperBound == next ? $0.lowerBound : nil } }
+
     /// The size of all files.
-    package var bytes: UInt64 {
-        segments.reduce(0) { $0 + $1.bytes + $1.indexBytes } + foreign.reduce(0) { $0 + $1.bytes }
-    }
+    package var bytes: UInt64 { segments.reduce(0) { $0 + $1.bytes + $1.indexBytes } + foreign.reduce(0) { $0 + $1.bytes } }
+
+    /// Returns the last failure, once.
+    package func takeFailure() -> String? { failure.take() }
+
+    package func failed(_ error: EventLogError) { (failures, failure) = (failures + 1, error.description) }
 
     // MARK: Writing
 
-    /// Appends a block. It replaces events from its position on. If it begins later than the last one ends, there is a gap.
-    package func append(_ block: JournalBlock) throws(EventLogError) {
+    /// Appends a block with its entries for the index. It replaces what is at its positions and after them. If it begins later
+    /// than the last one ends, there is a hole. Unless the error is `transient`, pass it to `giveUp`.
+    package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
-        if block.first > next { (whole, needsNewSegment) = (block.first, !segments.isEmpty) }
+        if block.first > next { needsNewSegment = true }
         try leaveSpace()
         let bytes = block.stored(cluster: cluster)
         if isFull(for: UInt64(bytes.count), at: block.time) { try beginSegment(with: block) }
-        let last = segments.count - 1
-        guard let file = segments[last].file else { throw EventLogError(.disk, "the last file of the event journal is closed") }
-        try write(bytes, to: file, at: segments[last].bytes)
-        segments[last].blocks.append(.init(first: block.first, offset: segments[last].bytes))
-        segments[last].bytes += UInt64(bytes.count)
-        next = block.end
+        let (last, offset) = (segments.count - 1, nextOffset)
+        do throws(DiskError) {
+            segments[last].isSynced = false
+            try disk.write(try open(last), at: offset, bytes)
+        } catch {
+            throw EventLogError(error)
+        }
+        segments[last].blocks.append(.init(first: block.first, offset: offset))
+        (segments[last].bytes, segments[last].isAppending) = (offset + UInt64(bytes.count), true)
+        segments[last].end = block.end
+        segments[last].index?.add(entries)
+        removeIndex(last)
+    }
+
+    /// A block could not be appended, and leaves a hole. On a full disk the oldest file goes too, even if it is the last, since
+    /// the log needs its space; while there are no files, that is no new failure.
+    package func giveUp(after error: EventLogError) {
+        if error.code != .noSpace || next > 0 || failures == 0 { failed(error) }
+        needsNewSegment = true
+        // Files that can't be removed now are found at the next start.
+        if let last = segments.last, last.end == last.first { try? remove(segments.count - 1) }
+        guard error.code == .noSpace else { return }
+        space.isShort = true
+        if !segments.isEmpty { try? remove(0) }
+    }
+
+    private var nextOffset: UInt64 {
+        guard let last = segments.last else { return 0 }
+        return keepsSyncedPages && !last.isAppending ? JournalSegment.pageStart(from: last.bytes) : last.bytes
     }
 
     private func isFull(for bytes: UInt64, at time: UInt64) -> Bool {
         guard let last = segments.last, !needsNewSegment else { return true }
-        return last.bytes + bytes > options.segmentBytes || time > last.time + options.segmentAge
+        return nextOffset + bytes > options.segmentBytes || time > last.time + options.segmentAge
     }
 
     private func beginSegment(with block: JournalBlock) throws(EventLogError) {
@@ -81,91 +119,104 @@ package final class EventJournal {
             if isPassing, !needsNewSegment, !segments.isEmpty { return }
             throw EventLogError(error)
         }
-        let former = whole < block.first ? segments.last.map { JournalHeader.Former(first: $0.first, bytes: $0.bytes) } : nil
-        let header = JournalHeader(first: block.first, time: block.time, former: former).encoded(cluster: cluster)
-        do throws(EventLogError) {
-            try write(header, to: file, at: 0)
+        let header = header(first: block.first, time: block.time)
+        do {
+            try disk.write(file, at: 0, header)
         } catch {
             disk.close(file)
             try? disk.remove(name)
-            throw error
+            throw EventLogError(error)
         }
-        if let former = segments.last { close(former.first) }
+        if let former = segments.last {
+            close(former.first)
+            saveIndex(segments.count - 1)
+        }
         var segment = JournalSegment(first: block.first, time: block.time, bytes: UInt64(header.count))
-        segment.file = file
+        (segment.file, segment.index, segment.isAppending) = (file, JournalIndex(first: block.first), true)
         segments.append(segment)
         needsNewSegment = false
         try removeOld(at: block.time)
         measureSnapshot()
     }
 
-    func measureSnapshot() { snapshotBytes = newestSnapshotBytes() ?? snapshotBytes }
-
-    private func newestSnapshotBytes() -> UInt64? {
-        guard let names = try? disk.list() else { return nil }
-        guard let newest = names.compactMap(FileNames.snapshotIndex).max() else { return 0 }
-        guard let file = try? disk.open(FileNames.snapshot(newest), create: false) else { return nil }
-        defer { disk.close(file) }
-        return try? disk.size(file)
+    /// The header of a new file. It names the file that ends where it begins, which saves the next process from walking that.
+    func header(first: UInt64, time: UInt64) -> [UInt8] {
+        let former = segments.last { $0.end == first }.map { JournalHeader.Former(first: $0.first, bytes: $0.bytes) }
+        return JournalHeader(first: first, time: time, former: former).encoded(cluster: cluster)
     }
 
-    private func write(_ bytes: [UInt8], to file: FileID, at offset: UInt64) throws(EventLogError) {
-        do {
-            try disk.write(file, at: offset, bytes)
-        } catch {
-            throw EventLogError(error)
+    /// The names of the files that were written since the last call. The caller syncs them, on any thread.
+    package func takeUnsynced() -> [String] {
+        defer { for slot in segments.indices { (segments[slot].isSynced, segments[slot].isAppending) = (true, false) } }
+        return segments.filter { !$0.isSynced }.map { FileNames.journal($0.first, options.kind) }
+    }
+
+    /// The last file has bytes behind its last block.
+    package var hasTornEnd: Bool { needsNewSegment && !segments.isEmpty }
+
+    /// Removes everything from the first hole at or after a position, which the caller is about to replay. A power loss can
+    /// damage any block that was not synced, and that is no failure.
+    package func cutDamage(from start: UInt64) throws(EventLogError) {
+        let before = (failures, failure)
+        defer { (failures, failure) = before }
+        var position = start
+        while position < next {
+            guard let block = try block(at: position) else { return try cut(at: position) }
+            position = block.end
         }
     }
 
     // MARK: Reading
 
-    /// The block that has the event at a position; nil if that event is not in the journal. Throws `damaged` if it should be, but
-    /// only once for each gap.
+    /// The block that covers a position; nil if that is in a hole, which may be found only now. Throws only `transient`.
     package func block(at position: UInt64) throws(EventLogError) -> JournalBlock? {
         if let cached, (cached.first..<cached.end).contains(position) { return cached }
-        guard position < next, let slot = segments.lastIndex(where: { $0.first <= position }) else { return nil }
+        cached = try read(at: position)?.block
+        return cached
+    }
+
+    /// The same with the block's stored bytes, and without the cache.
+    func read(at position: UInt64) throws(EventLogError) -> (block: JournalBlock, stored: [UInt8])? {
+        guard let slot = slot(of: position), !segments[slot].damaged.contains(position) else { return nil }
         var reason = "it is damaged"
         do throws(DiskError) {
-            if let block = try readBlock(at: position, in: slot) {
-                cached = block
-                return block
-            }
+            if let found = try readBlock(at: position, in: slot) { return found }
         } catch {
             if error.reason == .transient { throw EventLogError(error) }
             reason = error.description
         }
-        try lose(position, because: reason)
+        lose(position, because: reason)
         return nil
     }
 
     /// Nil if the block is not what was written.
-    private func readBlock(at position: UInt64, in slot: Int) throws(DiskError) -> JournalBlock? {
+    func readBlock(at position: UInt64, in slot: Int) throws(DiskError) -> (block: JournalBlock, stored: [UInt8])? {
         let file = try open(slot)
         guard let location = segments[slot].location(of: position) else { return nil }
         let head = try disk.read(file, at: location.offset, count: JournalBlockHeader.byteCount)
-        guard let header = head.withUnsafeBytes({ JournalBlockHeader($0) }), header.first == location.first,
-            position < header.end,
-            let payload = header.payload(of: try disk.read(file, at: location.offset, count: header.blockBytes), cluster: cluster)
+        guard let header = head.withUnsafeBytes({ JournalBlockHeader($0) }), header.first == location.first, position < header.end
         else { return nil }
-        let count = UInt32(min(header.end, end(of: slot)) - header.first)
-        return JournalBlock(first: header.first, count: count, time: header.time, payload: payload)
+        let stored = try disk.read(file, at: location.offset, count: header.blockBytes)
+        guard let payload = header.payload(of: stored, cluster: cluster) else { return nil }
+        let count = UInt32(min(header.end, segments[slot].end) - header.first)
+        var block = JournalBlock(first: header.first, count: count, time: header.time, payload: payload)
+        block.isCut = count < header.count
+        return (block, stored)
     }
 
-    /// The position after the last event of a file.
-    func end(of slot: Int) -> UInt64 { slot + 1 < segments.count ? segments[slot + 1].first : next }
+    func slot(of position: UInt64) -> Int? {
+        segments.lastIndex { $0.first <= position }.flatMap { position < segments[$0].end ? $0 : nil }
+    }
 
-    /// Notes that the block with this event can't be read. Throws `damaged`, unless it lies before a known gap.
-    package func lose(_ position: UInt64, because reason: String) throws(EventLogError) {
-        guard position >= whole, position < next, let slot = segments.lastIndex(where: { $0.first <= position }) else { return }
-        whole = positionAfterBlock(with: position)
+    /// Makes a hole of the block with this position, or of the rest of its file if the next block can't be found.
+    package func lose(_ position: UInt64, because reason: String) {
+        guard let slot = slot(of: position), !segments[slot].damaged.contains(position) else { return }
+        let end = min(segments[slot].blockAfter(position) ?? .max, segments[slot].end)
+        let first = segments[slot].location(of: position)?.first ?? segments[slot].first
+        segments[slot].damaged.insert(contentsOf: first..<end)
+        cached = nil
         let name = FileNames.journal(segments[slot].first, options.kind)
-        throw EventLogError(.damaged, "\(name): events \(position) to \(whole - 1) are lost: \(reason)")
-    }
-
-    /// Where the next block begins that may be readable; always later than `position`.
-    package func positionAfterBlock(with position: UInt64) -> UInt64 {
-        guard position < next, let slot = segments.lastIndex(where: { $0.first <= position }) else { return position + 1 }
-        return max(position + 1, segments[slot].blockAfter(position) ?? end(of: slot))
+        failed(EventLogError(.damaged, "\(name): events \(first) to \(end - 1) are lost: \(reason)"))
     }
 
     /// Opens a file and finds its blocks, unless it is open.
@@ -180,7 +231,10 @@ package final class EventJournal {
             let file = try disk.open(FileNames.journal(first, options.kind), create: false)
             segments[slot].file = file
             opened.append(first)
-            segments[slot].blocks = try blocks(in: file, of: segments[slot]).locations
+            let found = try blocks(in: file, of: segments[slot])
+            // A read from there on fails, without taking the last good block with it.
+            let rest = found.next < segments[slot].end ? [JournalSegment.Location(first: found.next, offset: found.bytes)] : []
+            segments[slot].blocks = found.locations + rest
             return file
         } catch {
             close(first)
@@ -194,19 +248,26 @@ package final class EventJournal {
     ) throws(DiskError) -> (locations: [JournalSegment.Location], next: UInt64, bytes: UInt64) {
         var locations: [JournalSegment.Location] = []
         var (offset, position) = (UInt64(JournalHeader.byteCount), segment.first)
-        while offset < segment.bytes {
-            let bytes = try disk.read(file, at: offset, count: JournalBlockHeader.byteCount)
-            guard let header = bytes.withUnsafeBytes({ JournalBlockHeader($0) }), header.first == position,
-                offset + UInt64(header.blockBytes) <= segment.bytes
-            else { break }
-            locations.append(.init(first: position, offset: offset))
-            offset += UInt64(header.blockBytes)
-            position = header.end
+        func header(at start: UInt64) throws(DiskError) -> JournalBlockHeader? {
+            guard start < segment.bytes else { return nil }
+            let bytes = try disk.read(file, at: start, count: JournalBlockHeader.byteCount)
+            let header = bytes.withUnsafeBytes { JournalBlockHeader($0) }
+            return header.flatMap { $0.first == position && start + UInt64($0.blockBytes) <= segment.bytes ? $0 : nil }
+        }
+        while true {
+            var (start, found) = (offset, try header(at: offset))
+            if found == nil {
+                start = JournalSegment.pageStart(from: offset)
+                found = try header(at: start)
+            }
+            guard let found else { break }
+            locations.append(.init(first: position, offset: start))
+            (offset, position) = (start + UInt64(found.blockBytes), found.end)
         }
         return (locations, position, offset)
     }
 
-    /// Closes the file that begins with this event.
+    /// Closes the file that begins at this position.
     func close(_ first: UInt64) {
         opened.removeAll { $0 == first }
         guard let slot = segments.firstIndex(where: { $0.first == first }), let file = segments[slot].file else { return }

@@ -4,11 +4,13 @@ import Consensus
 package struct JournalBlock: Sendable, Equatable {
     /// The position of the first event.
     package var first: UInt64
-    /// The number of events. When a block is read, it can be lower than what the payload holds: the others are no longer valid.
+    /// The number of events.
     package var count: UInt32
     /// The time of the first event, in milliseconds since the Unix epoch.
     package var time: UInt64
     package var payload: [UInt8]
+    /// The payload holds more than `count` positions; the others are no longer valid.
+    package internal(set) var isCut = false
 
     package init(first: UInt64, count: UInt32, time: UInt64, payload: [UInt8]) {
         self.first = first

@@ -1,39 +1,30 @@
 import Consensus
 
-/// Which events of one journal file ended a job, by a hash of the job. With it, the last event of a job is found that the board
-/// has forgotten. The journal does not read events, so its user fills this.
+/// Finds positions in one journal file by a hash, such as that of a job. The journal does not read payloads, so its user provides
+/// the entries.
 package struct JournalIndex: Sendable, Equatable {
-    /// The position of the file's first event.
-    package let first: UInt64
-    /// The events before this position have been examined.
-    package private(set) var next: UInt64
-    /// A hash in the upper half of each, and in the lower half the event's position, counted from `first`.
-    private var entries: [UInt64] = []
+    package typealias Entry = (hash: UInt32, position: UInt64)
 
-    package init(first: UInt64) {
-        self.first = first
-        next = first
+    /// The file's first position.
+    let first: UInt64
+    /// A hash in the upper half of each, and in the lower half the position, counted from `first`.
+    private(set) var entries: [UInt64] = []
+
+    init(first: UInt64) { self.first = first }
+
+    /// Precondition: they follow the earlier ones, in order of their positions.
+    mutating func add(_ new: [Entry]) {
+        for entry in new where entry.position - first < UInt32.max {
+            entries.append(UInt64(entry.hash) << 32 | (entry.position - first))
+        }
     }
 
-    /// Examines the next event; others are ignored. `ended`: the hash of the job that it ended.
-    package mutating func add(_ position: UInt64, ended job: UInt32?) {
-        guard position == next else { return }
-        next += 1
-        if let job, position - first < UInt32.max { entries.append(UInt64(job) << 32 | (position - first)) }
-    }
-
-    /// Adds an entry for a position from that of the last one on. `skip` must follow.
-    package mutating func insert(_ hash: UInt32, at position: UInt64) {
-        if position >= next, position - first < UInt32.max { entries.append(UInt64(hash) << 32 | (position - first)) }
-    }
-
-    /// Leaves out events that can't be read.
-    package mutating func skip(to position: UInt64) { next = max(next, position) }
-
-    /// The last event before a position that ended a job with this hash; nil if there is none.
-    package func last(_ job: UInt32, before position: UInt64) -> UInt64? {
-        let found = entries.last { $0 >> 32 == UInt64(job) && first + $0 & UInt64(UInt32.max) < position }
-        return found.map { first + $0 & UInt64(UInt32.max) }
+    func entries(with hashes: [UInt32]) -> [UInt64] {
+        // A table of the hashes' first bits is much quicker than a set, and rules out nearly all entries.
+        var table = [UInt64](repeating: 0, count: 1024)
+        for hash in hashes { table[Int(hash >> 22)] |= 1 << UInt64((hash >> 16) & 63) }
+        let set = Set(hashes)
+        return entries.filter { table[Int($0 >> 54)] & (1 << (($0 >> 48) & 63)) != 0 && set.contains(UInt32($0 >> 32)) }
     }
 
     /// A radix sort by the hashes, which takes a fraction of the time of `sorted()`. It is stable, and the entries were added in

@@ -19,6 +19,7 @@ package struct JournalOptions: Sendable, Equatable {
     /// Free space that the journal leaves to the log, in bytes. Twice the size of the newest snapshot is left in addition.
     package var freeBytes: UInt64
     package var kind = Kind.events
+    package var mostSegmentBytes: UInt64 = 64 << 20
 
     package init(maxBytes: UInt64 = 1 << 30, maxAge: UInt64 = 30 * 86_400_000, freeBytes: UInt64 = 0) {
         self.maxBytes = maxBytes
@@ -27,7 +28,7 @@ package struct JournalOptions: Sendable, Equatable {
     }
 
     /// A file ends at this size. The oldest file is removed as a whole, which is at most a sixteenth of the journal.
-    var segmentBytes: UInt64 { min(max(maxBytes / 64, 4 << 10), 64 << 20) }
+    var segmentBytes: UInt64 { min(max(maxBytes / 64, 4 << 10), mostSegmentBytes) }
     /// What the last file and its index may still take.
     var reservedBytes: UInt64 { segmentBytes + segmentBytes / 4 + UInt64(JournalIndexPage.byteCount) }
     /// A file ends when its first event is this old.

@@ -1,14 +1,23 @@
-/// A file of the event journal: a header, then blocks. Its name has the position of its first event, and its events end where
-/// the next file begins.
+/// A file of a journal: a header, then blocks without holes between them. Its name has its first position.
 struct JournalSegment {
     /// The position of the first event.
     let first: UInt64
+    /// The position after the last one. The file may have more blocks, which were cut off.
+    var end: UInt64
     /// The time of the first event, in milliseconds since the Unix epoch.
     let time: UInt64
     /// The size of the file.
     var bytes: UInt64
     /// The size of the file's index; 0 while it has none.
     var indexBytes: UInt64 = 0
+    /// The index in memory, for the last file and for those whose index can't be saved.
+    var index: JournalIndex?
+    /// The positions that were found unreadable.
+    var damaged = RangeSet<UInt64>()
+    /// An earlier process may have left it unsynced.
+    var isSynced = false
+    /// Its last bytes were appended by this process, after the last sync.
+    var isAppending = false
     /// Nil while it is closed.
     var file: FileID?
     /// Where each block begins, by the position of its first event. Only known while the file is open.
@@ -23,7 +32,16 @@ struct JournalSegment {
         self.first = first
         self.time = time
         self.bytes = bytes
+        end = first
     }
+
+    /// The first offset from this one on at which a page begins.
+    static func pageStart(from offset: UInt64) -> UInt64 { (offset + 4095) / 4096 * 4096 }
+
+    var held: RangeSet<UInt64> { RangeSet(first..<end).subtracting(damaged) }
+
+    /// Precondition: the position is damaged.
+    func endOfDamage(at position: UInt64) -> UInt64 { damaged.ranges.first { $0.contains(position) }?.upperBound ?? end }
 
     /// The block that begins last at or before a position.
     func location(of position: UInt64) -> Location? {

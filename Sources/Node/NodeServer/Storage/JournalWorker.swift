@@ -1,5 +1,6 @@
 import BoardRules
 import Dispatch
+import EventLog
 import Logging
 import NIOConcurrencyHelpers
 import NodeEngine
@@ -52,8 +53,27 @@ final class JournalWorker: @unchecked Sendable {
         queue.sync {}
     }
 
-    /// Writes the finished jobs that fill no block yet. To be called every few seconds, and thoroughly before a snapshot: a node
-    /// that is killed gets back only those after its last snapshot.
+    /// Returns a function that blocks until all work so far is durable. It syncs on its caller's thread, since pages are dropped
+    /// while the queue stands still.
+    func sync(in folder: String) -> @Sendable () -> Void {
+        flush()
+        let (written, names) = (DispatchGroup(), NIOLockedValueBox([String]()))
+        queue.async(group: written) { [self] in
+            let unsynced = service.takeUnsynced()
+            names.withLockedValue { $0 = unsynced }
+            tell()
+        }
+        return { [logger] in
+            written.wait()
+            do {
+                try PosixDisk(path: folder, access: .journal).sync(journalFiles: names.withLockedValue { $0 })
+            } catch {
+                logger.warning("can't sync old events and finished jobs", metadata: [LogKey.reason: "\(error)"])
+            }
+        }
+    }
+
+    /// Writes the finished jobs that fill no block yet. To be called every few seconds.
     func writeFinished(isThorough: Bool) {
         flush()
         queue.async { [self] in
@@ -101,12 +121,12 @@ final class JournalWorker: @unchecked Sendable {
                 return gathered.finishedBytes >= Self.gatheredBytes
             }
             if isEnough { flush() }
-        case .read(let number, let question):
+        case .read, .tend, .fill:
             flush()
             queue.async { [self] in
-                let answer = service.answer(question)
+                let answer = service.carryOut(work)
                 tell()
-                report(.journal(.answer(number, answer)))
+                if let answer { report(.journal(answer)) }
             }
         }
     }

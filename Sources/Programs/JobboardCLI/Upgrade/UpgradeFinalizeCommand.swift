@@ -27,7 +27,7 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         let progress = UpgradeProgress(reports: reports)
-        let (old, new) = (progress.format, max(DataFormat.newest.rawValue, progress.newest))
+        let (old, new) = (progress.format, max(DataFormat.offered.rawValue, progress.newest))
         if old < new {
             if let obstacle = progress.obstacle(to: new) { throw obstacle }
             guard try confirmation.allows("raise the cluster from format \(old) to \(new), after which no node can be downgraded")

@@ -5,8 +5,7 @@ import WireFormat
 
 /// A node's event journal: encodes events for `EventJournal`, and answers the engine's questions about old ones.
 ///
-/// Nothing that happens to the journal harms the node. If it can't be written, it is removed and begins again; if a part can't
-/// be read, only its events are lost.
+/// Nothing that happens to the journal harms the node: what can't be written or read leaves a hole.
 package final class JournalService: EventRecorder {
     /// The most blocks that one question reads, the most events it examines, and the size at which its answer ends.
     private static let answerBlocks = 64
@@ -17,21 +16,13 @@ package final class JournalService: EventRecorder {
     /// Nil if the node stores no finished jobs.
     package let finished: FinishedStore?
     /// Pages that can't be written while descriptors or memory are short.
-    private var waiting: [EventPage] = []
+    private(set) var waiting: [EventPage] = []
     private var waitingBytes = 0
     private let mostWaitingBytes: Int
     /// The events of the last block that was read.
-    private(set) var events: [JobEvent] = []
-    /// The index of the last file, as far as it was made.
-    var latest: JournalIndex?
-    /// The index of another file, while it is made.
-    var older: JournalIndex?
+    private var events: [JobEvent] = []
     /// A line for each file that was not as it should be when the journal was opened.
-    package private(set) var notes: [String] = []
-    /// How often events were removed because of a failure.
-    package private(set) var failures: UInt64 = 0
-    /// The last failure, until it was taken.
-    private var failure: String?
+    package let notes: [String]
 
     /// Opens the journal in a data folder. Throws `transient` if descriptors or memory are short.
     package init(
@@ -41,18 +32,21 @@ package final class JournalService: EventRecorder {
             try FinishedStore(on: disk, cluster: cluster, options: options)
         }
         mostWaitingBytes = budgets[.journalQueueBytes]
-        journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options)
-        do throws(EventLogError) {
-            notes = try journal.open()
-        } catch {
-            guard error.code != .transient else { throw error }
-            beginAgain(error)
+        journal = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options) { block in
+            block.events.map { Self.entries(for: EventPage($0)) }
         }
-        notes += self.finished?.notes ?? []
+        notes = try journal.openOrReport() + (self.finished?.notes ?? [])
     }
 
     package var storesFinishedJobs: Bool { finished != nil }
-    package func store(_ page: FinishedPage) { finished?.store(page) }
+
+    package func beginArchive() { for files in [journal, finished?.files] { files?.keepsSyncedPages = true } }
+
+    package func store(_ page: FinishedPage) {
+        if page.time > 0, !journal.keepsSyncedPages { beginArchive() }
+        finished?.store(page)
+    }
+
     package func cutFinished(at position: UInt64) { finished?.cut(at: position) }
 
     package var next: UInt64 { journal.next }
@@ -60,85 +54,87 @@ package final class JournalService: EventRecorder {
     package var oldest: UInt64? { journal.oldest }
     package var bytes: UInt64 { journal.bytes }
 
+    /// How often events were lost.
+    package var failures: UInt64 { journal.failures }
+
     /// Returns the last failure, once.
-    package func takeFailure() -> String? {
-        defer { failure = nil }
-        return failure
+    package func takeFailure() -> String? { journal.takeFailure() }
+
+    /// Carries out the engine's work, and returns the report that answers it.
+    package func carryOut(_ work: JournalWork) -> JournalReport? {
+        switch work {
+        case .write(let page): write(page)
+        case .store(let page): store(page)
+        case .read(let number, let question): return .answer(number, answer(question))
+        case .tend(let orders): return tend(orders)
+        case .fill(let part, let hole, let blocks): return .filled(fill(hole, of: part, with: blocks))
+        }
+        return nil
     }
 
     // MARK: Writing
 
     package func write(_ page: EventPage) {
         if waiting.isEmpty, next > 0, page[0].position != next {
-            failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
+            journal.failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
             events = []
         }
         waiting.append(page)
         waitingBytes += page.byteCount
+        writeWaiting()
+    }
+
+    private func writeWaiting() {
         while let page = waiting.first {
             do throws(EventLogError) {
-                try journal.append(Self.block(of: page))
-                addToIndex(page)
+                try journal.append(JournalBlock(page), entries: Self.entries(for: page))
                 waitingBytes -= waiting.removeFirst().byteCount
             } catch {
                 if error.code == .transient, waitingBytes <= mostWaitingBytes { return }
-                (waiting, waitingBytes) = ([], 0)
-                // A shortage leaves a gap, but the files that were written are still good.
-                return error.code == .transient ? failed(error) : beginAgain(error)
+                (waiting, waitingBytes, events) = ([], 0, [])
+                journal.giveUp(after: error)
             }
         }
     }
 
-    private static func block(of page: EventPage) -> JournalBlock {
-        var writer = ByteWriter()
-        for offset in page.indices { writer.event(page[offset]) }
-        let time = min(UInt64(max(0, page[0].time.milliseconds)), JournalOptions.latestTime)
-        return JournalBlock(first: page[0].position, count: UInt32(page.count), time: time, payload: writer.bytes)
+    /// Writes all that waits, and returns the files that `Disk.sync(journalFiles:)` must sync before a snapshot is durable.
+    package func takeUnsynced() -> [String] {
+        writeWaiting()
+        finished?.flush(isThorough: true)
+        return journal.takeUnsynced() + (finished?.files.takeUnsynced() ?? [])
     }
 
     package func cut(at position: UInt64) {
-        (events, latest, older) = ([], nil, nil)
-        do throws(EventLogError) {
-            try journal.cut(at: position)
-        } catch {
-            beginAgain(error)
-        }
+        events = []
+        do throws(EventLogError) { try journal.cut(at: position) } catch { journal.failed(error) }
     }
 
-    /// Removes everything. While the journal is empty, for example on a full disk, that is no new failure.
-    private func beginAgain(_ error: EventLogError) {
-        if journal.next > 0 || failures == 0 { failed(error) }
-        (events, latest, older) = ([], nil, nil)
-        // Files that can't be removed now are found at the next start.
-        try? journal.removeAll()
-    }
-
-    private func failed(_ error: EventLogError) {
-        failures += 1
-        failure = error.description
+    package func cutDamage(events position: UInt64, finished firstJob: UInt64) {
+        do throws(EventLogError) { try journal.cutDamage(from: position) } catch { journal.failed(error) }
+        finished?.cutDamage(from: firstJob)
     }
 
     // MARK: Reading
 
     package func answer(_ question: JournalQuestion) -> JournalAnswer {
-        let position: UInt64
-        switch question {
-        case .forward(let from, _, _, _), .back(let from, _), .last(_, _, let from): position = from
-        case .finished(let query): return finished?.answer(query) ?? .finished([], FinishedReach())
-        }
-        // It may be in a page that waits.
-        if position >= next, !waiting.isEmpty { return .unavailable }
+        journal.retryDamaged()
+        finished?.files.retryDamaged()
         do throws(EventLogError) {
             switch question {
+            // It may be in a page that waits.
+            case .forward(let from, _, _, _) where from >= next && !waiting.isEmpty,
+                .back(let from, _) where from >= next && !waiting.isEmpty:
+                return .unavailable
+            case .last(_, _, let range) where range.positions.upperBound > next && !waiting.isEmpty: return .unavailable
             case .forward(let from, let end, let board, let filter): return try forward(from: from, to: end, board, filter)
             case .back(let from, let limit): return try back(from: from, limit)
-            case .last(let job, let board, let position): return try last(of: job, on: board, before: position)
-            case .finished: return .missing
+            case .last(let job, let board, let range): return try last(of: job, on: board, in: range)
+            case .finished(let search, let range): return try finished?.answer(search, in: range) ?? .missing
+            case .scan(let scan, let positions): return try finished?.answer(scan, in: positions) ?? .missing
+            case .copy(let part, let positions): return try copy(positions, of: part)
             }
         } catch {
-            if error.code == .transient { return .unavailable }
-            failed(error)
-            return .missing
+            return .unavailable
         }
     }
 
@@ -184,34 +180,48 @@ package final class JournalService: EventRecorder {
     }
 
     /// Reads the block with this event into `events`; false if the journal does not have it. Throws only `transient`.
-    func read(_ position: UInt64) throws(EventLogError) -> Bool {
+    private func read(_ position: UInt64) throws(EventLogError) -> Bool {
         if has(position) { return true }
         events = []
-        do throws(EventLogError) {
-            guard let block = try journal.block(at: position) else { return false }
-            if let read = Self.events(in: block) {
-                events = read
-                return true
-            }
-            try journal.lose(position, because: "they can't be decoded")
-        } catch {
-            if error.code == .transient { throw error }
-            failed(error)
-        }
-        return false
+        guard let block = try journal.block(at: position) else { return false }
+        events = block.events ?? []
+        if events.isEmpty { journal.lose(position, because: "they can't be decoded") }
+        return !events.isEmpty
+    }
+}
+
+extension JournalBlock {
+    init(_ page: EventPage) {
+        var writer = ByteWriter()
+        for offset in page.indices { writer.event(page[offset]) }
+        let time = min(UInt64(max(0, page[0].time.milliseconds)), JournalOptions.latestTime)
+        self.init(first: page[0].position, count: UInt32(page.count), time: time, payload: writer.bytes)
     }
 
     /// Nil if the bytes are not the events that the block says it has.
-    private static func events(in block: JournalBlock) -> [JobEvent]? {
-        block.payload.withUnsafeBytes { bytes in
+    var events: [JobEvent]? {
+        payload.withUnsafeBytes { bytes in
             var reader = ByteReader(bytes)
             var events: [JobEvent] = []
-            events.reserveCapacity(Int(min(block.count, 4096)))
-            while events.count < Int(block.count) {
-                guard let event = try? reader.event(), event.position == block.first + UInt64(events.count) else { return nil }
+            events.reserveCapacity(Int(min(count, 4096)))
+            while events.count < Int(count) {
+                guard let event = try? reader.event(), event.position == first + UInt64(events.count) else { return nil }
                 events.append(event)
             }
             return events
+        }
+    }
+}
+
+extension EventJournal {
+    /// Opens it. Only a shortage of descriptors or memory keeps a node from starting.
+    func openOrReport() throws(EventLogError) -> [String] {
+        do {
+            return try open()
+        } catch {
+            guard error.code != .transient else { throw error }
+            failed(error)
+            return []
         }
     }
 }

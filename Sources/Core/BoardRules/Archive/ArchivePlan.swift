@@ -1,0 +1,37 @@
+/// What the cluster keeps of one part of the archive. The leader logs it; see `Docs/Design/Archive.md`.
+package struct ArchivePlan: Sendable, Equatable {
+    /// A voter's limits. They are logged, so that they still count while the voter is down.
+    package struct Limits: Sendable, Equatable {
+        package var node: UInt64
+        package var bytes: UInt64
+        /// In milliseconds.
+        package var age: UInt64
+
+        package init(node: UInt64, bytes: UInt64, age: UInt64) { (self.node, self.bytes, self.age) = (node, bytes, age) }
+    }
+
+    package static let mostLimits = 64
+    package static let mostLosses = 256
+
+    /// Retention has removed the positions before this one.
+    package var first: UInt64 = 1
+    /// The positions from `first` on that no member holds.
+    package var lost = RangeSet<UInt64>()
+    package var limits: [Limits] = []
+
+    package init() {}
+
+    /// Whether any voter stores this part.
+    package var isKept: Bool { limits.contains { $0.bytes > 0 } }
+
+    /// The positions before `end` that some member holds.
+    package func kept(before end: UInt64) -> RangeSet<UInt64> { RangeSet(min(first, end)..<end).subtracting(lost) }
+
+    package func keeps(_ position: UInt64) -> Bool { position >= first && !lost.contains(position) }
+
+    /// Whether it fits a state whose next event has this position.
+    package func isPossible(before end: UInt64) -> Bool {
+        first >= 1 && first <= end && limits.count <= Self.mostLimits && lost.ranges.count <= Self.mostLosses
+            && lost.ranges.allSatisfy { $0.lowerBound >= first && $0.upperBound <= end }
+    }
+}

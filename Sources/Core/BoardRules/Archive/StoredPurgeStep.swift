@@ -1,0 +1,14 @@
+/// The next part of a bulk purge's way through the archive. No rule reads the archive, so the leader names the jobs.
+package struct StoredPurgeStep: Sendable, Equatable {
+    package static let mostJobs = 200
+
+    package var operation: UInt64
+    /// What the leader has searched. The step has no effect unless the operation stands at their start.
+    package var positions: Range<UInt64>
+    /// The outlines of those that match.
+    package var jobs: [FinishedJob]
+
+    package init(operation: UInt64, positions: Range<UInt64>, jobs: [FinishedJob]) {
+        (self.operation, self.positions, self.jobs) = (operation, positions, jobs)
+    }
+}

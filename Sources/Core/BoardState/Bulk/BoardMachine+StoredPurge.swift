@@ -1,0 +1,65 @@
+/// A bulk purge of complete jobs first goes through the archive, the oldest first, and then through the memory. So it also meets
+/// the jobs that leave the memory meanwhile.
+extension BoardMachine {
+    /// What becomes of a job that the archive has, and that matches a purge's filter.
+    package enum StoredMatch: Sendable {
+        case onlyStored
+        case inMemory
+        /// Its id was posted again. A purge would hide the new run too, so it is skipped.
+        case superseded
+        case deleted
+    }
+
+    package func purgesArchive(_ want: BulkRequest) -> Bool { want.purgesComplete && archive[.finished]?.isKept == true }
+
+    package func match(of stored: Job) -> StoredMatch {
+        guard deletion(of: stored, at: now) == nil else { return .deleted }
+        return job(stored.id, on: stored.board).map { $0.position == stored.position ? .inMemory : .superseded } ?? .onlyStored
+    }
+
+    /// The purge whose turn it is in the archive: the first one after `last` that need not wait for its rate.
+    package func nextStoredPurge(
+        after last: UInt64, at time: JobTimestamp
+    ) -> (operation: BulkOperation, position: UInt64, mostJobs: Int)? {
+        guard !bulk.inArchive.isEmpty else { return nil }
+        let due = bulk.all.filter { bulk.inArchive[$0.id] != nil && $0.resumesOn <= max(now, time) }
+        guard let operation = due.first(where: { $0.id > last }) ?? due.first, let position = bulk.inArchive[operation.id] else {
+            return nil
+        }
+        return (operation, position, operation.stepLimit(UInt32(StoredPurgeStep.mostJobs), limits))
+    }
+
+    /// Nil if the step is to have no effect.
+    func operation(of step: StoredPurgeStep) -> BulkOperation? {
+        guard let operation = bulk[step.operation], bulk.inArchive[operation.id] == step.positions.lowerBound,
+            step.positions.upperBound <= operation.id, step.jobs.count <= step.positions.count,
+            step.jobs.count <= operation.stepLimit(.max, limits)
+        else { return nil }
+        return operation
+    }
+
+    mutating func apply(_ step: StoredPurgeStep, to operation: BulkOperation, into events: inout [JobEvent]) {
+        var (operation, search) = (operation, BulkSearch(cursor: operation.cursor))
+        let first = events.count
+        var changed = 0
+        for stored in step.jobs where stored.job.position <= operation.last {
+            let match = match(of: stored.job)
+            guard match != .superseded else {
+                search.skipped += 1
+                continue
+            }
+            guard match != .deleted, let plan = try? planPurge(of: stored, on: operation.request.board) else { continue }
+            if case .purgeFinished = plan {
+                // Each job is compared with all tombstones, so thousands of them would delay claims.
+                _ = purge(stored, leavesTombstone: false, into: &events)
+            } else {
+                _ = commit(plan, events: &events)
+            }
+            changed += 1
+        }
+        search.examined = changed + search.skipped
+        operation.advance(search, changed: changed, at: now)
+        bulk.inArchive[operation.id] = step.positions.upperBound < operation.id ? step.positions.upperBound : nil
+        endStep(of: operation, from: first, in: &events)
+    }
+}

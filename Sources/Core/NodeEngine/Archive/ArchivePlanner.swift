@@ -1,0 +1,62 @@
+import BoardRules
+import Consensus
+
+/// Decides what the cluster keeps of one part of the archive, from what its members report. Only the leader uses it.
+struct ArchivePlanner: Sendable {
+    typealias Holding = ArchiveReport.Holding
+
+    /// What no member seemed to hold, and since when. The reports are of different moments, so a copy may have been in flight.
+    private var suspected: (positions: RangeSet<UInt64>, since: UInt64) = (RangeSet(), 0)
+
+    /// The plan to log; nil if there is none yet. `reports`: those of the members that are at most `freshness` old.
+    mutating func plan(
+        after old: ArchivePlan?, _ reports: [NodeID: Holding], _ configuration: Configuration, now: UInt64, freshness: UInt64
+    ) -> ArchivePlan? {
+        let voters = configuration.members.filter(configuration.isVoter)
+        let areAllHeard = configuration.members.allSatisfy { reports[$0] != nil }
+        var plan = old ?? ArchivePlan()
+        let isFirst = !plan.isKept
+        plan.limits = voters.compactMap { voter in
+            reports[voter].map { ArchivePlan.Limits(node: voter.rawValue, bytes: $0.maxBytes, age: $0.maxAge) }
+                ?? old?.limits.first { $0.node == voter.rawValue }
+        }
+        guard let end = reports.values.map(\.end).min(), !isFirst || areAllHeard && plan.isKept else { return old }
+        let held = reports.values.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.held) }
+        let oldestHeld = held.ranges.first { $0.upperBound > plan.first }?.lowerBound ?? end
+        // Before the first plan, each node has dropped its oldest files by itself.
+        let dropped = isFirst ? end : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
+        plan.first = max(plan.first, min(oldestHeld, dropped), Self.givenUp(by: voters.map { reports[$0] }))
+
+        let missing = areAllHeard ? RangeSet(min(plan.first, end)..<end).subtracting(held) : RangeSet()
+        plan.lost = plan.lost.subtracting(held).union(confirm(missing, now: now, after: freshness))
+        plan.lost.remove(contentsOf: 0..<plan.first)
+        while plan.lost.ranges.count > ArchivePlan.mostLosses {
+            let oldest = Array(plan.lost.ranges.prefix(2))
+            plan.lost.insert(contentsOf: oldest[0].upperBound..<oldest[1].lowerBound)
+        }
+        // Reads begin to rely on the first plan, and must not fail for what was lost long ago.
+        return isFirst && !missing.subtracting(plan.lost).isEmpty ? old : plan
+    }
+
+    /// The position before which the most generous voter wants nothing. It is 0 while that voter is silent.
+    private static func retired(by voters: [Holding], _ limits: [ArchivePlan.Limits]) -> UInt64 {
+        let (bytes, age) = (limits.map(\.bytes).max(), limits.filter { $0.bytes > 0 }.map(\.age).max())
+        if let retired = voters.filter({ $0.maxBytes == bytes && $0.maxAge == age }).map(\.retired).max() { return retired }
+        // One may allow the most bytes, and another the most days.
+        return voters.count < limits.count ? 0 : voters.filter { $0.maxBytes > 0 }.map(\.retired).min() ?? 0
+    }
+
+    /// The position before which a majority of the voters has no room; 0 unless a majority is short of space.
+    private static func givenUp(by voters: [Holding?]) -> UInt64 {
+        let firsts = voters.map { $0.map { $0.isShort ? $0.held.ranges.first?.lowerBound ?? $0.end : 0 } ?? 0 }
+        return firsts.sorted()[(voters.count - 1) / 2]
+    }
+
+    /// Returns those of the positions that have been missing long enough that all reports were made since.
+    private mutating func confirm(_ missing: RangeSet<UInt64>, now: UInt64, after freshness: UInt64) -> RangeSet<UInt64> {
+        suspected.positions.formIntersection(missing)
+        guard suspected.positions.isEmpty || now - suspected.since > freshness else { return RangeSet() }
+        defer { suspected = (missing, now) }
+        return suspected.positions
+    }
+}

@@ -1,0 +1,50 @@
+package import BoardRules
+
+/// What a node has of the archive. It tells its peers a few times a second.
+package struct ArchiveReport: Sendable, Equatable {
+    package struct Holding: Sendable, Equatable {
+        package var held = RangeSet<UInt64>()
+        /// The node has been through the positions before this one, so those that it doesn't hold are holes.
+        package var end: UInt64 = 1
+        /// Its own limits have removed the positions before this one.
+        package var retired: UInt64 = 0
+        /// Its disk has no room for more.
+        package var isShort = false
+        /// Its limits; 0 bytes if it doesn't store this part.
+        package var maxBytes: UInt64 = 0
+        package var maxAge: UInt64 = 0
+        /// The log time after which its oldest file is too old.
+        package var expiry = UInt64.max
+
+        /// The holes that it should fill, if the cluster keeps the positions from `first` on.
+        func holes(from first: UInt64) -> RangeSet<UInt64> {
+            guard maxBytes > 0, !isShort else { return RangeSet() }
+            return RangeSet(min(max(first, retired), end)..<end).subtracting(held)
+        }
+    }
+
+    /// The position of the last event that it has applied.
+    package var position: UInt64 = 0
+    private var events = Holding()
+    private var finished = Holding()
+
+    package subscript(part: ArchivePart) -> Holding {
+        get { part == .events ? events : finished }
+        set { if part == .events { events = newValue } else { finished = newValue } }
+    }
+}
+
+/// What a node's files must know to tend themselves.
+package struct ArchiveOrders: Sendable {
+    /// The report to complete. It has the positions, as of the work before these orders.
+    package let report: ArchiveReport
+    /// The first position that the cluster keeps, by part.
+    package let firsts: [ArchivePart: UInt64]
+    /// The log time, and that of the last event.
+    package let time: UInt64
+    package let lastEvent: UInt64
+    /// More blocks from a peer may follow.
+    package let isFetching: Bool
+    /// It is time to look for purged jobs. Each rewrite of a file should remove many.
+    package let erases: Bool
+}

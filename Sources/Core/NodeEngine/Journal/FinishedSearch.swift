@@ -1,0 +1,96 @@
+package import BoardState
+import Consensus
+import WireFormat
+
+/// A search for the newest record of each key, which may be the mark of a purge.
+package struct FinishedSearch: Sendable, Equatable {
+    package enum Key: Sendable, Equatable {
+        /// A position of 0 stands for the last job with that id.
+        case job(JobExtras.Dependency)
+        case part(BatchPart)
+
+        /// Its records are after this position.
+        var oldest: UInt64 {
+            switch self {
+            case .job(let job): job.position
+            case .part(let part): part.series >> 1
+            }
+        }
+
+        package func matches(_ record: FinishedJob) -> Bool {
+            switch self {
+            case .job(let job):
+                record.job.id == job.id && record.consumed > job.position
+                    && (job.position == 0 || job.position == record.job.position || record.fate != .complete)
+            case .part(let part): record.job.extras?.values.part == part
+            }
+        }
+    }
+
+    /// An answer ends at this size.
+    private static let answerBytes = 1 << 20
+
+    /// Nil for any.
+    package var board: String?
+    /// All of one kind.
+    package var keys: [Key]
+    /// Only `FinishedJob.outline` is needed.
+    package var isOutline: Bool
+
+    package init(board: String?, keys: [Key], isOutline: Bool = false) {
+        (self.board, self.keys, self.isOutline) = (board, keys, isOutline)
+    }
+
+    /// Drops the last results while they are too large for an answer. The first one always stays.
+    package static func limit(_ found: inout [FinishedJob?]) {
+        var bytes = found.reduce(0) { $0 + ($1?.job.answerBytes ?? 0) }
+        while bytes > answerBytes, found.count > 1 { bytes -= found.removeLast()?.job.answerBytes ?? 0 }
+    }
+}
+
+/// A request that waits for finished jobs. Its search moves back through the archive, and each step may be on another node.
+struct FinishedRead: Sendable {
+    enum Purpose: Sendable {
+        case job
+        case owner
+        /// The job that a question is about.
+        case subject(FlowQuery)
+        case parents(of: Job, FlowQuery)
+        /// The jobs that a command names, for the leader of this term.
+        case write(Write, term: Term)
+        /// The newest records of the jobs that a scan has found before `next`.
+        case scanned(PurgeScan, [FinishedJob], next: UInt64)
+    }
+
+    let client: ClientReference
+    let purpose: Purpose
+    let wanted: FinishedSearch
+    /// By key; shorter than the keys if the results are large.
+    private(set) var found: [FinishedJob?]
+    /// The positions from this one on have been searched.
+    private(set) var before: UInt64
+    var reach = FinishedReach()
+
+    init(_ wanted: FinishedSearch, before: UInt64, for purpose: Purpose, _ client: ClientReference) {
+        (self.wanted, self.before, self.purpose, self.client) = (wanted, before, purpose, client)
+        found = wanted.keys.map { _ in nil }
+    }
+
+    private var open: [Int] { found.indices.filter { found[$0] == nil } }
+
+    /// The search for what was not found yet, and the positions that are left for it; nil if it has ended.
+    var rest: (search: FinishedSearch, positions: Range<UInt64>)? {
+        let keys = open.map { wanted.keys[$0] }
+        guard let oldest = keys.map({ max(1, $0.oldest) }).min(), oldest < before else { return nil }
+        return (FinishedSearch(board: wanted.board, keys: keys, isOutline: wanted.isOutline), oldest..<before)
+    }
+
+    /// Takes the answer to `rest`.
+    mutating func take(_ answer: [FinishedJob?], before: UInt64) {
+        let open = open
+        for (index, record) in zip(open, answer) { found[index] = record }
+        if answer.count < open.count { found.removeLast(found.count - open[answer.count]) }
+        FinishedSearch.limit(&found)
+        self.before = min(self.before, before)
+    }
+}

@@ -1,0 +1,180 @@
+/// Writes files in the middle of a journal: with blocks from a peer, without damage, or without what was purged.
+extension EventJournal {
+    /// Returns a block with only these of its positions; nil if it can't be decoded.
+    package typealias Trimmer = (JournalBlock, Range<UInt64>) -> JournalBlock?
+
+    /// An answer to a peer ends at this size.
+    private static let copiedBytes = 512 << 10
+
+    // MARK: Filling holes
+
+    /// Stored blocks from the start of a range on, without a hole; none if the start is in a hole. Throws only `transient`.
+    package func copy(_ range: Range<UInt64>, trim: Trimmer) throws(EventLogError) -> [UInt8] {
+        var (bytes, position) = ([UInt8](), range.lowerBound)
+        while position < range.upperBound, bytes.count < Self.copiedBytes, let (block, stored) = try read(at: position) {
+            // Each node cuts its own blocks.
+            let wanted = position..<min(block.end, range.upperBound)
+            if wanted == block.first..<block.end, !block.isCut {
+                bytes += stored
+            } else if let trimmed = trim(block, wanted) {
+                bytes += trimmed.stored(cluster: cluster)
+            } else {
+                break
+            }
+            position = wanted.upperBound
+        }
+        return bytes
+    }
+
+    /// Takes what a peer's `copy` has returned for a hole. The blocks count as held once their file is complete: when it is full,
+    /// at the end of the hole, or after `endFilling`. Returns the position after them.
+    package func fill(_ hole: Range<UInt64>, with bytes: [UInt8]) throws(EventLogError) -> UInt64 {
+        if filling?.segment.end != hole.lowerBound { try endFilling() }
+        guard hole.lowerBound >= retired, !isShort else { throw EventLogError(.noSpace, "the journal has no room for more") }
+        guard try freeSpace() >= neededSpace + 2 * options.reservedBytes else {
+            space.isShort = true
+            throw EventLogError(.noSpace, "the disk has no room for more")
+        }
+        // Damage is dropped only now that there is a replacement, since a read error may pass.
+        for segment in segments where !segment.damaged.intersection(RangeSet(hole)).isEmpty {
+            try rewrite(fileWith: segment.first)
+        }
+        var (rest, position) = (bytes[...], hole.lowerBound)
+        while !rest.isEmpty {
+            guard let header = rest.withUnsafeBytes({ JournalBlockHeader($0) }), header.first == position,
+                header.end <= hole.upperBound, case let stored = Array(rest.prefix(header.blockBytes)),
+                header.payload(of: stored, cluster: cluster) != nil
+            else { throw EventLogError(.damaged, "a peer has sent a damaged block for position \(position)") }
+            if let size = filling?.segment.bytes, size + UInt64(stored.count) > options.segmentBytes { try endFilling() }
+            do throws(DiskError) {
+                if filling == nil { filling = try writer(draft: 0, first: position, time: header.time) }
+                try filling?.append(stored, end: header.end)
+            } catch {
+                filling = nil
+                throw EventLogError(error)
+            }
+            (rest, position) = (rest.dropFirst(stored.count), header.end)
+        }
+        if position == hole.upperBound { try endFilling() }
+        return position
+    }
+
+    package var isFilling: Bool { filling != nil }
+
+    package func endFilling() throws(EventLogError) {
+        guard let writer = filling.take() else { return }
+        let new = writer.segment
+        guard !segments.contains(where: { $0.first < new.end && new.first < $0.end }) else { return }
+        do throws(DiskError) {
+            try writer.complete()
+            try insert(new, draft: 0)
+            try disk.syncFolder()
+        } catch {
+            throw EventLogError(error)
+        }
+    }
+
+    private func writer(draft: Int, first: UInt64, time: UInt64) throws(DiskError) -> JournalFileWriter {
+        let name = FileNames.journalDrafts(options.kind)[draft]
+        return try JournalFileWriter(on: disk, draft: name, first: first, time: time, header: header(first: first, time: time))
+    }
+
+    /// Gives a draft its name. It replaces a file with the same first position.
+    private func insert(_ new: JournalSegment, draft: Int) throws(DiskError) {
+        try disk.rename(FileNames.journalDrafts(options.kind)[draft], to: FileNames.journal(new.first, options.kind))
+        forgetCached()
+        close(new.first)
+        foreign.removeAll { $0.first == new.first }
+        segments.removeAll { $0.first == new.first }
+        let slot = segments.firstIndex { $0.first > new.first } ?? segments.count
+        if slot == segments.count {
+            if let former = segments.last {
+                close(former.first)
+                saveIndex(slot - 1)
+            }
+            needsNewSegment = false
+        }
+        segments.insert(new, at: slot)
+    }
+
+    // MARK: Rewriting
+
+    /// Writes the file with this position again, durably. `change` returns a block to replace the given one, or nil to keep it.
+    /// A damaged file becomes one file for each run of readable blocks, and loses the others.
+    package func rewrite(
+        fileWith position: UInt64, change: (JournalBlock) -> JournalBlock? = { _ in nil }
+    ) throws(EventLogError) {
+        guard let first = slot(of: position).map({ segments[$0].first }) else { return }
+        // The last run first: each new file ends the old one, so a crash in between loses nothing.
+        while let slot = segments.firstIndex(where: { $0.first == first }) {
+            guard let run = segments[slot].held.ranges.last else { return try remove(slot) }
+            guard var new = try rewritten(run, change) else {
+                throw EventLogError(.damaged, "a file is damaged, and was not rewritten")
+            }
+            let isWhole = run == first..<segments[slot].end
+            // Its entries for what was removed do no harm.
+            if isWhole {
+                (new.index, new.indexBytes) = (segments[slot].index, segments[slot].indexBytes)
+            } else {
+                removeIndex(slot)
+            }
+            do throws(DiskError) {
+                try insert(new, draft: 1)
+                if new.first != first {
+                    (segments[slot].end, segments[slot].index) = (new.first, nil)
+                    segments[slot].damaged.remove(contentsOf: new.first..<UInt64.max)
+                }
+                try disk.syncFolder()
+            } catch {
+                throw EventLogError(error)
+            }
+            if new.first == first { return }
+        }
+    }
+
+    /// Nil if more damage was found.
+    private func rewritten(
+        _ run: Range<UInt64>, _ change: (JournalBlock) -> JournalBlock?
+    ) throws(EventLogError) -> JournalSegment? {
+        var (writer, position): (JournalFileWriter?, UInt64) = (nil, run.lowerBound)
+        while position < run.upperBound {
+            guard let (block, stored) = try read(at: position) else { return nil }
+            let changed = change(block) ?? (block.isCut ? block : nil)
+            do throws(DiskError) {
+                if writer == nil { writer = try self.writer(draft: 1, first: position, time: block.time) }
+                try writer?.append(changed?.stored(cluster: cluster) ?? stored, end: block.end)
+                if block.end == run.upperBound { try writer?.complete() }
+            } catch {
+                throw EventLogError(error)
+            }
+            position = block.end
+        }
+        return writer?.segment
+    }
+
+    // MARK: Damage
+
+    package var hasDamage: Bool { segments.contains { !$0.damaged.isEmpty } }
+
+    /// Reads the next few blocks to find damage. Throws only `transient`.
+    package func scrub(blocks: Int) throws(EventLogError) {
+        for _ in 0..<blocks {
+            guard let segment = segments.first(where: { $0.end > scrubbed }) ?? segments.first else { break }
+            let position = (segment.first..<segment.end).contains(scrubbed) ? scrubbed : segment.first
+            scrubbed = try read(at: position)?.block.end ?? segments[slot(of: position) ?? 0].endOfDamage(at: position)
+        }
+    }
+
+    /// Tries damaged blocks again, since a read error may pass.
+    package func retryDamaged() {
+        for slot in segments.indices where !segments[slot].damaged.isEmpty {
+            guard let range = segments[slot].damaged.ranges.first,
+                let (block, _) = try? readBlock(at: range.lowerBound, in: slot),
+                indexer(block) != nil
+            else { continue }
+            // The rest of the range is found again if it is damaged, and the index in memory lacks the block.
+            segments[slot].damaged.remove(contentsOf: range)
+            segments[slot].index = nil
+        }
+    }
+}

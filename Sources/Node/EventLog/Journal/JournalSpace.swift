@@ -1,0 +1,129 @@
+/// What a journal has given up for its limits and for the disk.
+struct JournalSpace {
+    /// The size of the newest snapshot when the journal was opened or its last file begun. The next one needs space, too.
+    var snapshotBytes: UInt64 = 0
+    /// Its limits of size and age have removed the positions before this one.
+    var retired: UInt64 = 0
+    /// The disk has no room for more files.
+    var isShort = false
+}
+
+/// Which files a journal removes.
+extension EventJournal {
+    package var retired: UInt64 { space.retired }
+    package var isShort: Bool { space.isShort }
+    /// The time of the first file after the last hole, in milliseconds since the Unix epoch.
+    package var oldestTime: UInt64? { oldest.flatMap { oldest in segments.first { $0.first >= oldest }?.time } }
+    package var newestTime: UInt64? { segments.last?.time }
+    /// The size at which a block should end.
+    package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
+
+    /// Whether it has removed files for their size or age, or soon will. `time`: that of its newest block.
+    package func isFull(at time: UInt64) -> Bool {
+        guard let first = segments.first, oldest == first.first else { return false }
+        return bytes + 3 * options.reservedBytes > options.maxBytes || first.time + options.maxAge < time
+    }
+
+    /// The log time after which the oldest file is too old. `lastEvent`: the time of the cluster's last event.
+    package func expiry(lastEvent: UInt64) -> UInt64? {
+        segments.isEmpty ? nil : (segments.dropFirst().first?.time ?? lastEvent) + options.maxAge
+    }
+
+    /// Removes the files before a position and those over the journal's limits, also if nothing is written.
+    package func trim(before first: UInt64, at time: UInt64, lastEvent: UInt64) throws(EventLogError) {
+        while let oldest = segments.first, oldest.end <= first { try remove(0) }
+        try removeOld(at: time)
+        while let expiry = expiry(lastEvent: lastEvent), expiry < time { try retireOldest() }
+        // The margin keeps a node from copying what it would have to give up again.
+        if space.isShort { space.isShort = try freeSpace() < neededSpace + 4 * options.reservedBytes }
+    }
+
+    /// Removes the positions from this one on.
+    package func cut(at position: UInt64) throws(EventLogError) {
+        guard position < next else { return }
+        while let last = segments.last, last.first >= position { try remove(segments.count - 1) }
+        needsNewSegment = true
+        forgetCached()
+        guard let slot = segments.indices.last, segments[slot].end > position else { return }
+        removeIndex(slot)
+        segments[slot].end = position
+        segments[slot].damaged.remove(contentsOf: position..<UInt64.max)
+        segments[slot].index = nil
+    }
+
+    /// Removes the oldest files while the journal has no space for another full one, or their events are too old.
+    func removeOld(at time: UInt64) throws(EventLogError) {
+        while bytes + options.reservedBytes > options.maxBytes, !foreign.isEmpty || segments.count > 1 {
+            if try !removeForeign() { try retireOldest() }
+        }
+        while segments.count > 1, segments[1].time + options.maxAge < time { try retireOldest() }
+    }
+
+    private func retireOldest() throws(EventLogError) {
+        let end = segments[0].end
+        try remove(0)
+        space.retired = max(space.retired, end)
+    }
+
+    var neededSpace: UInt64 { options.freeBytes + 2 * space.snapshotBytes }
+
+    /// Removes the oldest files while the disk is short of space. Throws `noSpace` if only the last one is left.
+    func leaveSpace() throws(EventLogError) {
+        while case let free = try freeSpace(), free < neededSpace {
+            space.isShort = true
+            if try removeForeign() { continue }
+            guard segments.count > 1 else {
+                throw EventLogError(.noSpace, "the disk has only \(free) bytes left, which are reserved for the log")
+            }
+            try remove(0)
+        }
+    }
+
+    func freeSpace() throws(EventLogError) -> UInt64 {
+        do {
+            return try disk.freeSpace()
+        } catch {
+            throw EventLogError(error)
+        }
+    }
+
+    func measureSnapshot() { space.snapshotBytes = newestSnapshotBytes() ?? space.snapshotBytes }
+
+    private func newestSnapshotBytes() -> UInt64? {
+        guard let names = try? disk.list() else { return nil }
+        guard let newest = names.compactMap(FileNames.snapshotIndex).max() else { return 0 }
+        return size(of: FileNames.snapshot(newest))
+    }
+
+    func size(of name: String) -> UInt64? {
+        guard let file = try? disk.open(name, create: false) else { return nil }
+        defer { disk.close(file) }
+        return try? disk.size(file)
+    }
+
+    /// Removes a file that this version can't read; false if there is none.
+    private func removeForeign() throws(EventLogError) -> Bool {
+        guard !foreign.isEmpty else { return false }
+        try remove(FileNames.journal(foreign.removeFirst().first, options.kind))
+        return true
+    }
+
+    func remove(_ slot: Int) throws(EventLogError) {
+        forgetCached()
+        close(segments[slot].first)
+        removeIndex(slot)
+        try remove(FileNames.journal(segments[slot].first, options.kind))
+        // The file before it may have blocks that were cut off.
+        if slot == segments.count - 1 { needsNewSegment = true }
+        segments.remove(at: slot)
+    }
+
+    private func remove(_ name: String) throws(EventLogError) {
+        do {
+            try disk.remove(name)
+        } catch {
+            // The operator may have removed the file.
+            if error.reason != .notFound { throw EventLogError(error) }
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import BoardState
+import EventLog
+import NodeEngine
+import Primitives
+
+/// Finds finished jobs. A file's index has an entry for each record's id, and in each block one for each run of parts and one for
+/// its marks.
+extension FinishedStore {
+    static let markHash: UInt32 = 0
+    private static let scannedBlocks = 32
+
+    static func entries(for jobs: inout [FinishedJob]) -> [JournalIndex.Entry] {
+        var (entries, shared): ([JournalIndex.Entry], Set<UInt32>) = ([], [])
+        entries.reserveCapacity(jobs.count)
+        jobs.lendEach { record in
+            entries.append((record.job.id.journalHash, record.consumed))
+            if let run = record.job.extras?.values.part?.runHash, shared.insert(run).inserted {
+                entries.append((run, record.consumed))
+            }
+            if record.fate != .complete, shared.insert(markHash).inserted { entries.append((markHash, record.consumed)) }
+        }
+        return entries
+    }
+
+    /// Throws only `transient`.
+    func answer(_ search: FinishedSearch, in range: SearchRange) throws(EventLogError) -> JournalAnswer {
+        var finder = Finder(search, in: range.positions)
+        var (first, before) = (range.positions.lowerBound, range.positions.upperBound)
+        guard range.skipsHoles || before <= positions.upperBound else { return .missing }
+        var isDone = false
+        if before > positions.lowerBound { (isDone, before) = (finder.take(pending), max(first, positions.lowerBound)) }
+        if !isDone {
+            before = try files.search(finder.hashes, in: first..<before, skipsHoles: range.skipsHoles) { block in
+                block.finishedJobs.map { finder.take($0) }
+            }
+        }
+        return before == range.positions.upperBound ? .missing : .finished(finder.found, before: before, reach)
+    }
+
+    /// Reads a bounded number of blocks. Throws only `transient`.
+    func answer(_ scan: FinishedScan, in range: Range<UInt64>) throws(EventLogError) -> JournalAnswer {
+        let matcher = FilterMatcher(scan.filter, now: scan.time)
+        var (found, next) = ([FinishedJob](), range.lowerBound)
+        for _ in 0..<Self.scannedBlocks where next < range.upperBound {
+            guard let (records, end) = try records(at: next) else { break }
+            for var record in records where record.consumed >= next && record.consumed < range.upperBound {
+                guard record.fate == .complete, record.job.board == scan.board, matcher.takes(record.job) else { continue }
+                record.job = record.job.withoutBody
+                found.append(record)
+                if found.count >= scan.limit { return .scanned(found, next: record.consumed + 1) }
+            }
+            next = min(end, range.upperBound)
+        }
+        return next == range.lowerBound ? .missing : .scanned(found, next: next)
+    }
+
+    /// Those of the block that covers a position, and where that ends; nil in a hole.
+    private func records(at position: UInt64) throws(EventLogError) -> ([FinishedJob], end: UInt64)? {
+        if positions.contains(position) { return (pending, positions.upperBound) }
+        guard let block = try files.block(at: position) else { return nil }
+        if let records = block.finishedJobs { return (records, block.end) }
+        files.lose(position, because: "they can't be decoded")
+        return nil
+    }
+}
+
+/// Collects the newest record for each key of a search.
+private struct Finder {
+    private let search: FinishedSearch
+    private let positions: Range<UInt64>
+    /// The offsets of the keys, by the hashes under which the index lists their records.
+    private var keys: [UInt32: [Int]] = [:]
+    private var hasParts = false
+    private(set) var found: [FinishedJob?]
+
+    init(_ search: FinishedSearch, in positions: Range<UInt64>) {
+        (self.search, self.positions, found) = (search, positions, search.keys.map { _ in nil })
+        for (offset, key) in search.keys.enumerated() {
+            switch key {
+            case .job(let job): keys[job.id.journalHash, default: []].append(offset)
+            case .part(let part):
+                keys[part.runHash, default: []].append(offset)
+                hasParts = true
+            }
+        }
+    }
+
+    var hashes: [UInt32] { keys.keys.sorted() }
+
+    /// Takes records that are older than the earlier ones. Returns true if nothing is left to find.
+    mutating func take(_ records: [FinishedJob]) -> Bool {
+        for record in records.reversed() where positions.contains(record.consumed) {
+            guard let hash = hasParts ? record.job.extras?.values.part?.runHash : record.job.id.journalHash else { continue }
+            for offset in keys[hash] ?? [] where offset < found.count && found[offset] == nil {
+                guard search.keys[offset].matches(record), record.job.board == search.board ?? record.job.board else { continue }
+                found[offset] = search.isOutline ? record.outline : record
+            }
+        }
+        FinishedSearch.limit(&found)
+        return found.allSatisfy { $0 != nil }
+    }
+}
+
+extension BatchPart {
+    fileprivate var runHash: UInt32 { JobID(high: series, low: number / FinishedQuery.partsPerRun).journalHash }
+}

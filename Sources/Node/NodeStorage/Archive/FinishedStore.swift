@@ -1,0 +1,172 @@
+import BoardRules
+import EventLog
+package import NodeEngine
+import Primitives
+import WireFormat
+
+/// A node's finished jobs, in files like those of its event journal. See `Docs/Design/Results.md`.
+///
+/// Nothing that happens to them harms the node: what can't be written or read leaves a hole.
+package final class FinishedStore {
+    /// A block ends at this many jobs: a read decodes all of it.
+    private static let blockJobs = 256
+
+    let files: EventJournal
+    /// The records for the next block, and the positions that it covers.
+    private(set) var pending: [FinishedJob] = []
+    private(set) var positions: Range<UInt64> = 0..<0
+    private var pendingBytes = 0
+    private var newestTime: UInt64 = 0
+    /// The time of the last page; 0 before format 4.
+    private var logTime: UInt64 = 0
+    var erasure: Erasure
+    /// A line for each file that was not as it should be when the store was opened.
+    let notes: [String]
+
+    /// Throws `transient` if descriptors or memory are short.
+    init(on disk: any Disk, cluster: String, options: JournalOptions) throws(EventLogError) {
+        var options = options
+        options.kind = .finished
+        files = EventJournal(on: disk, cluster: BlockCodec.clusterTag(cluster), options: options) { block in
+            guard var jobs = block.finishedJobs else { return nil }
+            return Self.entries(for: &jobs)
+        }
+        notes = try files.openOrReport()
+        erasure = try Erasure(on: disk)
+        (positions, newestTime) = (files.next..<files.next, files.newestTime ?? 0)
+    }
+
+    package var bytes: UInt64 { files.bytes }
+    /// How often jobs were lost.
+    package var failures: UInt64 { files.failures }
+
+    /// Includes what is not written yet, since the log still has that.
+    var held: RangeSet<UInt64> { files.held.union(RangeSet(positions)) }
+
+    package var reach: FinishedReach {
+        var reach = FinishedReach()
+        let oldest = positions.lowerBound == files.next ? files.oldest : nil
+        reach.position = oldest ?? (positions.isEmpty ? nil : positions.lowerBound)
+        let stored = oldest == nil ? nil : files.oldestTime.map { JobTimestamp(milliseconds: Int64($0)) }
+        reach.time = stored ?? pending.first?.job.lastModified
+        reach.isFull = oldest != nil && files.isFull(at: newestTime)
+        return reach
+    }
+
+    /// Returns the last failure, once.
+    package func takeFailure() -> String? { files.takeFailure() }
+
+    package func store(_ page: FinishedPage) {
+        logTime = page.time
+        guard page.positions.upperBound > positions.upperBound else { return }
+        // A block counts its positions in 32 bits.
+        if page.positions.lowerBound > positions.upperBound || page.positions.upperBound - positions.lowerBound > 1 << 31 {
+            flush(isThorough: true)
+            let start = max(page.positions.lowerBound, positions.upperBound)
+            positions = start..<start
+        }
+        // In runs, since each access to a property of a class is checked.
+        let (jobs, next, mostBytes) = (page.jobs, positions.upperBound, files.mostBlockBytes)
+        var start = jobs.firstIndex { $0.consumed >= next } ?? jobs.count
+        while start < jobs.count {
+            let limit = min(jobs.count, start + Self.blockJobs - pending.count)
+            var (end, bytes) = (start, pendingBytes)
+            repeat {
+                bytes += page.sizes[end]
+                end += 1
+            } while end < limit && bytes < mostBytes
+            pending.append(contentsOf: jobs[start..<end])
+            positions = positions.lowerBound..<jobs[end - 1].consumed + 1
+            (pendingBytes, start) = (bytes, end)
+            if pending.count >= Self.blockJobs || bytes >= mostBytes { flush() }
+        }
+        positions = positions.lowerBound..<page.positions.upperBound
+    }
+
+    /// Writes the jobs that wait. `isThorough`: also if there are none, so that their positions don't look like a hole after a
+    /// restart. Before format 4, no file begins without a job.
+    package func flush(isThorough: Bool = false) {
+        let isDue = isThorough && !positions.isEmpty && (logTime > 0 || positions.lowerBound == files.next)
+        guard !pending.isEmpty || isDue else { return }
+        let time = pending.first.map { UInt64(max(0, $0.job.lastModified.milliseconds)) } ?? max(newestTime, logTime)
+        newestTime = min(time, JournalOptions.latestTime)
+        if !pending.isEmpty || newestTime > 0 {
+            let entries = Self.entries(for: &pending)
+            // A replay may bring back what was erased.
+            try? erasure.reopen(from: positions.lowerBound, hasMarks: entries.contains { $0.hash == Self.markHash })
+            do throws(EventLogError) {
+                try files.append(JournalBlock(positions, time: newestTime, jobs: &pending), entries: entries)
+            } catch {
+                files.giveUp(after: error)
+            }
+        }
+        pending.removeAll(keepingCapacity: true)
+        (positions, pendingBytes) = (positions.upperBound..<positions.upperBound, 0)
+    }
+
+    func cut(at position: UInt64) {
+        guard positions.upperBound > position else { return }
+        pending.removeAll { $0.consumed >= position }
+        positions = min(positions.lowerBound, position)..<position
+        if files.next > position { cutFiles { () throws(EventLogError) in try files.cut(at: position) } }
+    }
+
+    /// Precondition: nothing was stored yet.
+    func cutDamage(from position: UInt64) {
+        cutFiles { () throws(EventLogError) in try files.cutDamage(from: position) }
+        positions = files.next..<files.next
+    }
+
+    private func cutFiles(_ cut: () throws(EventLogError) -> Void) {
+        do throws(EventLogError) {
+            try cut()
+            // A rewrite would also drop blocks that may be readable later.
+            guard files.hasTornEnd, !files.hasDamage else { return }
+            // The jobs behind the cut would otherwise stay in the file, where no purge finds them.
+            try? files.rewrite(fileWith: files.next - 1) { $0.isCut ? $0.keeping($0.first..<$0.end) : nil }
+        } catch {
+            files.failed(error)
+        }
+    }
+}
+
+extension JournalBlock {
+    /// Its first byte says whether it has marks. Without them, 0.3.0 can read it.
+    private enum Layout: UInt8 {
+        case jobs = 1
+        case records = 2
+    }
+
+    init(_ positions: Range<UInt64>, time: UInt64, jobs: inout [FinishedJob]) {
+        var writer = ByteWriter()
+        var layout = Layout.jobs
+        jobs.lendEach { if $0.fate != .complete { layout = .records } }
+        writer.u8(layout.rawValue)
+        jobs.lendEach { if layout == .jobs { writer.finished($0) } else { writer.archived($0) } }
+        self.init(first: positions.lowerBound, count: UInt32(clamping: positions.count), time: time, payload: writer.bytes)
+    }
+
+    /// The records in order of their positions; nil if they can't be decoded.
+    var finishedJobs: [FinishedJob]? {
+        payload.withUnsafeBytes { bytes in
+            var (reader, jobs, next) = (ByteReader(bytes), [FinishedJob](), first)
+            guard let layout = (try? reader.u8()).flatMap(Layout.init) else { return nil }
+            while reader.remaining > 0 {
+                guard let job = try? layout == .jobs ? reader.finished() : reader.archived(), job.job.state == .complete,
+                    job.consumed >= next
+                else { return nil }
+                // The rest was cut off.
+                guard job.consumed < end else { break }
+                jobs.append(job)
+                next = job.consumed + 1
+            }
+            return jobs
+        }
+    }
+
+    /// This block with only some of its positions and records; nil if it can't be decoded.
+    func keeping(_ positions: Range<UInt64>, where isKept: (FinishedJob) -> Bool = { _ in true }) -> JournalBlock? {
+        guard var jobs = finishedJobs?.filter({ positions.contains($0.consumed) && isKept($0) }) else { return nil }
+        return JournalBlock(positions, time: time, jobs: &jobs)
+    }
+}

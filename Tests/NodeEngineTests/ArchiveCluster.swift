@@ -1,0 +1,192 @@
+import BoardState
+import Consensus
+import DiskSimulation
+import EventLog
+import NodeStorage
+import PeerProtocol
+import Testing
+import WireFormat
+
+@testable import NodeEngine
+
+/// Engines of the newest format with their archives, on a network without delays. Boards keep two complete jobs in memory.
+struct ArchiveCluster {
+    struct Node {
+        var engine: Engine
+        let log: EventLog
+        let files: SimulatedDisk
+        let service: JournalService
+        /// It neither runs nor gets messages.
+        var isDown = false
+        /// What it should store is dropped, as when its queue overflows.
+        var dropsPages = false
+        /// What its peers copy for it is lost.
+        var losesCopies = false
+    }
+
+    var nodes: [Node] = []
+    private var now: UInt64 = 1
+    private var inputs: [(node: Int, input: EngineInput)] = []
+    private var replies: [UInt64: [Response]] = [:]
+    private var (request, sequence): (UInt64, UInt64) = (0, 0)
+
+    /// One node for each of the options; nil for one without an archive.
+    init(_ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3)) throws {
+        let ids = options.indices.map { NodeID(UInt64($0 + 1)) }
+        var settings = EngineSettings(
+            cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: ids.map { ($0, "\($0)") }))
+        (settings.newestFormat, settings.snapshotBytes, settings.archiveInterval) = (.newest, 1 << 40, 100)
+        (settings.limits.completedJobs, settings.limits.tombstones, settings.rememberedEvents) = (2, 2, 300)
+        for (id, options) in zip(ids, options) {
+            let files = SimulatedDisk()
+            let service = try JournalService(on: files, cluster: "test", options: options ?? JournalOptions(), finished: options)
+            let found = try NodeRecovery.open(
+                on: SimulatedDisk(), node: id, voters: ids, settings: settings, options: EventLogOptions(segmentBytes: 1 << 20),
+                emptyLog: .beginning, journal: options == nil ? nil : service, seed: id.rawValue, now: moment)
+            guard case .whole(let node) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
+            nodes.append(Node(engine: node.engine, log: node.log, files: files, service: service))
+            inputs += (ids.map { .peerOffers($0, .newest) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
+        }
+        try wait { $0.plan(.finished) != nil && $0.plan(.events) != nil }
+    }
+
+    private var moment: Moment { Moment(monotonic: now, wall: 1_700_000_000_000 + now) }
+    var leader: Int? { nodes.indices.first { !nodes[$0].isDown && nodes[$0].engine.replica.isTermStartCommitted } }
+    var followers: [Int] { nodes.indices.filter { $0 != leader } }
+    func plan(_ part: ArchivePart) -> ArchivePlan? { leader.flatMap { nodes[$0].engine.state.machine.archive[part] } }
+
+    // MARK: Time
+
+    mutating func pass(_ milliseconds: UInt64) throws {
+        for _ in 0..<milliseconds / 50 {
+            now += 50
+            inputs += nodes.indices.map { ($0, .tick) }
+            try run()
+        }
+    }
+
+    /// Lets time pass until the condition holds.
+    mutating func wait(until condition: (ArchiveCluster) -> Bool) throws {
+        let deadline = now + 30_000
+        while !condition(self), now < deadline { try pass(50) }
+        let isMet = condition(self)
+        try #require(isMet)
+    }
+
+    private mutating func run() throws {
+        while !inputs.isEmpty {
+            let round = exchange(&inputs, with: [])
+            for node in nodes.indices where !nodes[node].isDown && round.contains(where: { $0.node == node }) {
+                var effects: [EngineEffect] = []
+                nodes[node].engine.step(round.filter { $0.node == node }.map(\.input), at: moment, into: &effects)
+                for effect in effects { try carryOut(effect, at: node) }
+            }
+        }
+    }
+
+    private mutating func carryOut(_ effect: EngineEffect, at node: Int) throws {
+        switch effect {
+        case .persist(let write):
+            try nodes[node].log.append([write])
+            inputs.append((node, .persisted(upTo: write.number)))
+        case .load(let peer, let from, let bytes):
+            let entries = try nodes[node].log.read(from: from, through: nodes[node].engine.replica.durableIndex, maxBytes: bytes)
+            inputs.append((node, .loaded(for: peer, entries: entries)))
+        case .send(let peer, let frame, let channel): inputs.append((Int(peer.rawValue) - 1, .peer(frame, via: channel)))
+        case .transfer(let peer, let transfer):
+            inputs.append((Int(peer.rawValue) - 1, .transfer(from: nodes[node].engine.replica.id, transfer)))
+        case .reply(let client, let response): replies[client.request, default: []].append(response)
+        case .journal(.write) where nodes[node].dropsPages: break
+        case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty: break
+        case .journal(.fill) where nodes[node].losesCopies: inputs.append((node, .journal(.filled(nil))))
+        case .journal(let work): if let report = nodes[node].service.carryOut(work) { inputs.append((node, .journal(report))) }
+        case .halt(let reason): throw JobboardError(.unavailable, "node \(node + 1) halts: \(reason)")
+        default: break
+        }
+    }
+
+    // MARK: Requests
+
+    /// Returns all answers up to the first one that meets the condition.
+    mutating func ask(_ node: Int, _ wanted: Request, until isLast: (Response) -> Bool) throws -> [Response] {
+        request += 1
+        inputs.append((node, .request(ClientReference(connection: 1, request: request), wanted)))
+        try run()
+        try wait { $0.replies[$0.request]?.contains(where: isLast) == true }
+        return replies.removeValue(forKey: request) ?? []
+    }
+
+    mutating func ask(_ node: Int, _ wanted: Request) throws -> Response { try ask(node, wanted) { _ in true }[0] }
+
+    /// Throws a refusal.
+    mutating func write(_ command: Command) throws {
+        try wait { $0.leader != nil }
+        let node = try #require(leader)
+        _ = try ask(node, .session(local: 1, SessionToken(high: 1, low: 1), ttlMilliseconds: 3_600_000, resumed: false))
+        sequence += 1
+        let call = SessionCommand(session: 1, sequence: sequence, acknowledgedBelow: sequence, command: command)
+        let response = try ask(node, .write(call, Sending(term: nodes[node].engine.ledTerm, waitMilliseconds: 0)))
+        if case .failed(let error) = response { throw error }
+        if case .refused(let error) = try #require(response.commandOutcome) { throw error }
+    }
+
+    static func id(_ number: Int) -> JobID { JobID(high: 9, low: UInt64(number)) }
+
+    mutating func post(_ number: Int, _ change: (inout NewJob) -> Void = { _ in }) throws {
+        var job = NewJob(id: Self.id(number), name: "work", details: Array("{}".utf8))
+        change(&job)
+        try write(.post(board: "default", jobs: [job]))
+    }
+
+    /// Posts and consumes jobs. A result is a text that begins with the run and the job's number.
+    mutating func finish(_ numbers: Range<Int>, run: String = "first", group: String? = nil, padding: Int = 0) throws {
+        for number in numbers {
+            try post(number) { $0.group = group }
+            try write(.claim(board: "default", job: Self.id(number), who: "w", leaseMilliseconds: nil))
+            var random = SplitMix64(seed: UInt64(number))
+            let result = Array("\"\(run) \(number) ".utf8) + (0..<padding).map { _ in UInt8(97 + random.below(26)) } + [34]
+            try write(.consume(ClaimCredential(board: "default", job: Self.id(number), who: "w"), result: result, followUps: []))
+        }
+    }
+
+    /// What each running node answers for these jobs: the run, or the reason or code of its error.
+    mutating func read(_ numbers: some Sequence<Int>) throws -> Set<String> {
+        var answers: Set<String> = []
+        for node in nodes.indices where !nodes[node].isDown {
+            for number in numbers {
+                switch try ask(node, .read(.job(board: "default", Self.id(number)), fresh: true)) {
+                case .job(let job):
+                    let words = String(decoding: job.result?.dropFirst() ?? [], as: UTF8.self).split(separator: " ")
+                    try #require(words[1] == "\(number)")
+                    answers.insert(String(words[0]))
+                case .failed(let error): answers.insert(error.reason?.rawValue ?? error.code.rawValue)
+                case let other: throw JobboardError(.unavailable, "\(other)")
+                }
+            }
+        }
+        return answers
+    }
+
+    /// Those of these jobs whose results are in a node's files, hidden or not.
+    func stored(_ numbers: Range<Int>, at node: Int) throws -> [Int] {
+        _ = nodes[node].service.takeUnsynced()
+        let files = EventJournal(
+            on: nodes[node].files.copy(), cluster: BlockCodec.clusterTag("test"), options: Self.finishedFiles)
+        try files.open()
+        var bytes: [UInt8] = []
+        for range in files.held.ranges {
+            var position = range.lowerBound
+            while position < range.upperBound, let block = try files.block(at: position) {
+                (bytes, position) = (bytes + block.payload, block.end)
+            }
+        }
+        let words = Set(bytes.split(separator: 32).map { String(decoding: $0, as: UTF8.self) })
+        return numbers.filter { words.contains("\($0)") }
+    }
+
+    private static var finishedFiles: JournalOptions {
+        var options = JournalOptions()
+        options.kind = .finished
+        return options
+    }
+}
