@@ -81,7 +81,7 @@ class Conversation:
         if "commands" in step:
             return {"exit": 0, "out": session_commands.send(self.cluster, step)}
         text = json.dumps(step)
-        for key, value in self._last.items():
+        for key, value in list(self._last.items()):
             if isinstance(value, int):
                 text = text.replace(f'"{{{key}}}"', str(value))
             text = text.replace(f"{{{key}}}", str(value))
