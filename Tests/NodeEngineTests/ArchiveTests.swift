@@ -259,6 +259,7 @@ import WireFormat
     @Test func `old jobs expire in a quiet cluster`() throws {
         var cluster = try ArchiveCluster(Array(repeating: JournalOptions(maxAge: 20_000), count: 3))
         try cluster.finish(0..<10)
+        try cluster.pass(100)
         for node in cluster.nodes { node.service.finished?.flush() }
         try cluster.pass(15_000)
         #expect(try cluster.read([0]) == ["first"])

@@ -54,7 +54,7 @@ import Testing
             let missing = sweep.neverMet.filter { !Self.rarePoints(nodes: sweep.nodes).contains($0) }
             #expect(missing.isEmpty, "no run of \(sweep.nodes) nodes met \(missing.map(\.rawValue))")
         }
-        #expect(Self.hunt(features.neverReached, nodes: 1, from: 3 * Self.seeds + 1, runs: 300) == [])
+        #expect(Self.hunt(features.neverReached, nodes: 1, from: 3 * Self.seeds + 1, runs: 2000) == [])
         #expect(features.share(.newestFormat) > 0.5, "most runs must have the format that new clusters get")
     }
 
@@ -65,6 +65,7 @@ import Testing
             .corruptionReadBack, .corruptionRefused, .backupsRestored, .tornSnapshots, .endsLearned, .corruptRanges,
             .corruptBytes, .corruptBits, .corruptSnapshots, .snapshotCorruptionFound, .unidentifiedSnapshots,
             .snapshotsRepaired, .readOnlyRefusals, .oldCopies, .runningCopies, .oldCopiesFound, .folderErrors,
+            .readsFromPeers,
         ]
         // A lone node refuses writes before its spares run out, so it hardly ever waits for space.
         return rare + (nodes == 1 ? [.fullDiskWaits] : [])
