@@ -32,5 +32,6 @@ def test_kombus_suite():
     assert len(check("kombu", outside_suites.KOMBU)) >= 38
 
 
+@pytest.mark.proof
 def test_a_part_of_celerys_suite():
     check("celery", [f"t/integration/{place}::test_{name}" for place, names in PART.items() for name in names.split()])

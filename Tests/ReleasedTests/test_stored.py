@@ -89,6 +89,7 @@ class StoredClusters(StoredCase):
         self.check_open_whole(NUMBERED[:-1] + FORMATS[:-1])
 
     @pytest.mark.long
+    @pytest.mark.proof
     def test_backups_of_stored_clusters_restore_to_the_same_jobs(self):
         for archive in [archive for release in NUMBERED + FORMATS for archive in sorted(release.glob("*.tar.xz"))]:
             with self.subTest(archive=archive), Cluster.stored(program(), archive) as old, Cluster(program()) as new:

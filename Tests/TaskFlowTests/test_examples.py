@@ -21,6 +21,7 @@ def start(name, code, output):
         return subprocess.Popen([sys.executable, "-u", "-c", LOAD.format(name=name) + code], stdout=file, stderr=file)
 
 
+@pytest.mark.proof
 def test_99_bottles_resumes_after_kill_9(tmp_path):
     setup = f"""
 example.JB_CONF = {{"board": "jobboard", "path": "/bottles/{uuid.uuid4()}", "ttl": 3600}}
