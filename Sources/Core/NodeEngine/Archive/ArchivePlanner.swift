@@ -23,7 +23,7 @@ struct ArchivePlanner: Sendable {
         guard let end = reports.values.map(\.end).min(), !isFirst || areAllHeard && plan.isKept else { return old }
         let held = reports.values.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.held) }
         let oldestHeld = held.ranges.first { $0.upperBound > plan.first }?.lowerBound ?? end
-        // Before the first plan, each node has dropped its oldest files by itself.
+        // Before the first plan, nodes dropped their oldest files independently.
         let dropped = isFirst ? end : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
         plan.first = max(plan.first, min(oldestHeld, dropped), Self.givenUp(by: voters.map { reports[$0] }))
 

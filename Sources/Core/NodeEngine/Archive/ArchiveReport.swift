@@ -34,13 +34,13 @@ package struct ArchiveReport: Sendable, Equatable {
     }
 }
 
-/// What a node's files must know to tend themselves.
+/// What a node's files must know for their upkeep.
 package struct ArchiveOrders: Sendable {
     /// The report to complete. It has the positions, as of the work before these orders.
     package let report: ArchiveReport
     /// The first position that the cluster keeps, by part.
     package let firsts: [ArchivePart: UInt64]
-    /// The log time, and that of the last event.
+    /// The current log time, and the time of the last event.
     package let time: UInt64
     package let lastEvent: UInt64
     /// More blocks from a peer may follow.

@@ -3,7 +3,7 @@ extension EventJournal {
     /// One search reads at most this many blocks, and makes at most this many indexes again.
     private static let searchedBlocks = 256
     private static let searchedRebuilds = 2
-    /// Indexes in memory besides that of the last file.
+    /// Indexes in memory, not counting the last file's.
     private static let mostUnsaved = 4
 
     /// Shows `isDone` the blocks that have an entry with one of these hashes, the newest first. They may reach beyond `range`.

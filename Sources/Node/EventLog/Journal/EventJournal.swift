@@ -62,7 +62,7 @@ package final class EventJournal {
     // MARK: Writing
 
     /// Appends a block with its entries for the index. It replaces what is at its positions and after them. If it begins later
-    /// than the last one ends, there is a hole. Unless the error is `transient`, pass it to `giveUp`.
+    /// than the last one ends, there is a hole. After an error, try again or call `giveUp`.
     package func append(_ block: JournalBlock, entries: [JournalIndex.Entry] = []) throws(EventLogError) {
         if block.first < next { try cut(at: block.first) }
         if block.first > next { needsNewSegment = true }

@@ -1,7 +1,7 @@
 import Consensus
 
-/// Finds positions in one journal file by a hash, such as that of a job. The journal does not read payloads, so its user provides
-/// the entries.
+/// Finds positions in one journal file by a hash, such as a job's. The journal does not read payloads, so its user provides the
+/// entries.
 package struct JournalIndex: Sendable, Equatable {
     package typealias Entry = (hash: UInt32, position: UInt64)
 

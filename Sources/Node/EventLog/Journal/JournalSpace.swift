@@ -18,7 +18,7 @@ extension EventJournal {
     /// The size at which a block should end.
     package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
 
-    /// Whether it has removed files for their size or age, or soon will. `time`: that of its newest block.
+    /// Whether it has removed files for their size or age, or soon will. `time`: the newest block's time.
     package func isFull(at time: UInt64) -> Bool {
         guard let first = segments.first, oldest == first.first else { return false }
         return bytes + 3 * options.reservedBytes > options.maxBytes || first.time + options.maxAge < time
