@@ -10,6 +10,7 @@ from pathlib import Path
 from uuid import uuid4
 
 import celery
+from celery.result import AsyncResult
 from celery_worker_app import make_app
 from jobboard._nodes import PATIENCE, inherited_environment, wait_for
 
@@ -108,6 +109,16 @@ class Shop:
 
     def started(self, task, times=1):
         wait_for(lambda: len(self.runs(task)) >= times, f"start {times} of {task}")
+        return task
+
+    def active(self, task: AsyncResult) -> AsyncResult:
+        """Waits until the only worker's main process knows that the task has started.
+
+        The prefork pool learns that after the start. If it stops or reconnects in between, it never acknowledges the task.
+        """
+        self.started(task)
+        inspect = self.app.control.inspect(limit=1, timeout=PATIENCE)
+        wait_for(lambda: any(each["id"] == task.id for tasks in inspect.active().values() for each in tasks), f"{task} is active")
         return task
 
     def let_go(self, *tasks):

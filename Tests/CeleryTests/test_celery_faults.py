@@ -57,7 +57,7 @@ class TestAShortTtl:
     @pytest.mark.skipif(IS_OLD, reason="this Celery forgets the task")
     def test_a_running_task_keeps_its_claim_when_a_prefetched_one_is_taken_away(self, shop):
         worker = shop.live_worker()
-        running = shop.started(shop.send("hold"))
+        running = shop.active(shop.send("hold"))
         cancelled, released, other = shop.prefetch(worker, 3)
         shop.board.cancel(shop.job(cancelled))
         worker.wait_for_log(f"[{other}] received", times=2)
@@ -107,13 +107,13 @@ def test_a_task_from_before_a_reconnection_is_acknowledged_in_a_warm_shutdown(cl
     # No heartbeat comes in time to tell the worker of the release.
     with Shop(cluster, tmp_path, ttl=86_400) as shop:
         worker = shop.worker(concurrency=2).ready()
-        first, second = (shop.started(shop.send("hold")) for _ in range(2))
+        first, second = (shop.active(shop.send("hold")) for _ in range(2))
         third = shop.send("hold")
         worker.wait_for_log(f"[{third}] received")
         shop.board.release(shop.job(third), "a test")
         worker.wait_for_log(RECONNECTING).wait_for_log(f"[{third}] received", times=2)
         shop.let_go(second)
-        shop.started(third)
+        shop.active(third)
         worker.popen.terminate()
         worker.wait_for_log("Warm shutdown")
         shop.let_go(first)

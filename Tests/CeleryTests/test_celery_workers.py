@@ -63,7 +63,8 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
     assert [job.group for job in shop.jobs(retried)] == ["tenant", "tenant"]
     assert len({run["fence"] for run in shop.runs(retried)}) == 2
 
-    running = shop.started(shop.send("hold"))
+    # The solo pool answers no command while it runs a task.
+    running = (shop.active if pool == "prefork" else shop.started)(shop.send("hold"))
     assert shop.runs(running)[0]["fence"] == shop.job(running).fence
     prefetched = [shop.send("slow") for _ in range(3)]
     shop.reach("CLAIMED", *prefetched)
@@ -91,7 +92,8 @@ class TestTwoWorkersWithOneName:
     def test_both_answer_while_their_prefetch_is_full(self, shop):
         running = [shop.started(shop.send("hold")) for _ in range(2)]
         waiting = shop.send("mark")
-        assert {task["id"] for reply in ask(shop, "active", 2) for task in reply["one@shop"]} == set(map(str, running))
+        # A main process learns of a task's start a little later.
+        wait_for(lambda: {task["id"] for reply in ask(shop, "active", 2) for task in reply["one@shop"]} == set(map(str, running)))
         assert shop.job(waiting).state == "UNCLAIMED"
         shop.let_go(*running)
         waiting.get(PATIENCE)
