@@ -78,6 +78,7 @@ class DyingNodes(unittest.TestCase):
                 self.assertGreater(backup.wait(PATIENCE), 0)
                 self.assertIn(cause, backup.stderr.read())
 
+    @pytest.mark.proof
     def test_a_slow_backup_holds_the_log_while_it_is_compacted(self):
         with Board(snapshot_bytes=1 << 20) as board:
             board.start().post(800, details=noise)
@@ -158,6 +159,7 @@ class EachStep(unittest.TestCase):
 
         self.each_step(back_up)
 
+    @pytest.mark.proof
     def test_a_restore_is_complete_or_refused_by_the_node_and_can_be_repeated(self):
         with Board() as unused:
 
@@ -178,6 +180,7 @@ class EachStep(unittest.TestCase):
             done = unused.run(unused.serve_arguments(1))
             self.assertEqual((done.returncode, "did not finish" in done.stderr), (2, True), done)
 
+    @pytest.mark.proof
     def test_a_conversion_of_old_folders_can_be_repeated(self):
         with Cluster.stored(program(), UNNUMBERED / "one-node.tar.xz") as old:
             before = contents(old.folder / "n1")

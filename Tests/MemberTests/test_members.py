@@ -192,6 +192,7 @@ class Replacing(unittest.TestCase):
 
 class Waiting(unittest.TestCase):
     @pytest.mark.long
+    @pytest.mark.proof
     def test_a_change_outlives_its_command_and_can_be_cancelled(self):
         with Changing(1) as cluster:
             cluster.start()

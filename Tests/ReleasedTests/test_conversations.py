@@ -58,7 +58,12 @@ class Conversations(unittest.TestCase):
 
     @pytest.mark.long
     def test_command_line(self):
-        self.replay("commands", self.check_steps)
+        self.replay("commands", self.check_steps, NUMBERED[-1:])
+
+    @pytest.mark.long
+    @pytest.mark.proof
+    def test_command_line_of_earlier_releases(self) -> None:
+        self.replay("commands", self.check_steps, NUMBERED[:-1])
 
     def test_http(self):
         self.replay("http", self.check_steps)

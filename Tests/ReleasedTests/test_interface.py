@@ -89,6 +89,7 @@ class Interface(unittest.TestCase):
         word, made_up = (value, "made-up") if value else (name, "--made-up")
         return complaint(word) != complaint(made_up).replace(made_up, word)
 
+    @pytest.mark.proof
     def test_variables(self):
         """A variable that is read is refused by name if it isn't UTF-8. One that is ignored leads to the help."""
         uses = {}

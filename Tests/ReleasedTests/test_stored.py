@@ -67,9 +67,9 @@ class StoredClusters(StoredCase):
                 self.check_answers(cluster, expected["backup"], [])
                 self.check_restore(cluster, "stored.backup", expected, first=expected.get("restored", []))
 
-    def check_open_whole(self, releases):
+    def check_open_whole(self, releases, pattern="*.tar.xz"):
         for release in releases:
-            archives = sorted(release.glob("*.tar.xz"))
+            archives = sorted(release.glob(pattern))
             self.assertTrue(archives, f"{release} has no stored cluster")
             for archive in archives:
                 with self.subTest(release=release.name, cluster=archive.name), Cluster.stored(program(), archive) as cluster:
@@ -86,7 +86,14 @@ class StoredClusters(StoredCase):
 
     @pytest.mark.long
     def test_earlier_clusters_open_whole(self):
-        self.check_open_whole(NUMBERED[:-1] + FORMATS[:-1])
+        self.check_open_whole(NUMBERED[:1], "one-node-snapshot.tar.xz")
+        self.check_open_whole(NUMBERED[1:-1] + FORMATS[:-1])
+
+    @pytest.mark.long
+    @pytest.mark.proof
+    def test_all_clusters_of_the_first_release_open_whole(self) -> None:
+        """Their records start the program for nearly every question."""
+        self.check_open_whole(NUMBERED[:1])
 
     @pytest.mark.long
     @pytest.mark.proof
@@ -154,6 +161,7 @@ class StoredClusters(StoredCase):
 
 @pytest.mark.long
 class Conversions(StoredCase):
+    @pytest.mark.proof
     def test_clusters_of_8e58e42_open_whole_after_their_conversion(self):
         for archive in sorted(UNNUMBERED.glob("*.tar.xz")):
             with self.subTest(cluster=archive.name), Cluster.stored(program(), archive) as cluster:
