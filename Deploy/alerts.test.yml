@@ -362,6 +362,42 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: e, severity: info}
             exp_annotations: {summary: "Cluster e has never been backed up."}
+  # A loss fires for an hour, although its gauge stays.
+  - interval: 5m
+    input_series:
+      - {series: 'jobboard_archive_lost_positions{cluster="c", node="1", part="finished"}', values: "0x3 40x40"}
+      - {series: 'jobboard_archive_unavailable_positions{cluster="c", node="1", part="events"}', values: "9x3 0x40"}
+      - {series: 'jobboard_archive_missing_positions{cluster="c", node="1", part="events"}', values: "9x40"}
+      - {series: 'jobboard_archive_missing_positions{cluster="c", node="2", part="events"}', values: "9x3 0x40"}
+      - {series: 'jobboard_archive_short_of_space{cluster="c", node="1", part="finished"}', values: "1x3 2x40"}
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: JobboardArchiveLost
+        exp_alerts:
+          - exp_labels: {cluster: c, part: finished, severity: critical}
+            exp_annotations: {summary: "All nodes of cluster c have lost a part of the archive (finished)."}
+      - {eval_time: 2h, alertname: JobboardArchiveLost, exp_alerts: []}
+      - eval_time: 10m
+        alertname: JobboardArchiveUnavailable
+        exp_alerts:
+          - exp_labels: {cluster: c, part: events, severity: critical}
+            exp_annotations: {summary: "A part of the archive of cluster c is only on nodes that are down (events)."}
+      - eval_time: 70m
+        alertname: JobboardArchiveIncomplete
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "1", severity: warning}
+            exp_annotations: {summary: "Node 1 has been copying the archive for an hour."}
+      - eval_time: 10m
+        alertname: JobboardArchiveShortOfSpace
+        exp_alerts:
+          - exp_labels: {cluster: c, node: "1", severity: warning}
+            exp_annotations: {summary: "Node 1 drops its copy of old results or events for lack of space."}
+      - {eval_time: 10m, alertname: JobboardArchiveShrinking, exp_alerts: []}
+      - eval_time: 30m
+        alertname: JobboardArchiveShrinking
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: critical}
+            exp_annotations: {summary: "Cluster c is losing its oldest results or events for lack of space."}
   # The leader changes after five minutes.
   - interval: 1m
     input_series:

@@ -114,6 +114,29 @@ groups:
         expr: jobboard_snapshots_unreadable > 0
         labels: {severity: critical}
         annotations: {summary: "Node {{ $labels.node }} can't read the snapshots that it writes, so its log grows until the disk is full."}
+      - alert: JobboardArchiveLost
+        # The gauge stays above 0 until retention passes the loss.
+        expr: max by (cluster, part) (delta(jobboard_archive_lost_positions[1h])) > 0
+        labels: {severity: critical}
+        annotations: {summary: "All nodes of cluster {{ $labels.cluster }} have lost a part of the archive ({{ $labels.part }})."}
+      - alert: JobboardArchiveUnavailable
+        expr: max by (cluster, part) (jobboard_archive_unavailable_positions) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "A part of the archive of cluster {{ $labels.cluster }} is only on nodes that are down ({{ $labels.part }})."}
+      - alert: JobboardArchiveIncomplete
+        expr: sum by (cluster, node) (jobboard_archive_missing_positions) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} has been copying the archive for an hour."}
+      - alert: JobboardArchiveShortOfSpace
+        expr: max by (cluster, node) (jobboard_archive_short_of_space) == 1
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} drops its copy of old results or events for lack of space."}
+      - alert: JobboardArchiveShrinking
+        expr: max by (cluster) (jobboard_archive_short_of_space) == 2
+        labels: {severity: critical}
+        annotations: {summary: "Cluster {{ $labels.cluster }} is losing its oldest results or events for lack of space."}
       - alert: JobboardBackupOld
         expr: time() - (max by (cluster) (jobboard_last_backup_timestamp_seconds) > 0) > 26 * 3600
         for: 10m

@@ -85,7 +85,9 @@ class Runbooks(unittest.TestCase):
                 board.restore(file)
                 self.assertEqual(board.start().jobs(), expected)
                 self.assertGreater(min(board.counters()), max(given))
-                board.refuse(3, "compacted", "watch", "--from", event["position"])
+                self.assertEqual(board.ask("history", jobs[0]["uuid"], "--board", jobs[0]["board"])[-1], event)
+                # The old cluster may have reached this position after either backup.
+                board.refuse(3, "compacted", "watch", "--from", given[0] + 5)
 
     def test_undoing_a_mistaken_bulk_purge(self):
         with Board() as board:

@@ -146,7 +146,7 @@ import Testing
             let disk = SimulatedDisk()
             var (own, random) = (try journal(disk, fileBytes: 64 << 10), SeededRandom(seed))
             for number in 0..<6 as Range<UInt64> {
-                own.keepsSyncedPages = true
+                own.isReplicated = true
                 try own.append(Self.block(number))
                 try disk.sync(journalFiles: own.takeUnsynced())
                 try own.append(Self.block(number + 1))

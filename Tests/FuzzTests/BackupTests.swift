@@ -27,6 +27,18 @@ import WireFormat
         return try replay(try source.read(maxBytes: .max)).header
     }
 
+    @Test func `an archive is refused if it is cut, changed or continued at any byte`() throws {
+        let file = BackupMaker.withArchive
+        let backup = try replay(file)
+        #expect(backup.bytes == file.count && backup.archive[.events]?.first == 1)
+        for offset in Int(backup.header.fileBytes)..<file.count {
+            var changed = file
+            changed[offset] ^= 1
+            #expect(refusal(changed)?.code == .damaged && refusal(Array(file[..<offset]))?.code == .damaged, "byte \(offset)")
+        }
+        #expect(refusal(file + [0])?.code == .damaged)
+    }
+
     private func cluster() throws -> NewFolder {
         let backup = try replay(BackupMaker.withSnapshot)
         return try #require(

@@ -26,6 +26,7 @@ import WireFormat
         for target in ["segments", "segments-sealed"] {
             #expect(try Corpus.holds(log, as: "log", of: target))
         }
+        #expect(try Corpus.holds(BackupMaker.withArchive, as: "archive", of: "backup"))
         #expect(try Corpus.holds(LogFolderMaker.superblock, as: "superblock", of: "superblock"))
         let noted = LogFolderMaker.sampleSuperblock
         #expect(try Corpus.holds(noted, as: "notes", of: "superblock"))
@@ -78,12 +79,13 @@ import WireFormat
         }
     }
 
-    /// These are the golden bytes of format 1.
+    /// These are golden bytes too.
     @Test func `the seeds of backups are what is written`() throws {
         for target in ["backup", "backup-sealed"] {
             #expect(try Corpus.holds(BackupMaker.withSnapshot, as: "snapshot", of: target))
             #expect(try Corpus.holds(BackupMaker.logOnly, as: "log", of: target))
         }
+        #expect(try Corpus.holds(BackupMaker.withArchive, as: "archive", of: "backup"))
     }
 
     @Test func `the seeds of snapshots are what is written`() throws {

@@ -19,7 +19,7 @@ import Testing
         "bulk cancel-jobs", "bulk purge", "bulk restore", "bulk retry", "bulk set", "bulk trash",
         "purge", "release", "restore", "set", "trash",
         "tokens revoke", "upgrade finalize", "members add", "members replace", "members remove", "members cancel",
-        "group delete", "schedule delete", "board copy",
+        "group delete", "schedule delete", "board copy", "declare-lost", "erase-purged",
     ]
 
     /// What they do can be undone, or is what workers do all the time.

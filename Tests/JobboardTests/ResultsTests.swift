@@ -29,9 +29,21 @@ import WireFormat
     }
 
     @Test(arguments: [true, false])
-    func `a miss ends although another node is silent, and has a public reason`(isParent: Bool) async throws {
+    func `a miss is unavailable while another node is silent`(isParent: Bool) async throws {
         let silent = try await FakeNode.start()
         let node = try await FakeNode.start(members: [silent.address])
+        let client = try JobboardClient(nodes: [node.address])
+        var requests = node.requests.makeAsyncIterator()
+        let reading = Task { try await client.parentsPage(of: JobID(high: 1, low: 2)) }
+        var miss = Self.miss
+        if isParent { miss.reason = .askOthersForParent }
+        try #require(await requests.next()).answer(.failed(miss))
+        #expect(await #expect(throws: JobboardError.self) { try await reading.value }?.code == .unavailable)
+        await client.shutdown()
+    }
+
+    @Test(arguments: [true, false]) func `a miss of all nodes has a public reason`(isParent: Bool) async throws {
+        let node = try await FakeNode.start()
         let client = try JobboardClient(nodes: [node.address])
         var requests = node.requests.makeAsyncIterator()
         let reading = Task { try await client.parentsPage(of: JobID(high: 1, low: 2)) }

@@ -22,6 +22,8 @@ struct ArchiveCluster {
         var dropsPages = false
         /// What its peers copy for it is lost.
         var losesCopies = false
+        /// About its finished jobs.
+        var notices: [Notice.ArchiveChange] = []
     }
 
     var nodes: [Node] = []
@@ -31,7 +33,9 @@ struct ArchiveCluster {
     private var (request, sequence): (UInt64, UInt64) = (0, 0)
 
     /// One node for each of the options; nil for one without an archive.
-    init(_ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3)) throws {
+    init(
+        _ options: [JournalOptions?] = Array(repeating: JournalOptions(maxBytes: 1 << 20), count: 3), format: DataFormat = .newest
+    ) throws {
         let ids = options.indices.map { NodeID(UInt64($0 + 1)) }
         var settings = EngineSettings(
             cluster: "test", clientAddresses: Dictionary(uniqueKeysWithValues: ids.map { ($0, "\($0)") }))
@@ -45,10 +49,18 @@ struct ArchiveCluster {
                 emptyLog: .beginning, journal: options == nil ? nil : service, seed: id.rawValue, now: moment)
             guard case .whole(let node) = found else { throw JobboardError(.unavailable, "an empty disk is damaged") }
             nodes.append(Node(engine: node.engine, log: node.log, files: files, service: service))
-            inputs += (ids.map { .peerOffers($0, .newest) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
+            inputs += (ids.map { .peerOffers($0, format) } + [.connectionOpened(1)]).map { (nodes.count - 1, $0) }
         }
-        try wait { $0.plan(.finished) != nil && $0.plan(.events) != nil }
+        try wait { $0.leader != nil }
+        if format == .newest { try awaitPlans() } else { try raise(to: format) }
     }
+
+    mutating func raise(to format: DataFormat) throws {
+        for node in nodes.indices { for peer in nodes { try give(.peerOffers(peer.engine.replica.id, format), to: node) } }
+        while try ask(try #require(leader), .raiseFormat(format.rawValue)) != .ready(true) { try pass(50) }
+    }
+
+    mutating func awaitPlans() throws { try wait { $0.plan(.finished) != nil && $0.plan(.events) != nil } }
 
     private var moment: Moment { Moment(monotonic: now, wall: 1_700_000_000_000 + now) }
     var leader: Int? { nodes.indices.first { !nodes[$0].isDown && nodes[$0].engine.replica.isTermStartCommitted } }
@@ -100,9 +112,29 @@ struct ArchiveCluster {
         case .journal(.store(let page)) where nodes[node].dropsPages && !page.positions.isEmpty: break
         case .journal(.fill) where nodes[node].losesCopies: inputs.append((node, .journal(.filled(nil))))
         case .journal(let work): if let report = nodes[node].service.carryOut(work) { inputs.append((node, .journal(report))) }
+        case .notice(.archive(.finished, let change)): nodes[node].notices.append(change)
         case .halt(let reason): throw JobboardError(.unavailable, "node \(node + 1) halts: \(reason)")
         default: break
         }
+    }
+
+    mutating func give(_ input: EngineInput, to node: Int) throws {
+        inputs.append((node, input))
+        try run()
+    }
+
+    /// Only the nodes that are not listed store what happens in `work`. No hole is filled until `fillHoles`.
+    mutating func without(_ others: [Int], _ work: (inout ArchiveCluster) throws -> Void) throws {
+        try pass(200)
+        for node in others { (nodes[node].dropsPages, nodes[node].losesCopies) = (true, true) }
+        try work(&self)
+        try pass(200)
+        for node in others { nodes[node].dropsPages = false }
+    }
+
+    mutating func fillHoles() throws {
+        for node in nodes.indices { nodes[node].losesCopies = false }
+        try pass(3000)
     }
 
     // MARK: Requests

@@ -12,20 +12,6 @@ import WireFormat
     private static let small = JournalOptions(maxBytes: 32 << 10)
     private static let large = JournalOptions(maxBytes: 1 << 20)
 
-    /// Only the nodes that are not listed store what happens in `work`. No hole is filled until `losesCopies` is reset.
-    private func without(_ nodes: [Int], _ cluster: inout ArchiveCluster, _ work: (inout ArchiveCluster) throws -> Void) throws {
-        try cluster.pass(200)
-        for node in nodes { (cluster.nodes[node].dropsPages, cluster.nodes[node].losesCopies) = (true, true) }
-        try work(&cluster)
-        try cluster.pass(200)
-        for node in nodes { cluster.nodes[node].dropsPages = false }
-    }
-
-    private func fillHoles(_ cluster: inout ArchiveCluster) throws {
-        for node in cluster.nodes.indices { cluster.nodes[node].losesCopies = false }
-        try cluster.pass(3000)
-    }
-
     private func parents(of number: Int, at node: Int, _ cluster: inout ArchiveCluster) throws -> [Job] {
         let query = FlowQuery.parents(ArchiveCluster.id(number), from: "", limit: 1000)
         switch try cluster.ask(node, .read(.flow(board: "default", query), fresh: true)) {
@@ -46,7 +32,7 @@ import WireFormat
     @Test func `every node answers for all jobs when each has only some, and then copies the rest`() throws {
         var cluster = try ArchiveCluster()
         for node in 0..<3 {
-            try without([0, 1, 2].filter { $0 != node }, &cluster) { try $0.finish(10 * node..<10 * node + 10, group: "parts") }
+            try cluster.without([0, 1, 2].filter { $0 != node }) { try $0.finish(10 * node..<10 * node + 10, group: "parts") }
         }
         #expect(try cluster.stored(0..<30, at: 1) == Array(10..<20))
         #expect(try cluster.read(0..<30) == ["first"] && cluster.read([99]) == ["not_found"])
@@ -56,14 +42,14 @@ import WireFormat
             #expect(try parents(of: 100, at: node, &cluster).map(\.id) == (0..<30).map(ArchiveCluster.id))
             #expect(try parents(of: 101, at: node, &cluster).map(\.id) == [25, 5, 15].map(ArchiveCluster.id))
         }
-        try fillHoles(&cluster)
+        try cluster.fillHoles()
         for node in 0..<3 { #expect(try cluster.stored(0..<30, at: node) == Array(0..<30)) }
         #expect(cluster.plan(.finished)?.lost.isEmpty == true)
     }
 
     @Test func `watches and histories get old events from a peer`() throws {
         var cluster = try ArchiveCluster([Self.large, Self.large, nil])
-        try without([0], &cluster) { try $0.finish(0..<200) }
+        try cluster.without([0]) { try $0.finish(0..<200) }
         try cluster.finish(200..<400)
         for node in 0..<3 {
             let answers = try cluster.ask(node, .watch(board: nil, after: JobEvent.Cursor(after: 0))) {
@@ -83,7 +69,7 @@ import WireFormat
     @Test func `a job is unavailable while its only holder is down, and not declared lost`() throws {
         var cluster = try ArchiveCluster()
         let holder = cluster.followers[0]
-        try without([0, 1, 2].filter { $0 != holder }, &cluster) { try $0.finish(0..<5) }
+        try cluster.without([0, 1, 2].filter { $0 != holder }) { try $0.finish(0..<5) }
         try cluster.finish(5..<10)
         cluster.nodes[holder].isDown = true
         try cluster.pass(3000)
@@ -98,7 +84,7 @@ import WireFormat
     @Test(arguments: [1, 3]) func `what all nodes have lost is forgotten, and hides nothing else`(count: Int) throws {
         var cluster = try ArchiveCluster(Array(repeating: Self.large, count: count))
         try cluster.finish(0..<5)
-        try without(Array(0..<count), &cluster) { try $0.finish(5..<10) }
+        try cluster.without(Array(0..<count)) { try $0.finish(5..<10) }
         try cluster.finish(10..<15)
         try cluster.wait { $0.plan(.finished)?.lost == RangeSet(16..<31) }
         #expect(try cluster.read(5..<10) == ["forgotten"] && cluster.read(Array(0..<5) + Array(10..<15)) == ["first"])
@@ -107,7 +93,7 @@ import WireFormat
     @Test func `a node that lacks the newest run does not answer with an older one`() throws {
         var cluster = try ArchiveCluster()
         try cluster.finish(0..<10)
-        try without([0, 1], &cluster) { try $0.finish(0..<1, run: "second") }
+        try cluster.without([0, 1]) { try $0.finish(0..<1, run: "second") }
         try cluster.finish(10..<20)
         #expect(try cluster.read([0]) == ["second"])
     }
@@ -134,7 +120,7 @@ import WireFormat
         try cluster.finish(0..<40, group: "parts", padding: 1000)
         let (purged, kept) = (Array(stride(from: 1, to: 40, by: 2)), Array(stride(from: 0, to: 40, by: 2)))
         try cluster.post(100) { $0.afterGroup = "parts" }
-        try without([2], &cluster) { cluster in
+        try cluster.without([2]) { cluster in
             for number in purged { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
         }
         for _ in 0..<2 {
@@ -142,7 +128,7 @@ import WireFormat
             for node in 0..<3 {
                 #expect(#expect(throws: JobboardError.self) { try parents(of: 100, at: node, &cluster) }?.reason == .forgotten)
             }
-            try fillHoles(&cluster)
+            try cluster.fillHoles()
         }
         for node in 0..<3 { #expect(try cluster.stored(0..<40, at: node) == kept) }
     }
@@ -174,8 +160,8 @@ import WireFormat
         var cluster = try ArchiveCluster()
         let (leader, away) = (try #require(cluster.leader), cluster.followers[0])
         try cluster.finish(0..<150, group: "seven")
-        try without([leader], &cluster) { try $0.finish(150..<200, group: "eight") }
-        try without([leader], &cluster) { try $0.finish(200..<300, group: "seven") }
+        try cluster.without([leader]) { try $0.finish(150..<200, group: "eight") }
+        try cluster.without([leader]) { try $0.finish(200..<300, group: "seven") }
         // One is purged already, one has a newer run that doesn't match, and one runs again.
         try cluster.write(.purge(board: "default", job: ArchiveCluster.id(0)))
         try cluster.finish(1..<2, run: "second", group: "eight")
@@ -191,7 +177,7 @@ import WireFormat
         let operation = try awaitBulk(&cluster)
         #expect(operation.state == .done && operation.changed == 248 && operation.skipped == 1)
         cluster.nodes[away].isDown = false
-        try fillHoles(&cluster)
+        try cluster.fillHoles()
         try cluster.pass(3000)
         #expect(try cluster.read([3, 149, 200, 300]) == ["not_found"] && cluster.read([1, 150, 199]) == ["first", "second"])
         for node in 0..<3 { #expect(try cluster.stored(0..<301, at: node) == [1, 2] + Array(150..<200)) }
@@ -200,7 +186,7 @@ import WireFormat
     @Test func `a purge with a limit takes the oldest jobs, and waits for the node that has them`() throws {
         var cluster = try ArchiveCluster()
         let holder = cluster.followers[0]
-        try without([0, 1, 2].filter { $0 != holder }, &cluster) { try $0.finish(0..<5) }
+        try cluster.without([0, 1, 2].filter { $0 != holder }) { try $0.finish(0..<5) }
         try cluster.finish(5..<20)
         cluster.nodes[holder].isDown = true
         let want = try purge("state=complete", limit: 8)
@@ -216,8 +202,8 @@ import WireFormat
 
     @Test func `a purged job that comes from a peer is erased too`() throws {
         var cluster = try ArchiveCluster()
-        try without([0, 1], &cluster) { try $0.finish(0..<10) }
-        try without([2], &cluster) { try $0.write(.purge(board: "default", job: ArchiveCluster.id(3))) }
+        try cluster.without([0, 1]) { try $0.finish(0..<10) }
+        try cluster.without([2]) { try $0.write(.purge(board: "default", job: ArchiveCluster.id(3))) }
         try cluster.pass(3000)
         cluster.nodes[0].losesCopies = false
         try cluster.pass(5000)
@@ -245,6 +231,7 @@ import WireFormat
         cluster.nodes[2].isDown = true
         try cluster.pass(5000)
         #expect(try cluster.read([0]) == ["unavailable"] && cluster.plan(.finished)?.first == 1)
+        #expect(cluster.nodes.map { $0.engine.status.archive[.finished].isLimited } == [true, true, false])
     }
 
     @Test func `what is over every voter's limit is dropped by a logged decision, and is no loss`() throws {
@@ -277,12 +264,18 @@ import WireFormat
         try cluster.pass(2000)
         #expect(try cluster.read([0]) == [short == 1 ? "first" : "not_found"] && cluster.read([90]) == ["first"])
         #expect(cluster.plan(.finished)?.lost.isEmpty == true)
+        for (offset, node) in cluster.nodes.enumerated() {
+            let status = node.engine.status.archive[.finished]
+            #expect(status.isShort == (offset < short) && status.isClusterShort == (short == 2))
+            #expect(
+                node.notices.contains(.ownShortage) == status.isShort && node.notices.contains(.clusterShortage) == (short == 2))
+        }
     }
 
     @Test func `voters are not removed before the others have what only they hold`() throws {
         var cluster = try ArchiveCluster()
         let leader = try #require(cluster.leader)
-        try without([leader], &cluster) { try $0.finish(0..<10) }
+        try cluster.without([leader]) { try $0.finish(0..<10) }
         let change = MemberChange(voters: [UInt64(leader + 1)], seen: cluster.nodes[leader].engine.replica.configuration.index)
         #expect(try cluster.ask(leader, .changeMembers(change)) == .ready(true))
         try cluster.pass(3000)

@@ -44,7 +44,7 @@ def test_every_node_finds_the_jobs_that_any_node_has(cluster, runs):
     for run in (run for run in runs if run["fate"] == "kept" and run["nodes"]):
         # In format 3, a node that has only an earlier run answers with that one.
         for node in run["nodes"] if run["job"]["uuid"] in repeated else cluster.nodes:
-            # A peer that is slow to answer counts as one that lacks the job.
+            # A peer that is slow to answer makes the read unavailable.
             (answer,) = read(cluster, node, run["job"], until="COMPLETE")["out"]
             assert list(differences(run["job"], answer)) == [], f"node {node}"
 

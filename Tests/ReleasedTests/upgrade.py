@@ -8,6 +8,7 @@ Scripts/upgrade-test runs it:
 import json
 import os
 import sys
+import urllib.request
 import uuid
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -179,6 +180,23 @@ class Upgrade:
         leader = self.versions[statuses[0]["leader"]]
         print(f"nodes {' '.join(self.versions.values())}, leader {leader}: {len(posted)} jobs, equal states", flush=True)
 
+    def check_results(self):
+        """Each node has every job that was consumed, although all have caught up by snapshots and have gaps."""
+        wait_for(lambda: self.cluster.run(["check", "lag"], self.programs["new"]).returncode == 0, "whole archives")
+        consumed = {job["uuid"]: job["fence"] for load in self.loads for job in load.consumed()}
+        for node in self.cluster.nodes:
+            stored = {}
+            for board in ("default", "single"):
+                cursor = ""
+                while cursor is not None:
+                    query = "stored=true&limit=1000" + (cursor and f"&cursor={cursor}")
+                    with urllib.request.urlopen(f"{self.cluster.url(node)}/v1/boards/{board}/jobs?{query}") as answer:
+                        page = json.load(answer)
+                    stored |= {job["uuid"]: job["fence"] for job in page["jobs"] if board == "default" or job["result"] == [1]}
+                    cursor = page["cursor"]
+            require(stored == consumed, f"node {node} has {len(stored)} of {len(consumed)} finished jobs")
+        print(f"every node has all {len(consumed)} finished jobs", flush=True)
+
     @staticmethod
     def _check_events(load, position, posted, consumed):
         wait_for(lambda: len(load.events()) >= position, f"the {load.name} watcher")
@@ -215,6 +233,8 @@ def finalize(upgrade):
         cluster.start(1, program=upgrade.programs[upgrade.versions[1]])
         upgrade.await_rounds()
     upgrade.check()
+    if upgrade.old_format >= 3:
+        upgrade.check_results()
 
 
 def main():

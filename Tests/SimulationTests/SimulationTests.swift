@@ -7,6 +7,8 @@ import Testing
     /// The number of seeds for each size of a cluster; set `SIMULATION_SEEDS` for more.
     static let seeds = ProcessInfo.processInfo.environment["SIMULATION_SEEDS"].flatMap { UInt64($0) } ?? 150
 
+    private static let fewSeeds: UInt64 = ProcessInfo.processInfo.environment["JOBBOARD_ALL_TESTS"] == nil ? 8 : 40
+
     /// Stops at the first seed that fails.
     private static func sweep(nodes: Int, seeds: some Sequence<UInt64>) -> SimulationSweep {
         var sweep = SimulationSweep(nodes: nodes, length: .milliseconds(5000))
@@ -31,7 +33,7 @@ import Testing
     }
 
     @Test(arguments: [1, 3, 5]) func `a few runs pass`(nodes: Int) {
-        #expect(Self.sweep(nodes: nodes, seeds: 1...8).checkedOperations > 100)
+        #expect(Self.sweep(nodes: nodes, seeds: 1...Self.fewSeeds).checkedOperations > 100)
     }
 
     @Test func `members change while groups keep their limits`() {
@@ -39,7 +41,7 @@ import Testing
         #expect(pair.count == 1 && Self.hunt(pair, nodes: 3, from: 1, runs: 40).isEmpty)
     }
 
-    @Test(.long) func `nothing is lost or doubled whatever goes wrong, with every pair of features`() async {
+    @Test(.proof) func `nothing is lost or doubled whatever goes wrong, with every pair of features`() async {
         // Other seeds for each size, so that more combinations are drawn.
         let sweeps = await withTaskGroup { group in
             for (part, nodes) in [(0, 3), (1, 1), (2, 5)] as [(UInt64, Int)] {

@@ -14,7 +14,7 @@ import WireFormat
         (.read, false, "owner jobs count boards board sessions entities status digest history explain watch waitForEnd"),
         (.read, false, "bulkPreview"), ([.read, .cancel], true, "bulkOperations"), ([], true, "cancelBulk"),
         ([], false, "restore purge set release pause resume configure startBulk stepBulk expireSession"),
-        ([], false, "transferLeadership raiseFormat changeMembers backup"),
+        ([], false, "transferLeadership raiseFormat changeMembers backup maintenance"),
     ].reduce(into: [:]) { all, row in for kind in row.2.split(separator: " ") { all[String(kind)] = (row.0, row.1) } }
 
     private func kind(of request: Request) -> String {

@@ -185,10 +185,11 @@ struct Dice: RandomNumberGenerator {
         var query = JobsQuery(
             board: text(), filter: filter(), limit: Int(small()),
             cursor: maybe { JobsQuery.Cursor(text: "a0.\($0.number())") })
-        (query.isNewestFirst, query.shortID) = (coin(), maybe { $0.small() })
+        (query.isNewestFirst, query.isStored, query.shortID) = (coin(), coin(), maybe { $0.small() })
         let steps: [BackupStep] = [
-            .start(id: next(), covering: number(), fromOldest: coin()), .read(id: next(), offset: number(), maxBytes: small()),
-            .close(id: next()), .stored,
+            .start(id: next(), covering: number(), fromOldest: coin(), withArchive: coin()), .close(id: next()), .stored,
+            .read(id: next(), offset: number(), maxBytes: small()),
+            .archive(coin() ? .events : .finished, 1..<1 + UInt64(small())),
         ]
         let queries: [Query] = [
             .job(board: maybe { $0.text() }, jobID()), .owner(board: text(), jobID()), .jobs(query),
@@ -197,6 +198,7 @@ struct Dice: RandomNumberGenerator {
             .entities(board: maybe { $0.text() }, after: number(), limit: small()), .status, .digest, .caller,
             .history(HistoryQuery(board: text(), job: jobID(), from: maybe { $0.number() }, limit: small())),
             .backup(steps[below(steps.count)]),
+            .maintenance([.eraseLog(through: number()), .eraseArchive(through: number()), .snapshot, .declareLost][below(4)]),
             .explain(board: text(), jobID()), .explainClaim(claimNext()), .bulkOperations,
             .bulkPreview(bulkRequest(), from: maybe { BulkPreview.Cursor(after: $0.number(), last: $0.number()) }),
         ]

@@ -88,13 +88,14 @@ extension GoldenSamples {
         ("runSchedule", .flow(board: "d", .runSchedule("s")), "3200ac0205010164060173"),
         ("revive", .revive(board: "d", job: id), "3200ac02050101640700112233445546778899aabbccddeeff"),
         ("stepSchedule", .stepSchedule(step), "8e00ac0205010164017303d00fd20f0401d00f"),
-        ("planArchive", .planArchive(.finished, archivePlan), "8f00ac020501010501070201018008e807"),
+        ("planArchive", .planArchive(.finished, archivePlan), "8f00ac020501010501070201140301018008e807"),
         ("stepStoredPurge", .stepStoredPurge(StoredPurgeStep(operation: 9, positions: 1..<7, jobs: [])), "9000ac02050109010600"),
     ]
 
     private static var archivePlan: ArchivePlan {
         var plan = ArchivePlan()
         (plan.first, plan.lost, plan.limits) = (5, RangeSet(7..<9), [ArchivePlan.Limits(node: 1, bytes: 1024, age: 1000)])
+        plan.skipped = RangeSet(20..<23)
         return plan
     }
 

@@ -208,6 +208,7 @@ enum GoldenSamples {
         request("transfer leadership", .transferLeadership(term: 300, to: 2), "0800000046c8010001ac0202"),
         request("raise format", .raiseFormat(2), "0600000047c801000200"),
         request("change members", .changeMembers(MemberChange(voters: [1, 4, 5], seen: 9)), "0a00000048c80100000903010405"),
+        request("maintenance", .read(.maintenance(.eraseLog(through: 300)), fresh: false), "0800000049c801000001ac02"),
         request("read caller", .read(.caller, fresh: false), "0500000050c8010000"),
         request(
             "read backup", .read(.backup(.start(id: 1, covering: 300, fromOldest: true)), fresh: false),

@@ -12,6 +12,11 @@ extension JobboardClient {
         try Self.isReady(try await ask(.changeMembers(change), timeout: nil).response())
     }
 
+    /// Returns false if the step must be repeated in a moment.
+    package func maintain(_ step: MaintenanceStep) async throws(JobboardError) -> Bool {
+        try Self.isReady(try await ask(.read(.maintenance(step), fresh: false), timeout: nil).response())
+    }
+
     /// The status of a leader that has just confirmed its quorum, relayed by one of its followers. If that follows another leader
     /// by now, the status is its own.
     package func status(ofLeader leader: String, through node: String, timeout: Duration) async throws(JobboardError)

@@ -11,8 +11,8 @@ extension JobboardClient {
         return status
     }
 
-    /// Returns the piece that a `read` step asks for, and nothing for the other steps. The steps of one backup must go to one
-    /// node; see `pinned(to:)`.
+    /// Returns the piece that a `read` or `archive` step asks for, and nothing for the others. The steps of one backup must go
+    /// to one node; see `pinned(to:)`.
     @discardableResult
     package func backup(_ step: BackupStep, timeout: Duration? = nil) async throws(JobboardError) -> [UInt8] {
         switch try await read(.backup(step), .stale, timeout) {

@@ -58,6 +58,15 @@ extension JobboardClient {
             consistency: consistency)
     }
 
+    /// A board's complete jobs in the archive that meet a filter, with their details and results, the most recently consumed
+    /// first. The cluster must have format 4.
+    /// - Parameter board: nil for the board that the filter names, or else the client's.
+    public func storedJobs(matching filter: JobFilter = JobFilter(), board: String? = nil) -> JobSequence {
+        var query = JobsQuery(board: board ?? filter.board ?? self.board, filter: filter, limit: 1000)
+        query.isStored = true
+        return jobs(matching: query)
+    }
+
     /// The jobs that match a query, fetched page by page.
     /// - Parameter query: its `limit` is the size of a page, not of the listing.
     public func jobs(matching query: JobsQuery, consistency: ReadConsistency = .linearizable) -> JobSequence {

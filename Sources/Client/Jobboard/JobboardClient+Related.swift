@@ -32,28 +32,31 @@ extension JobboardClient {
     }
 }
 
-// Each node stores finished jobs for itself, so one may lack a job that another has.
+// Before format 4, each node stores finished jobs for itself, so one may lack a job that another has.
 extension JobboardClient {
-    /// The longest that a node which is down delays a miss.
-    private static let otherNodesTimeout = Duration.seconds(1)
+    /// The longest that a node which is down delays the answer.
+    private static let otherNodesTimeout = Duration.seconds(2)
 
-    /// Throws `miss`, unless it says to ask the other nodes. Then they are all asked at once, and the first answer counts.
+    /// Throws `miss`, unless it says to ask the other nodes. Then they are all asked at once, and the first answer counts. A miss
+    /// is `unavailable` if a node that may have the job doesn't answer.
     func askOthers(_ work: Work, after miss: JobboardError, timeout: Duration?) async throws(JobboardError) -> Response {
         guard miss.settled.reason != miss.reason else { throw miss }
         let nodes = connection.otherNodes
         let limit = min(timeout ?? configuration.timeouts.call, Self.otherNodesTimeout)
         let reply = await withTaskGroup(of: Reply.self, returning: Reply.self) { group in
             for node in nodes { group.addTask { await self.ask(node: node, work, for: self.caller, timeout: limit) } }
-            var best = miss.settled
+            defer { group.cancelAll() }
+            var (best, isSilent, isDenied) = (miss.settled, false, false)
             while let reply = await group.next() {
-                guard case .failed(let error) = reply else {
-                    group.cancelAll()
-                    return reply
-                }
-                let known = error.settled
-                if known.code == .cancelled || (known.reason == .forgotten && best.code == .notFound) { best = known }
+                guard case .failed(let error) = reply, error.code != .cancelled else { return reply }
+                isSilent = isSilent || error.code != .notFound
+                guard error.code == .notFound else { continue }
+                if error.settled.reason == .forgotten { best = error.settled }
+                // That node has no gap, or knows that the job is deleted. One with larger limits may still have it.
+                isDenied = isDenied || error.settled.reason == error.reason
             }
-            return Reply.failed(best)
+            let unsure = JobboardError(.unavailable, "a node that may have the finished job does not answer; try again shortly")
+            return Reply.failed(isSilent && !isDenied ? unsure : best)
         }
         return try reply.response()
     }

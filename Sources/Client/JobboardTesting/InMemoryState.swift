@@ -38,7 +38,7 @@ struct InMemoryState: Sendable {
 
     private var machine = {
         var machine = BoardMachine()
-        machine.raise(to: .offered)
+        machine.raise(to: .newest)
         return machine
     }()
     private var planner = SchedulePlanner(timeZoneFile: systemTimeZoneFile)

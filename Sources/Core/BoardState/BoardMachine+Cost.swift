@@ -20,6 +20,7 @@ extension BoardMachine {
     }
 
     private var archiveBytes: Int {
-        archive.values.reduce(0) { $0 + StateCost.archivePlan * (1 + $1.limits.count + $1.lost.ranges.count) }
+        StateCost.archivePlan
+            * archive.values.reduce(0) { $0 + 1 + $1.limits.count + $1.lost.ranges.count + $1.skipped.ranges.count }
     }
 }

@@ -90,8 +90,10 @@ package struct AppliedState: Sendable {
     }
 
     /// Makes this the state of a new cluster after its entry `index`, without events; see `BoardMachine.beginGeneration`.
-    package mutating func beginGeneration(_ generation: UInt64, at index: LogIndex) {
-        machine.beginGeneration(generation)
+    package mutating func beginGeneration(
+        _ generation: UInt64, at index: LogIndex, archivedFrom firsts: [ArchivePart: UInt64] = [:]
+    ) {
+        machine.beginGeneration(generation, archivedFrom: firsts)
         history = EventHistory(capacity: 1, nextPosition: machine.lastPosition + 1)
         self.index = index
     }
@@ -120,6 +122,14 @@ package struct AppliedState: Sendable {
         guard journal.next > history.nextPosition else { return }
         journal.cut(at: history.nextPosition)
         history.beginRecording(at: history.nextPosition)
+    }
+
+    /// Gives the journal all that it lacks, and lets go of it. No entry may follow.
+    package mutating func endRecording(in journal: any EventRecorder) {
+        record(in: journal)
+        if let page = history.takePage(onlyFull: false) { journal.write(page) }
+        if let page = takeFinished(atLeast: 0) { journal.store(page) }
+        machine.finished = nil
     }
 
     /// The next events for the journal; see `EventHistory.takePage`.

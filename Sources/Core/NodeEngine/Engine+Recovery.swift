@@ -1,4 +1,5 @@
 package import Consensus
+import BoardState
 
 /// The log as a node finds it when it starts.
 package struct RecoveredLog: Sendable {
@@ -87,6 +88,7 @@ extension Engine {
         }
         invariant(log.missing.isEmpty, "a node goes on from a whole log alone")
         if let journal { state.endReplay(into: journal) }
+        if state.machine.hasArchive { journal?.prepareReads() }
         let summaries = log.entries.compactMap(\.self)
         let last = log.base.index + LogIndex(summaries.count)
         var tail: [Entry] = []

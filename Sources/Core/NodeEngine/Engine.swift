@@ -134,6 +134,7 @@ package struct Engine: Sendable {
             effects.append(.notice(.blockCombined(index: block.index, succeeded: succeeded)))
         case .journal(let report): take(report)
         case .released(let index): drive(.released(index))
+        case .logErased(let index): snapshots.erasedLog = max(snapshots.erasedLog, index)
         case .headroom(let headroom): headroomChanged(headroom)
         case .grewOlder(let opening):
             for peer in replica.peers { effects.append(.transfer(to: peer, .grewOlder(opening))) }

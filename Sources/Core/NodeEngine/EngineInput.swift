@@ -57,6 +57,8 @@ package enum EngineInput: Sendable {
     case blockCombined(MissingBlock, succeeded: Bool)
     /// The answer to `.release`: the log begins after this entry.
     case released(LogIndex)
+    /// The answer to `.eraseLog`.
+    case logErased(through: LogIndex)
     /// The disk's headroom, when it has changed.
     case headroom(DiskHeadroom)
     /// This node's data folder has grown older, durably. The peers must remember that, to recognise an older copy.
@@ -101,6 +103,8 @@ package enum EngineEffect: Sendable {
     indirect case finishSnapshot(SnapshotReference, readingState: Bool)
     /// The log up to this entry is no longer needed, nor are snapshots other than the newest two; `released` answers.
     case release(through: LogIndex)
+    /// Leave nothing of the entries so far in any file, once they are released; `logErased` answers. It is repeated.
+    case eraseLog
     /// Record durably that the folder has this format, before any later write.
     case raiseFolder(to: DataFormat)
     /// A peer's data folder has grown older: remember that, durably.

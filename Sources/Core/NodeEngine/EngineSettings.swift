@@ -66,7 +66,9 @@ package struct EngineSettings: Sendable {
     /// Returns the TZif file of a time zone, such as `Europe/Berlin`; nil if there is none.
     package var timeZoneFile: @Sendable (String) -> [UInt8]? = { _ in nil }
     /// The newest format that the node offers. The cluster's format rises only to one that all nodes offer.
-    package var newestFormat = DataFormat.offered
+    package var newestFormat = DataFormat.newest
+    /// The folder has finished jobs from before they were turned off. Nothing reads or erases them.
+    package var hasUnusedFinishedFiles = false
     package var cluster: String
     /// "host:port" for clients, by node, when the node starts.
     package var clientAddresses: [NodeID: String]

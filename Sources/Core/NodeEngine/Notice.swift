@@ -1,9 +1,18 @@
 package import Consensus
-import BoardRules
+package import BoardRules
 import WireFormat
 
 /// An event for the node's log, which operators read.
 package enum Notice: Sendable, Equatable {
+    package enum ArchiveChange: Sendable, Equatable {
+        /// No member has this many positions.
+        case lost(UInt64)
+        /// This node has to copy this many positions; 0 when it has done so.
+        case missing(UInt64)
+        case ownShortage
+        case clusterShortage
+    }
+
     /// Which node leads, and why the one before does not any more.
     case leader(NodeID?, term: Term, because: LeaderChangeReason)
     /// Whether datagrams from and to this peer arrive, when that has changed.
@@ -38,4 +47,5 @@ package enum Notice: Sendable, Equatable {
     case scheduleStuck(board: String, name: String, reason: String)
     /// Another node has a different state at the same index, and no majority tells which one is right.
     case snapshotsDiffer(NodeID, index: LogIndex)
+    case archive(ArchivePart, ArchiveChange)
 }

@@ -15,7 +15,7 @@ package struct PeerHello: Sendable, Equatable {
     package var extensions: [GreetingExtension]
 
     /// The formats that this version speaks.
-    package static let formats = FormatRange(1, DataFormat.offered.rawValue)
+    package static let formats = FormatRange(1, DataFormat.newest.rawValue)
     package static let nonceLength = 32
 
     package init(

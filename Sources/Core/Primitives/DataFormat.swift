@@ -11,8 +11,6 @@ package enum DataFormat: UInt16, Sendable, Comparable, CustomStringConvertible {
     case four = 4
 
     package static let newest = DataFormat.four
-    /// The newest format that the programs give a cluster. Format 4 is incomplete, and runs only in tests and the simulator.
-    package static let offered = DataFormat.three
 
     package static func < (left: DataFormat, right: DataFormat) -> Bool { left.rawValue < right.rawValue }
 

@@ -14,6 +14,7 @@ package final class EventLog {
     var segments: SegmentWriter
     var spares = SpareSegments()
     var space = LogSpace()
+    var erasure: LogErasure?
     var patches: PatchFiles
     var state: LogState
     var holes: LogHoles

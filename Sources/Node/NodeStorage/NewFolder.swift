@@ -11,6 +11,8 @@ package struct NewFolder {
     private let membership: Membership
     /// The entry before the first one in the log.
     package let base: EntrySummary
+    /// The folder already has the archive that belongs to the state.
+    var hasArchive = false
 
     /// `term`: above every term that the state's source has seen. `origin` identifies that source, so that no entry of the new
     /// log has the digest of an entry of any other. The state gets the newest format, and the founders as its members.
@@ -34,14 +36,14 @@ package struct NewFolder {
     }
 
     /// Writes one node's folder. If that fails or is interrupted, the folder is still empty or stays marked as unfinished, and
-    /// the call can be repeated. `chance`: see `EventLog.open`. `lastStep`: called when all files exist.
+    /// the restore can be repeated. `chance`: see `EventLog.open`. `lastStep`: called when all files exist.
     ///
     /// Precondition: `RestoreMarker.isWritable`.
     package func write(
         node: UInt64, on disk: any Disk, options: EventLogOptions, chunkBytes: Int = SnapshotContents.usualChunkBytes,
         chance: UInt16, lastStep: () throws(EventLogError) -> Void = {}
     ) throws(EventLogError) {
-        try RestoreMarker.set(on: disk)
+        try RestoreMarker.set(on: disk, keepingArchive: hasArchive)
         do throws(EventLogError) {
             let snapshots = SnapshotService(on: disk, settings: settings, chunkBytes: chunkBytes)
             if case .snapshotUnreadable(_, let reason) = try snapshots.write(state, upTo: base) {

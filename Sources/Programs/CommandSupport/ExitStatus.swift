@@ -25,7 +25,7 @@ package enum ExitStatus: Int32 {
         case .notFound, .compacted: self = .notFound
         case .unclaimable, .duplicate, .notClaimed, .notOwner, .staleFence, .paused, .notTrashed, .idempotencyKeyReused:
             self = .refused
-        case MemberChange.refused, .quotaExceeded: self = .refused
+        case MemberChange.refused, MaintenanceStep.refused, .quotaExceeded: self = .refused
         case .invalidArgument, .tooLarge: self = .usage
         case .overloaded, .unavailable, .readOnly, .sessionExpired, .closed, .moved: self = .unavailable
         case .unauthorized, .forbidden: self = .notAllowed

@@ -68,6 +68,7 @@ package struct OldFolder {
                 case .entry(let entry):
                     if let whole = snapshot.take() { boards = try whole.finish() }
                     try Self.apply(entry, to: &boards)
+                case .archived: break
                 }
             }
         }

@@ -35,7 +35,7 @@ struct RootCommand: AsyncParsableCommand {
                 subcommands: [
                     CancelCommand.self, TrashCommand.self, RestoreCommand.self, PurgeCommand.self, SetCommand.self,
                     ReleaseCommand.self,
-                    BulkCommand.self,
+                    BulkCommand.self, ErasePurgedCommand.self,
                 ]),
             CommandGroup(name: "Boards", subcommands: [BoardCommand.self, GroupCommand.self, ScheduleCommand.self]),
             CommandGroup(name: "Long-running", subcommands: [WorkCommand.self, WatchCommand.self]),
@@ -44,7 +44,8 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Nodes",
                 subcommands: [
                     ServeCommand.self, GatewayCommand.self, StatusCommand.self, CheckCommand.self, TransferLeaderCommand.self,
-                    MembersCommand.self, UpgradeCommand.self, ResumeNodeCommand.self, LogCommand.self, BenchCommand.self,
+                    MembersCommand.self, UpgradeCommand.self, ResumeNodeCommand.self, DeclareLostCommand.self, LogCommand.self,
+                    BenchCommand.self,
                 ]),
             CommandGroup(name: "Backups", subcommands: [BackupCommand.self, RestoreBackupCommand.self]),
             CommandGroup(name: "Security", subcommands: [CertsCommand.self, TokensCommand.self, SecretCommand.self]),

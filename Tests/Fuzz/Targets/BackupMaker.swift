@@ -15,6 +15,28 @@ package enum BackupMaker {
     /// Entries 1 to 4.
     package static let logOnly = backup(fromOldest: true)
 
+    /// The first one, with the archive of its events.
+    package static let withArchive: [UInt8] = {
+        do {
+            let (disk, files) = (try folder(), SimulatedDisk())
+            let journal = try JournalService(
+                on: files, cluster: Digests.cluster, options: JournalOptions(), finished: JournalOptions())
+            var state = AppliedState()
+            let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }
+            state.record(in: journal)
+            let (log, _) = try EventLog.open(on: disk, identity: LogIdentity(cluster: Digests.cluster, node: 2), options: options)
+            for entry in try log.read(from: 1, through: 4, maxBytes: .max) { _ = try state.replay(entry, blockDecoder: blocks) }
+            state.endRecording(in: journal)
+            try log.raise(to: .four)
+            log.close()
+            let source = try BackupSource(
+                on: disk, end: .last, fromOldest: false, withArchive: true, version: "0.4.0", time: 2000)
+            return try FolderArchive(on: files, cluster: Digests.cluster).appended(to: source.read(maxBytes: .max))
+        } catch {
+            preconditionFailure("\(error)")
+        }
+    }()
+
     /// A folder with the commands of `SnapshotMaker` at the times 1000 to 1003, committed through entry 3, and a snapshot of
     /// entry 2.
     package static func folder() throws -> SimulatedDisk {

@@ -70,7 +70,7 @@ package enum JournalMaker {
         for number in 0..<count {
             let start = number * pageBytes
             let entries = Array(index[start + Digests.bytes..<start + pageBytes])
-            index.put(digest(entries, [1, 4, cluster, UInt64(number), UInt64(count)], []), at: start)
+            index.put(digest(entries, [1, 9, cluster, UInt64(number), UInt64(count)], []), at: start)
         }
         return index
     }

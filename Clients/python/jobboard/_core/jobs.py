@@ -46,7 +46,10 @@ def path(cluster: Cluster, job: JobRef, any_board: bool = False) -> str:
 
 
 class JobQuery(TypedDict, total=False):
-    """`state` defaults to UNCLAIMED and CLAIMED. `fresh=False` allows a stale read, and `min_position` limits how stale."""
+    """`state` defaults to UNCLAIMED and CLAIMED. `stored=True` lists the complete jobs in the archive, the last consumed first.
+
+    `fresh=False` allows a stale read, and `min_position` limits how stale.
+    """
 
     state: str | Iterable[str]
     priority: str | Iterable[str]
@@ -55,6 +58,7 @@ class JobQuery(TypedDict, total=False):
     tag: str
     key: str
     older_than: Duration
+    stored: bool
     fresh: bool
     min_position: int
 
@@ -124,6 +128,8 @@ def page(
     """One page of `jobs`. It can be short or empty even if more follow."""
     fields: dict[str, Any] = {**query, "state": values.words(query.get("state")), "priority": values.words(query.get("priority"))}
     fields["older_than_ms"] = values.milliseconds(fields.pop("older_than", None), "older_than")
+    # Nodes before 0.4.0 refuse the parameter, even if it is false.
+    fields["stored"] = fields.get("stored") or None
     answer = yield from calls.get(cluster, f"{cluster.path}/jobs", filter=filter or None, limit=limit, cursor=cursor, **fields)
     return JobPage.from_json(answer)
 

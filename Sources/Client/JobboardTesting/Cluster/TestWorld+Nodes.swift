@@ -15,7 +15,7 @@ extension TestWorld {
         var settings = settings
         settings.timeZoneFile = systemTimeZoneFile
         nodes[node].start(voters: voters, settings: settings, seed: seed, now: moment)
-        step(node, voters.map { .peerOffers($0, .offered) })
+        step(node, voters.map { .peerOffers($0, .newest) })
     }
 
     /// Ends the process. Writes that were not durable are lost, and the connections of its peers and clients close.
@@ -58,7 +58,7 @@ extension TestWorld {
         case .notice, .raiseFolder: break
         case .halt(let reason): preconditionFailure("node \(nodes[node].id) halted: \(reason)")
         case .answer, .takeSnapshot, .journal, .openSnapshot, .storeChunk, .repair, .combine, .finishSnapshot, .release, .meet,
-            .backup:
+            .backup, .eraseLog:
             preconditionFailure(
                 "\(effect) of a node that takes no snapshots or backups, keeps no journal and has no corrupt blocks")
         }

@@ -2,4 +2,9 @@
 package enum ArchivePart: UInt8, Sendable, CaseIterable {
     case events = 0
     case finished = 1
+
+    /// For keys and labels.
+    package var name: String { self == .events ? "events" : "finished" }
+    /// For messages.
+    package var contents: String { self == .events ? "events" : "finished jobs" }
 }

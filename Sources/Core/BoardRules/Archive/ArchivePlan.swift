@@ -12,11 +12,14 @@ package struct ArchivePlan: Sendable, Equatable {
 
     package static let mostLimits = 64
     package static let mostLosses = 256
+    package static let mostSkips = 64
 
     /// Retention has removed the positions before this one.
     package var first: UInt64 = 1
     /// The positions from `first` on that no member holds.
     package var lost = RangeSet<UInt64>()
+    /// The positions that restores have jumped over. They have no events.
+    package var skipped = RangeSet<UInt64>()
     package var limits: [Limits] = []
 
     package init() {}
@@ -25,13 +28,38 @@ package struct ArchivePlan: Sendable, Equatable {
     package var isKept: Bool { limits.contains { $0.bytes > 0 } }
 
     /// The positions before `end` that some member holds.
-    package func kept(before end: UInt64) -> RangeSet<UInt64> { RangeSet(min(first, end)..<end).subtracting(lost) }
+    package func kept(before end: UInt64) -> RangeSet<UInt64> { wanted(before: end).subtracting(lost) }
 
-    package func keeps(_ position: UInt64) -> Bool { position >= first && !lost.contains(position) }
+    /// The same with those that are lost.
+    package func wanted(before end: UInt64) -> RangeSet<UInt64> { RangeSet(min(first, end)..<end).subtracting(skipped) }
+
+    package func keeps(_ position: UInt64) -> Bool {
+        position >= first && !lost.contains(position) && !skipped.contains(position)
+    }
+
+    /// Drops what is before a position.
+    package mutating func begin(at position: UInt64) {
+        first = max(first, position)
+        lost.remove(contentsOf: 0..<first)
+        // A skip stays whole, since its start tells which cursors belong to this history.
+        skipped = RangeSet(skipped.ranges.filter { $0.upperBound > first })
+    }
+
+    /// A restore continues after these positions.
+    package mutating func skip(_ positions: Range<UInt64>) {
+        skipped.insert(contentsOf: positions)
+        if skipped.ranges.count > Self.mostSkips, let oldest = skipped.ranges.first { begin(at: oldest.upperBound) }
+    }
 
     /// Whether it fits a state whose next event has this position.
     package func isPossible(before end: UInt64) -> Bool {
         first >= 1 && first <= end && limits.count <= Self.mostLimits && lost.ranges.count <= Self.mostLosses
             && lost.ranges.allSatisfy { $0.lowerBound >= first && $0.upperBound <= end }
+            && skipped.ranges.count <= Self.mostSkips && skipped.ranges.allSatisfy { $0.lowerBound >= 1 && $0.upperBound <= end }
     }
+}
+
+extension RangeSet<UInt64> {
+    /// The number of positions.
+    package var size: UInt64 { ranges.reduce(0) { $0 + ($1.upperBound - $1.lowerBound) } }
 }

@@ -71,6 +71,17 @@ package struct FilterMatcher: Sendable {
 }
 
 extension JobFilter {
+    /// Why the filter can't select jobs in the archive; nil if it can.
+    package var refusalForStoredJobs: JobboardError? {
+        for case .state(let states) in terms where !states.contains(.complete) {
+            return JobboardError(.invalidArgument, "only complete jobs are stored; leave out '\(Term.state(states))'")
+        }
+        return nil
+    }
+
+    /// This filter with `state=complete` in place of its states.
+    package var onlyComplete: JobFilter { JobFilter(terms.filter { $0.field != .state } + [.state([.complete])]) }
+
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
         let unknown = terms.first { [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule].contains($0.field) }

@@ -21,7 +21,7 @@ package enum StateCost {
     package static let tombstone = 192
     /// A board's record of its deleted jobs, without the tombstones.
     package static let deletions = 384
-    /// A plan of the archive, and each of its limits and losses.
+    /// A plan of the archive, and each of its limits and ranges.
     package static let archivePlan = 32
     /// A group without its name.
     package static let group = 512

@@ -17,6 +17,11 @@ extension BoardMachine {
         return job(stored.id, on: stored.board).map { $0.position == stored.position ? .inMemory : .superseded } ?? .onlyStored
     }
 
+    /// Whether the newest record of an id is also what a read of that id returns.
+    package func isListed(_ stored: Job, at time: JobTimestamp) -> Bool {
+        deletion(of: stored, at: time) == nil && job(stored.id, on: stored.board)?.position ?? stored.position == stored.position
+    }
+
     /// The purge whose turn it is in the archive: the first one after `last` that need not wait for its rate.
     package func nextStoredPurge(
         after last: UInt64, at time: JobTimestamp

@@ -7,13 +7,10 @@ extension BoardMachine {
     ///
     /// `time`: by which the age of jobs counts. The log time stands still while nothing is written.
     package func jobs(_ query: JobsQuery, at time: JobTimestamp? = nil) throws(JobboardError) -> JobsPage {
-        guard query.limit >= 1, query.limit <= limits.pageJobs else {
-            throw JobboardError(.invalidArgument, "the limit of a listing must be 1 to \(limits.pageJobs)")
-        }
-        if let board = query.filter.board, board != query.board {
-            throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
-        }
-        let end = try query.cursor.map { cursor throws(JobboardError) in try PageEnd(cursor, of: query) }
+        let end = try pageEnd(of: query)
+        var query = query
+        // Without an archive, the memory has all complete jobs that there are.
+        if query.isStored { (query.isNewestFirst, query.filter) = (true, query.filter.onlyComplete) }
         var page = PageBuilder(query: query, limits, position: lastPosition, now: max(now, time ?? now))
         guard let board = boards.indexes[query.board] else { return page.page }
         let (priorities, last) = (query.filter.priorities, query.filter.lastPosition)
@@ -31,6 +28,29 @@ extension BoardMachine {
             guard list(lane(board, priority), after: after, through: last, into: &page) else { break }
         }
         return page.page
+    }
+
+    /// The positions that are left for a listing of the archive. Throws like `jobs`, and `unsupported`.
+    package func storedPositions(for query: JobsQuery) throws(JobboardError) -> Range<UInt64> {
+        1..<max(1, min(lastPosition + 1, try pageEnd(of: query)?.position ?? .max))
+    }
+
+    /// Checks a query, and reads its cursor.
+    private func pageEnd(of query: JobsQuery) throws(JobboardError) -> PageEnd? {
+        guard query.limit >= 1, query.limit <= limits.pageJobs else {
+            throw JobboardError(.invalidArgument, "the limit of a listing must be 1 to \(limits.pageJobs)")
+        }
+        if let board = query.filter.board, board != query.board {
+            throw JobboardError(.invalidArgument, "the filter names board \(board), but the list is of board \(query.board)")
+        }
+        if query.isStored {
+            guard hasArchive else {
+                throw JobboardError(
+                    .unsupported, "listing stored jobs needs format 4: upgrade all nodes, then run 'jobboard upgrade finalize'")
+            }
+            if let refusal = query.filter.refusalForStoredJobs { throw refusal }
+        }
+        return try query.cursor.map { cursor throws(JobboardError) in try PageEnd(cursor, of: query) }
     }
 
     /// Merges all orders of these lanes, from a position down.

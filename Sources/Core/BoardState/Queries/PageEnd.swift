@@ -40,9 +40,17 @@ struct PageEnd: Equatable {
     private static func digest(of query: JobsQuery) -> String {
         var mixer = Mixer()
         mixer.combine(query.board)
-        mixer.combine(query.filter.description)
-        if query.isNewestFirst { mixer.combine("newest") }
+        mixer.combine((query.isStored ? query.filter.onlyComplete : query.filter).description)
+        if query.isNewestFirst, !query.isStored { mixer.combine("newest") }
+        if query.isStored { mixer.combine("stored") }
         let digits = String(UInt32(truncatingIfNeeded: mixer.value), radix: 16)
         return String(repeating: "0", count: digestDigits - digits.utf8.count) + digits
+    }
+}
+
+extension JobsQuery {
+    /// The cursor of a page of the archive that was searched down to this position.
+    package func storedCursor(before position: UInt64) -> Cursor {
+        PageEnd(priority: .normal, position: position).cursor(of: self)
     }
 }

@@ -39,6 +39,18 @@ extension BoardMachine {
         return gone("a purge, or an earlier keep_complete or keep_complete_for, has deleted the board's jobs of that time")
     }
 
+    /// What floors and tombstones hide, for the nodes to erase. `withSettings`: also what the boards' settings hide now, which
+    /// takes a look at every board.
+    package func hiddenJobs(withSettings: Bool) -> HiddenJobs {
+        var deletions = deletions
+        for board in withSettings ? boards.indexes.unorderedIndexes : [] {
+            if let time = lastForgottenTime(on: board) {
+                deletions.raiseFloor(of: boards[board].name, to: time, mostBoards: .max)
+            }
+        }
+        return HiddenJobs(deletions: deletions)
+    }
+
     func tombstone(on board: String, where fits: (Tombstone) -> Bool) -> Tombstone? {
         deletions.boards[board]?.tombstones.last(where: fits)
     }
@@ -88,10 +100,15 @@ extension BoardMachine {
 
     /// To be called before a board's settings change, so that what the old ones have deleted does not come back.
     mutating func keepForgotten(on board: BoardIndex) {
+        if let time = lastForgottenTime(on: board) { deleteFinished(on: boards[board].name, through: time) }
+    }
+
+    /// The board's settings hide the jobs that were consumed up to this time.
+    private func lastForgottenTime(on board: BoardIndex) -> Int64? {
         guard let settings = boards[board].policy?.settings,
             let age = settings.keepsNoCompleteJobs ? 0 : settings.completeMilliseconds
-        else { return }
-        deleteFinished(on: boards[board].name, through: now.milliseconds - Int64(clamping: age))
+        else { return nil }
+        return now.milliseconds - Int64(clamping: age)
     }
 
     /// Throws `not_found` or `not_trashed`.
@@ -100,7 +117,9 @@ extension BoardMachine {
         // The id was posted again since the lookup, and a mark would hide that run too.
         if !follows(.hasNoArchive), self.job(job.id, on: board) != nil { return .purge(try purgeable(job.id, on: board)) }
         let isPossible = job.position >= 1 && max(job.position, finished.consumed) <= lastPosition
-        guard isPossible, job.board == board, job.lastModified <= now, self.job(job.id, on: board)?.position != job.position,
+        // A restore that sets log time back leaves the times in the archive as they are.
+        let isPast = job.lastModified <= now || !follows(.hasNoArchive)
+        guard isPossible, isPast, job.board == board, self.job(job.id, on: board)?.position != job.position,
             deletion(of: job, at: now) == nil
         else { throw Self.noJob(job.id, on: board) }
         return .purgeFinished(finished)

@@ -40,6 +40,7 @@ package enum ArchiveMessage: Sendable, Equatable {
     private static func append(_ report: ArchiveReport, to writer: inout ByteWriter) {
         writer.u8(Tag.report.rawValue)
         writer.varint(report.position)
+        writer.bool(report.isBacklogged)
         for holding in ArchivePart.allCases.map({ report[$0] }) {
             writer.positions(holding.held)
             for number in [holding.end, holding.retired, holding.maxBytes, holding.maxAge, holding.expiry] {
@@ -93,6 +94,8 @@ package enum ArchiveMessage: Sendable, Equatable {
             writer.filter(scan.filter)
             writer.signedVarint(scan.time.milliseconds)
             writer.varint(UInt64(scan.limit))
+            writer.bool(scan.isNewestFirst)
+            writer.varint(scan.shortID.map { UInt64($0) + 1 } ?? 0)
         case .copy(let part, let positions):
             head(.copy)
             writer.u8(part.rawValue)
@@ -156,7 +159,9 @@ package enum ArchiveMessage: Sendable, Equatable {
         case .scan:
             let (positions, board, filter) = (try reader.positions(), try reader.string(), try reader.filter())
             let (time, limit) = (JobTimestamp(milliseconds: try reader.signedVarint()), Int(try reader.varint32()))
-            message = .question(number, .scan(FinishedScan(board: board, filter: filter, time: time, limit: limit), positions))
+            var scan = FinishedScan(board: board, filter: filter, time: time, limit: limit)
+            (scan.isNewestFirst, scan.shortID) = (try reader.bool(), UInt32(exactly: try reader.varint() &- 1))
+            message = .question(number, .scan(scan, positions))
         case .scanned:
             var (next, jobs) = (try reader.varint(), [FinishedJob]())
             for _ in 0..<(try reader.count(minimumSize: 1, maximum: mostItems)) { jobs.append(try reader.finished()) }
@@ -183,7 +188,7 @@ package enum ArchiveMessage: Sendable, Equatable {
 
     private static func report(at position: UInt64, _ reader: inout ByteReader) throws(WireError) -> ArchiveReport {
         var report = ArchiveReport()
-        report.position = position
+        (report.position, report.isBacklogged) = (position, try reader.bool())
         for part in ArchivePart.allCases {
             var holding = ArchiveReport.Holding()
             (holding.held, holding.end) = (try reader.positions(mostRanges: mostItems), try reader.varint())

@@ -8,10 +8,19 @@ struct ArchivePlanner: Sendable {
     /// What no member seemed to hold, and since when. The reports are of different moments, so a copy may have been in flight.
     private var suspected: (positions: RangeSet<UInt64>, since: UInt64) = (RangeSet(), 0)
 
-    /// The plan to log; nil if there is none yet. `reports`: those of the members that are at most `freshness` old.
-    mutating func plan(
-        after old: ArchivePlan?, _ reports: [NodeID: Holding], _ configuration: Configuration, now: UInt64, freshness: UInt64
-    ) -> ArchivePlan? {
+    struct Facts {
+        /// Those of the members that are at most `freshness` old.
+        var reports: [NodeID: Holding]
+        var configuration: Configuration
+        /// No node has stored a job before this position.
+        var start: UInt64
+        /// What only silent members may have counts as lost.
+        var ignoresSilent: Bool
+    }
+
+    /// The plan to log; nil if there is none yet.
+    mutating func plan(after old: ArchivePlan?, _ facts: Facts, now: UInt64, freshness: UInt64) -> ArchivePlan? {
+        let (reports, configuration) = (facts.reports, facts.configuration)
         let voters = configuration.members.filter(configuration.isVoter)
         let areAllHeard = configuration.members.allSatisfy { reports[$0] != nil }
         var plan = old ?? ArchivePlan()
@@ -20,16 +29,17 @@ struct ArchivePlanner: Sendable {
             reports[voter].map { ArchivePlan.Limits(node: voter.rawValue, bytes: $0.maxBytes, age: $0.maxAge) }
                 ?? old?.limits.first { $0.node == voter.rawValue }
         }
-        guard let end = reports.values.map(\.end).min(), !isFirst || areAllHeard && plan.isKept else { return old }
+        guard let end = reports.values.map(\.end).min(), !isFirst || plan.isKept else { return old }
         let held = reports.values.reduce(into: RangeSet<UInt64>()) { $0.formUnion($1.held) }
         let oldestHeld = held.ranges.first { $0.upperBound > plan.first }?.lowerBound ?? end
-        // Before the first plan, nodes dropped their oldest files independently.
-        let dropped = isFirst ? end : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
-        plan.first = max(plan.first, min(oldestHeld, dropped), Self.givenUp(by: voters.map { reports[$0] }))
+        // Before the first plan, nodes dropped their oldest files independently, and a silent member may still have them.
+        let dropped =
+            isFirst ? (areAllHeard ? end : facts.start) : Self.retired(by: voters.compactMap { reports[$0] }, plan.limits)
+        plan.begin(at: max(min(oldestHeld, dropped), Self.givenUp(by: voters.map { reports[$0] })))
 
-        let missing = areAllHeard ? RangeSet(min(plan.first, end)..<end).subtracting(held) : RangeSet()
-        plan.lost = plan.lost.subtracting(held).union(confirm(missing, now: now, after: freshness))
-        plan.lost.remove(contentsOf: 0..<plan.first)
+        let missing = plan.wanted(before: end).subtracting(held)
+        plan.lost = plan.lost.subtracting(held).union(
+            confirm(areAllHeard || facts.ignoresSilent ? missing : RangeSet(), now: now, after: freshness))
         while plan.lost.ranges.count > ArchivePlan.mostLosses {
             let oldest = Array(plan.lost.ranges.prefix(2))
             plan.lost.insert(contentsOf: oldest[0].upperBound..<oldest[1].lowerBound)

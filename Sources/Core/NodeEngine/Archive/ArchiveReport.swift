@@ -1,4 +1,4 @@
-package import BoardRules
+package import BoardState
 
 /// What a node has of the archive. It tells its peers a few times a second.
 package struct ArchiveReport: Sendable, Equatable {
@@ -16,15 +16,17 @@ package struct ArchiveReport: Sendable, Equatable {
         /// The log time after which its oldest file is too old.
         package var expiry = UInt64.max
 
-        /// The holes that it should fill, if the cluster keeps the positions from `first` on.
-        func holes(from first: UInt64) -> RangeSet<UInt64> {
+        /// The holes that it should fill.
+        func holes(in plan: ArchivePlan?) -> RangeSet<UInt64> {
             guard maxBytes > 0, !isShort else { return RangeSet() }
-            return RangeSet(min(max(first, retired), end)..<end).subtracting(held)
+            return (plan ?? ArchivePlan()).wanted(before: end).subtracting(RangeSet(0..<retired)).subtracting(held)
         }
     }
 
     /// The position of the last event that it has applied.
     package var position: UInt64 = 0
+    /// Its disk doesn't keep up with what it should store.
+    package var isBacklogged = false
     private var events = Holding()
     private var finished = Holding()
 
@@ -36,6 +38,14 @@ package struct ArchiveReport: Sendable, Equatable {
 
 /// What a node's files must know for their upkeep.
 package struct ArchiveOrders: Sendable {
+    package struct Erasure: Sendable {
+        package let hidden: HiddenJobs
+        /// Files that were swept before may have more hidden jobs now.
+        package var startsOver = false
+        /// Damage at these positions will get no replacement, and is dropped.
+        package var abandoned = RangeSet<UInt64>()
+    }
+
     /// The report to complete. It has the positions, as of the work before these orders.
     package let report: ArchiveReport
     /// The first position that the cluster keeps, by part.
@@ -45,6 +55,18 @@ package struct ArchiveOrders: Sendable {
     package let lastEvent: UInt64
     /// More blocks from a peer may follow.
     package let isFetching: Bool
-    /// It is time to look for purged jobs. Each rewrite of a file should remove many.
-    package let erases: Bool
+    /// Set when it is time to look for purged jobs. That is seldom, so that each rewrite of a file removes many.
+    package let erasure: Erasure?
+}
+
+/// What a round of upkeep tells only its own node.
+package struct ArchiveProgress: Sendable, Equatable {
+    /// Work is left that should not wait.
+    package var hasMore = false
+    /// The files have no job that was purged before this position.
+    package var erased: UInt64 = 0
+    /// When the oldest finished job in the files was consumed.
+    package var oldestTime: JobTimestamp?
+
+    package init() {}
 }

@@ -1,6 +1,7 @@
 import BoardRules
 import Consensus
 import OrderedCollections
+import WireFormat
 
 /// What a node knows of the members' archives, and what it has asked of them.
 struct ArchiveUpkeep: Sendable {
@@ -25,6 +26,27 @@ struct ArchiveUpkeep: Sendable {
         var retry: UInt64
     }
 
+    /// What this node doesn't tell its peers, or not with each report.
+    struct Own: Sendable {
+        var progress = ArchiveProgress()
+        var isBacklogged = false
+        /// The position after the last snapshot that it has installed. Its last report may be older.
+        var installed: UInt64 = 0
+        /// What its log last said.
+        var logged = ArchiveStatus()
+        var erasure = ErasureRequest()
+    }
+
+    /// An operator's request to erase what was purged up to a position.
+    struct ErasureRequest: Sendable {
+        var through: UInt64 = 0
+        /// No round of upkeep has begun with it yet.
+        var isNew = false
+        /// It ends at this time unless it is repeated.
+        var until: UInt64 = 0
+    }
+
+    var own = Own()
     /// The last report of each member and when it arrived, this node's included. Never iterated.
     var reports: [NodeID: (report: ArchiveReport, at: UInt64)] = [:]
     /// When the files are tended next; nil while they are.
@@ -39,6 +61,10 @@ struct ArchiveUpkeep: Sendable {
     var questions: UInt64 = 0
     /// The peer of the last fetch. Others go first, in case it has failed.
     var lastSource: NodeID?
+    /// An operator has declared lost what silent members have. It holds for plans until this time.
+    var ignoresSilentUntil: UInt64 = 0
+    /// No majority keeps up with its archive.
+    var holdsBackWrites = false
     var planners: [ArchivePart: ArchivePlanner] = [:]
     /// The last entry that this node has proposed for the archive.
     var proposed: (index: LogIndex, term: Term) = (0, 0)

@@ -13,9 +13,9 @@ extension Engine {
     func archivePlan(_ part: ArchivePart) -> ArchivePlan? { state.machine.archive[part].flatMap { $0.isKept ? $0 : nil } }
 
     /// A report counts for this long.
-    private var freshness: UInt64 { 3 * settings.archiveInterval }
+    var freshness: UInt64 { 3 * settings.archiveInterval }
 
-    private func freshReport(of node: NodeID) -> ArchiveReport? {
+    func freshReport(of node: NodeID) -> ArchiveReport? {
         routes.archive.reports[node].flatMap { turn.now.monotonic - $0.at <= freshness ? $0.report : nil }
     }
 
@@ -25,11 +25,16 @@ extension Engine {
         if !routes.archive.reads.isEmpty { tendPeerReads() }
         if let fetch = routes.archive.fetch, fetch.number != nil, now >= fetch.deadline { routes.archive.fetch = nil }
         if let due = routes.archive.tending, now >= due { giveOrders() }
+        if routes.archive.holdsBackWrites { checkBacklogs() }
+        let isDue = now >= routes.archive.planning
+        if isDue {
+            routes.archive.planning = now + settings.archiveInterval
+            logArchiveChanges()
+            checkBacklogs()
+        }
         guard leader.term > 0 else { return }
         continueStoredPurge()
-        guard now >= routes.archive.planning else { return }
-        routes.archive.planning = now + settings.archiveInterval
-        proposeArchivePlans()
+        if isDue || state.machine.finished != nil && archivePlan(.finished) == nil { proposeArchivePlans() }
     }
 
     private mutating func giveOrders() {
@@ -37,24 +42,30 @@ extension Engine {
         report.position = state.machine.lastPosition
         report[.events].end = state.history.unrecorded ?? report.position + 1
         report[.finished].end = report.position + 1
-        guard state.history.hasJournal else { return tended(report, hasMore: false) }
+        guard state.history.hasJournal else {
+            routes.archive.own.erasure.isNew = false
+            var progress = ArchiveProgress()
+            progress.erased = .max
+            return tended(report, progress)
+        }
         let (history, now) = (state.history, turn.now.monotonic)
         let lastEvent = history.count > 0 ? history[history.nextPosition - 1].time : state.machine.now
         let orders = ArchiveOrders(
             report: report, firsts: state.machine.archive.mapValues(\.first),
             time: UInt64(clamping: state.machine.now.milliseconds),
             lastEvent: UInt64(clamping: lastEvent.milliseconds), isFetching: routes.archive.fetch != nil,
-            erases: now >= routes.archive.erasing)
-        if orders.erases { routes.archive.erasing = now + 20 * settings.archiveInterval }
+            erasure: now >= routes.archive.erasing ? takeErasureOrders() : nil)
+        if orders.erasure != nil { routes.archive.erasing = now + 20 * settings.archiveInterval }
         routes.archive.tending = nil
         let page = state.takeFinishedForRead()
         effects += [.journal(.store(page)), .journal(.tend(orders))]
     }
 
-    mutating func tended(_ report: ArchiveReport, hasMore: Bool) {
-        let now = turn.now.monotonic
-        routes.archive.reports[replica.id] = (report, now)
-        routes.archive.tending = hasMore ? now : now + settings.archiveInterval
+    mutating func tended(_ report: ArchiveReport, _ progress: ArchiveProgress) {
+        var (report, now) = (report, turn.now.monotonic)
+        report.isBacklogged = routes.archive.own.isBacklogged
+        (routes.archive.reports[replica.id], routes.archive.own.progress) = ((report, now), progress)
+        routes.archive.tending = progress.hasMore ? now : now + settings.archiveInterval
         if now >= routes.archive.telling {
             routes.archive.telling = now + settings.archiveInterval
             routes.archive.recentPositions = routes.archive.recentPositions.suffix(2) + [report.position]
@@ -72,7 +83,9 @@ extension Engine {
             return
         }
         switch message {
-        case .report(let report): routes.archive.reports[peer] = (report, turn.now.monotonic)
+        case .report(let report):
+            routes.archive.reports[peer] = (report, turn.now.monotonic)
+            checkBacklogs()
         case .question(let number, let question): take(question, number, from: peer)
         case .answer(let number, let answer):
             guard let fetch = routes.archive.fetch, fetch.number == number else { return take(answer, number, from: peer) }
@@ -89,7 +102,7 @@ extension Engine {
         let peers =
             replica.peers.filter { $0 != routes.archive.lastSource } + replica.peers.filter { $0 == routes.archive.lastSource }
         for part in [ArchivePart.finished, .events] {
-            let holes = own[part].holes(from: state.machine.archive[part]?.first ?? 1)
+            let holes = own[part].holes(in: state.machine.archive[part])
             guard !holes.isEmpty else { continue }
             for peer in peers {
                 guard let hole = freshReport(of: peer)?[part].held.intersection(holes).ranges.last else { continue }
@@ -129,9 +142,12 @@ extension Engine {
             var reports: [NodeID: ArchiveReport.Holding] = [:]
             for member in replica.configuration.members { reports[member] = freshReport(of: member)?[part] }
             expiry = reports.values.map(\.expiry).filter { $0 >= state.machine.now.milliseconds }.reduce(expiry, min)
-            let old = state.machine.archive[part]
+            let (old, now) = (state.machine.archive[part], turn.now.monotonic)
+            let facts = ArchivePlanner.Facts(
+                reports: reports, configuration: replica.configuration, start: state.machine.finishedStoredAfter + 1,
+                ignoresSilent: now < routes.archive.ignoresSilentUntil)
             let plan = routes.archive.planners[part, default: ArchivePlanner()].plan(
-                after: old, reports, replica.configuration, now: turn.now.monotonic, freshness: freshness)
+                after: old, facts, now: now, freshness: freshness)
             guard let plan, plan != old else { continue }
             calls.append(SessionCommand(session: 0, sequence: 0, acknowledgedBelow: 0, command: .planArchive(part, plan)))
         }
@@ -155,7 +171,7 @@ extension Engine {
         guard reports.allSatisfy({ $0 != nil }) else { return reachable }
         return zip(reachable, reports.compactMap(\.self)).filter { _, report in
             ArchivePart.allCases.contains { part in
-                let holes = report[part].holes(from: state.machine.archive[part]?.first ?? 1)
+                let holes = report[part].holes(in: state.machine.archive[part])
                 return report[part].maxBytes > 0 && report.position < recent
                     || reports.contains { $0?[part].held.intersection(holes).isEmpty == false }
             }

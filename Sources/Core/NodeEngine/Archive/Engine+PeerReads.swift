@@ -14,6 +14,12 @@ extension Engine {
         return run.flatMap { $0.isEmpty ? nil : SearchRange($0) }
     }
 
+    /// Those of the positions that the cluster has; until there is a plan, those that this node has.
+    func archived(_ part: ArchivePart, in positions: Range<UInt64>) -> RangeSet<UInt64> {
+        let all = archivePlan(part)?.kept(before: positions.upperBound) ?? routes.archive.reports[replica.id]?.report[part].held
+        return all?.intersection(RangeSet(positions)) ?? RangeSet()
+    }
+
     /// Begins at a random number, so that no answer to an earlier process fits.
     mutating func nextQuestionNumber() -> UInt64 {
         routes.archive.questions += 1

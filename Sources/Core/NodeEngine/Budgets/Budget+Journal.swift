@@ -27,7 +27,9 @@ extension Budget {
         "journal_queue_bytes", per: .node, 32 << 20, .bytes,
         meaning:
             "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
-        whenExceeded: "Events are dropped, and watches can only start after them.")
+        whenExceeded:
+            "Unless a majority is below half of it, posts and consumes are refused as `overloaded`. "
+            + "At eight times as much, the node drops them and copies them later. Before format 4, it drops them at once.")
 
     package static let journalReads = Budget(
         "journal_reads", per: .node, 4, .count,

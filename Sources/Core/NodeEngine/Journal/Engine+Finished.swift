@@ -7,7 +7,7 @@ extension Engine {
     /// The most jobs that are looked up for one write.
     private static let mostLookups = 256
 
-    private var time: JobTimestamp { JobTimestamp(milliseconds: Int64(clamping: turn.now.wall)) }
+    var time: JobTimestamp { JobTimestamp(milliseconds: Int64(clamping: turn.now.wall)) }
 
     mutating func storeFinished(atLeast count: Int) {
         if let page = state.takeFinished(atLeast: count) { effects.append(.journal(.store(page))) }
@@ -78,7 +78,7 @@ extension Engine {
                 .finished(FinishedRead(search, before: state.machine.lastPosition + 1, for: read.purpose, read.client)))
         case .parents(let job, let query): answerRelated(query, of: job, read.client, stored: (records, read.reach))
         case .scanned(let scan, let jobs, let next):
-            end(scan, with: zip(jobs, read.found).filter { $1?.consumed == $0.consumed }.map(\.0), next: next)
+            end(scan, matching: jobs, newest: read.found, next: next)
         case .write(var write, let term):
             guard leader.term == term else { return redirectToLeader(read.client) }
             write.call.command.resolve(with: found.filter { state.machine.deletion(of: $0.job, at: time) == nil })

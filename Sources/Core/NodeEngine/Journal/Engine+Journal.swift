@@ -62,6 +62,10 @@ extension Engine {
         case .finished(let read):
             return read.client == .own || connections.contains(read.client.connection) ? question(of: read) : nil
         case .scan(let scan): return question(of: scan)
+        case .backup(let client, let part, let positions):
+            if let range = archived(part, in: positions).ranges.first { return .copy(part, range) }
+            reply(.backup([]), to: client)
+            return nil
         case .peer(_, _, let question): return question
         }
     }
@@ -72,7 +76,8 @@ extension Engine {
         case .reach(let reach): parked.journal.finished = reach
         case .answer(let number, let answer):
             if let (reader, question) = parked.journal.end(number) { take(ownAnswer: answer, to: question, for: reader) }
-        case .tended(let report, let hasMore): tended(report, hasMore: hasMore)
+        case .tended(let report, let progress): tended(report, progress)
+        case .backlog(let isBacklogged): noteBacklog(isBacklogged)
         case .filled(let position): filled(to: position)
         }
     }
@@ -90,6 +95,9 @@ extension Engine {
         case .search(let walk, let position): take(answer, forSearch: walk, before: position)
         case .finished(let read): take(answer, for: read)
         case .scan(let scan): take(answer, for: scan)
+        case .backup(let client, let part, _):
+            guard case .blocks(let bytes) = answer else { return reply(.failed(unreadable(part)), to: client) }
+            reply(.backup(bytes), to: client)
         case .peer(let peer, let number, _): send(.answer(number, answer), to: peer)
         }
     }
@@ -140,6 +148,12 @@ extension Engine {
             archivePlan(part) == nil
             ? "this node can't read its event journal right now" : "no node that can be reached has this part of the archive"
         return JobboardError(.unavailable, "\(text); try again shortly")
+    }
+
+    /// The newest events may be only in memory. The snapshot and the log of the backup have them.
+    mutating func startBackup(of part: ArchivePart, in positions: Range<UInt64>, _ client: ClientReference) {
+        let end = part == .events ? state.history.firstRecent : state.history.nextPosition
+        wait(.backup(client, part, positions.clamped(to: 0..<end)), client)
     }
 
     // MARK: Histories

@@ -17,7 +17,7 @@ package struct EventHistory: Sendable {
     /// The page after them.
     private var open = EventPage()
     /// The position of the first event of the first page.
-    private var firstPosition: UInt64
+    package private(set) var firstPosition: UInt64
     private let capacity: Int
     /// The size of its events: at least as many bytes as they take in a snapshot.
     package private(set) var bytes = 0
@@ -106,10 +106,10 @@ package struct EventHistory: Sendable {
     }
 
     /// The next events for the journal: the rest of a full page. Nil if there is none.
-    mutating func takePage() -> EventPage? {
+    mutating func takePage(onlyFull: Bool = true) -> EventPage? {
         guard let position = unrecorded, position < nextPosition else { return nil }
         let (page, skipped) = place(of: position)
-        guard page.count == Self.pageEvents else { return nil }
+        guard page.count == Self.pageEvents || !onlyFull else { return nil }
         unrecorded = position + UInt64(page.count - skipped)
         return skipped == 0 ? page : EventPage(page[skipped...])
     }

@@ -59,7 +59,7 @@ struct FinishedRead: Sendable {
         /// The jobs that a command names, for the leader of this term.
         case write(Write, term: Term)
         /// The newest records of the jobs that a scan has found before `next`.
-        case scanned(PurgeScan, [FinishedJob], next: UInt64)
+        case scanned(ArchiveScan, [FinishedJob], next: UInt64)
     }
 
     let client: ClientReference

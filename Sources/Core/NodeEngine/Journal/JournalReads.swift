@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import DequeModule
 
@@ -11,7 +12,9 @@ struct JournalReads: Sendable {
         /// Looks for the last event of a job that the board has forgotten, among those before a position.
         case search(HistoryWalk, before: UInt64)
         case finished(FinishedRead)
-        case scan(PurgeScan)
+        case scan(ArchiveScan)
+        /// The next blocks for a backup.
+        case backup(ClientReference, ArchivePart, Range<UInt64>)
         /// A peer's question, with its number.
         case peer(NodeID, UInt64, JournalQuestion)
 

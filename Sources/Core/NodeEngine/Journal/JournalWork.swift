@@ -42,7 +42,7 @@ package enum JournalQuestion: Sendable, Equatable {
     /// The last event that ended a job, after which its board may have forgotten it.
     case last(of: JobID, board: String, SearchRange)
     case finished(FinishedSearch, SearchRange)
-    /// The finished jobs that meet a filter, without their bodies, from the start of these positions on.
+    /// The finished jobs that meet a filter, without their bodies, from one end of these positions on.
     case scan(FinishedScan, Range<UInt64>)
     /// Stored blocks for a peer, from the start of these positions on.
     case copy(ArchivePart, Range<UInt64>)
@@ -53,7 +53,7 @@ package enum JournalQuestion: Sendable, Equatable {
         case .forward(let from, _, _, _), .back(let from, _): (.events, from)
         case .last(_, _, let range): (.events, range.positions.upperBound &- 1)
         case .finished(_, let range): (.finished, range.positions.upperBound &- 1)
-        case .scan(_, let positions): (.finished, positions.lowerBound)
+        case .scan(let scan, let positions): (.finished, scan.start(in: positions))
         case .copy(let part, let positions): (part, positions.lowerBound)
         }
     }
@@ -65,9 +65,19 @@ package struct FinishedScan: Sendable, Equatable {
     /// By which the age of jobs counts.
     package var time: JobTimestamp
     package var limit: Int
+    package var isNewestFirst = false
+    /// See `JobsQuery`.
+    package var shortID: UInt32?
 
     package init(board: String, filter: JobFilter, time: JobTimestamp, limit: Int) {
         (self.board, self.filter, self.time, self.limit) = (board, filter, time, limit)
+    }
+
+    package func start(in positions: Range<UInt64>) -> UInt64 { isNewestFirst ? positions.upperBound &- 1 : positions.lowerBound }
+
+    /// What is left of the positions once the scan has got to this boundary.
+    package func rest(of positions: Range<UInt64>, at next: UInt64) -> Range<UInt64> {
+        (isNewestFirst ? 0..<next : next..<UInt64.max).clamped(to: positions)
     }
 }
 
@@ -99,7 +109,7 @@ package enum JournalAnswer: Sendable, Equatable {
     case events([JobEvent], next: UInt64)
     /// What was found for each key, from the first one on as far as it fits, and from which position on the node has searched.
     case finished([FinishedJob?], before: UInt64, FinishedReach)
-    /// `next`: where to continue.
+    /// `next`: the boundary between the positions that were searched and the rest.
     case scanned([FinishedJob], next: UInt64)
     case blocks([UInt8])
     /// The question starts in a hole.
@@ -116,8 +126,9 @@ package enum JournalReport: Sendable, Equatable {
     case oldest(UInt64?)
     case reach(FinishedReach)
     case answer(UInt64, JournalAnswer)
-    /// `hasMore`: work is left that should not wait.
-    case tended(ArchiveReport, hasMore: Bool)
+    case tended(ArchiveReport, ArchiveProgress)
+    /// Whether much more waits to be written than usual, when that has changed.
+    case backlog(Bool)
     /// The position after the blocks; nil if they could not be stored.
     case filled(UInt64?)
 }

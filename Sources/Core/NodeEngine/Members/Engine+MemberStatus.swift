@@ -33,7 +33,7 @@ extension Engine {
         return ClockStatus(offsets: offsets, logTimeAhead: replica.stampAhead)
     }
 
-    private func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }
+    func isReachable(_ node: NodeID) -> Bool { node == replica.id || routes.isReachable(node, now: turn.now.monotonic) }
 
     private func durable(at node: NodeID) -> LogIndex {
         node == replica.id ? replica.durableIndex : replica.knownDurable(at: node)

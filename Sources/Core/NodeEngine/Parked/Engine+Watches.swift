@@ -23,7 +23,9 @@ extension Engine {
                 .invalidArgument, "position \(known + 1) is in the future; the next event will be at \(next) or later")
             return effects.append(.reply(client, .failed(error)))
         }
-        guard known + 1 >= oldestKept else {
+        // A cursor inside a restore's jump belongs to events that this cluster never had.
+        let isSkipped = skip(at: known + 1).map { known >= $0.lowerBound } ?? false
+        guard known + 1 >= oldestKept, !isSkipped else {
             return effects.append(.reply(client, .failed(compacted(known + 1))))
         }
         guard connections.contains(client.connection), !tooManyParked(client, bytes: Watches.bytes(of: board, filter)) else {
@@ -33,8 +35,13 @@ extension Engine {
         effects.append(.reply(client, .watching(after: JobEvent.Cursor(after: known))))
     }
 
+    /// The positions that a restore has jumped over, if this is one of them.
+    private func skip(at position: UInt64) -> Range<UInt64>? {
+        state.machine.archive[.events]?.skipped.ranges.first { $0.contains(position) }
+    }
+
     func compacted(_ position: UInt64) -> JobboardError {
-        let oldest = oldestKept
+        let oldest = max(oldestKept, skip(at: position)?.upperBound ?? 0)
         return JobboardError(
             .compacted, "position \(position) is no longer kept; the oldest is \(oldest)", oldest: oldest)
     }
@@ -91,6 +98,7 @@ extension Engine {
     /// Sends the next events from memory, or lets the watch wait for the journal.
     private mutating func send(_ slice: Watches.Slice) {
         guard slice.from >= state.history.oldestInMemory else {
+            if let skip = skip(at: slice.from) { return send([], next: skip.upperBound, records: 1, to: slice) }
             let isKept = archivePlan(.events)?.keeps(slice.from) ?? parked.journal.has(slice.from)
             guard isKept else { return end(slice, compacted(slice.from)) }
             parked.watches.awaitJournal(slice.ticket)

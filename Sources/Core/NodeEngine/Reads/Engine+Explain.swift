@@ -23,7 +23,7 @@ extension Query {
     /// Whether only the leader can answer.
     var needsLeader: Bool {
         switch self {
-        case .explain, .explainClaim: true
+        case .explain, .explainClaim, .maintenance(.snapshot), .maintenance(.declareLost): true
         default: false
         }
     }

@@ -75,11 +75,17 @@ extension Engine {
         guard reads.finish(read) else { return }
         switch read.kind {
         case .query(.digest): askForDigest(read.client)
+        case .query(.backup(.archive(let part, let positions))): startBackup(of: part, in: positions, read.client)
         case .query(.backup(let step)):
             if case .read(_, _, let bytes) = step { turn.bytes -= min(Int(bytes), BackupStep.maxPieceBytes) }
             effects.append(.backup(read.client, step, stored: replica.log.summary(at: min(state.index, replica.durableIndex))))
         case .query(let query) where query.needsLeader && leader.term == 0: redirectToLeader(read.client)
+        case .query(.maintenance(let step)): reply(answer(step), to: read.client)
         case .query(.history(let query)): startHistory(query, read.client)
+        case .query(.jobs(let query)) where query.isStored && (awaitsArchivePlan || archivePlan(.finished) != nil):
+            startListing(query, read.client)
+        case .query(.bulkPreview(let want, _)) where want.purgesComplete && awaitsArchivePlan:
+            reply(.failed(Self.noPlanYet), to: read.client)
         case .query(.bulkPreview(let want, let cursor?)) where state.machine.purgesArchive(want) && cursor.archivePosition != nil:
             startPreview(want, inArchiveFrom: cursor.archivePosition ?? 1, last: cursor.last, read.client)
         case .query(.flow(let board, let query)) where query.subject != nil:
@@ -175,7 +181,7 @@ extension Engine {
             return .status(status)
         // A node with an access file answers this before the engine sees it.
         case .caller: return .caller(.unrestricted)
-        case .digest, .history, .backup:
+        case .digest, .history, .backup, .maintenance:
             fatalError("\(query) is answered elsewhere")
         }
     }
@@ -213,6 +219,7 @@ extension Engine {
         (status.headroom, status.clusterHeadroom) = (replica.headroom, replica.clusterHeadroom)
         status.isShortOfMemory = headroom.memory.isShort
         (status.budgets, status.finishedSince) = (budgetReadings, parked.journal.finished.time)
+        if state.machine.hasArchive { addArchive(to: &status) }
         if let snapshot = replica.snapshot { (status.snapshotIndex, status.snapshotDigest) = (snapshot.index, snapshot.digest) }
         return status
     }

@@ -162,6 +162,7 @@ extension Engine {
         state = fetched
         state.continueRecording(of: history, storesFinished: storesFinished)
         recordEvents()
+        routes.archive.own.installed = state.history.nextPosition
         snapshots.fetchedState = nil
         snapshots.schedule.installed()
         effects.append(.notice(.installedSnapshot(index: snapshot.index)))

@@ -44,6 +44,9 @@ struct SnapshotSchedule: Sendable {
         wishPause = min(2 * wishPause, Self.wishPauses.upperBound)
     }
 
+    /// An operator needs one now.
+    mutating func requestMark() { isMarkWanted = true }
+
     mutating func markProposed(at index: LogIndex) { (proposedMark, isMarkWanted) = (index, false) }
 
     /// Counts an applied entry; true if the node must take a snapshot of the state now. A mark is skipped if the snapshot of

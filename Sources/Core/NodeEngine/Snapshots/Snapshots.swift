@@ -11,4 +11,6 @@ struct Snapshots: Sendable {
     var fetch: SnapshotFetch?
     /// The state of a fetched snapshot, while the replica decides whether to install it.
     var fetchedState: AppliedState?
+    /// No file has anything of the entries up to this one.
+    var erasedLog: LogIndex = 0
 }

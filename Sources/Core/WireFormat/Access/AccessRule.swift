@@ -72,6 +72,8 @@ extension Query {
         case .sessions: AccessRule("list sessions", .read, .cluster)
         case .bulkOperations: AccessRule("list bulk operations", [.read, .cancel], .callersBoards)
         case .backup: AccessRule("take backups", .admin, .cluster)
+        case .maintenance(.declareLost): AccessRule("declare parts of the archive lost", .admin, .cluster)
+        case .maintenance: AccessRule("erase purged jobs", .admin, .cluster)
         case .status, .digest: AccessRule("read the cluster's status", .read, .cluster)
         }
     }

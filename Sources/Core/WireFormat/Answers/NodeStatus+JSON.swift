@@ -47,6 +47,7 @@ extension NodeStatus: JSONObject {
         .key("rivals", "Nodes of another history that this one has just met.") { $0.rivals.map(\.node) },
         .ifSet("last_backup") { $0.lastBackup == 0 ? nil : JobTimestamp(seconds: $0.lastBackup, atMost: 1 << 40) },
         .ifSet("finished_since", "The node has on disk all jobs that were consumed since then.") { $0.finishedSince },
+        .ifSet("archive", as: open) { $0.archive == ArchiveStatus() ? nil : $0.archive },
     ])
     .documented(
         inOrder: """
@@ -80,6 +81,22 @@ extension RepairStatus: JSONObject {
         .key("scrub_rounds") { $0.scrubRounds },
         .key("awaiting_peers") { $0.waitsFor },
         .key("reason") { $0.reason },
+    ])
+}
+
+extension ArchiveStatus: JSONObject {
+    package static let jsonTable = JSONTable<Self>(ArchivePart.allCases.map { part in .key(part.name) { $0[part] } })
+}
+
+extension ArchiveStatus.Part: JSONObject {
+    package static let jsonTable = JSONTable<Self>([
+        .key("first_position") { $0.first },
+        .key("missing") { $0.missing },
+        .key("unavailable") { $0.unavailable },
+        .key("lost") { $0.lost },
+        .key("short_of_space") { $0.isShort },
+        .key("cluster_short_of_space") { $0.isClusterShort },
+        .key("lower_limits") { $0.isLimited },
     ])
 }
 

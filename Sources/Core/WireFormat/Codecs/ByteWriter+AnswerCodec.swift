@@ -111,7 +111,7 @@ extension ByteWriter {
         let later =
             flag(status.security != nil, 0) | flag(hasBackups, 1) | flag(status.formats != FormatStatus(), 2)
             | flag(status.membership != nil, 3) | flag(status.clocks != nil, 4) | flag(status.history != nil, 5)
-            | flag(!status.rivals.isEmpty, 6) | flag(status.finishedSince != nil, 7)
+            | flag(!status.rivals.isEmpty, 6) | flag(status.finishedSince != nil, 7) | flag(status.archive != ArchiveStatus(), 8)
         if later != 0 { varint(later) }
         if let security = status.security { self.security(security) }
         if hasBackups { for number in [status.generation, status.lastBackup] { varint(number) } }
@@ -128,6 +128,7 @@ extension ByteWriter {
             u8(rival.isServing ? 1 : 0)
         }
         if let time = status.finishedSince { timestamp(time) }
+        if later.has(8) { archiveStatus(status.archive) }
     }
 
     private mutating func repair(_ repair: RepairStatus) {
@@ -256,6 +257,7 @@ extension ByteReader {
             status.rivals.append(Rival(node: try varint(), isServing: try bool()))
         }
         if later.has(7) { status.finishedSince = try timestamp() }
+        if later.has(8) { status.archive = try archiveStatus() }
         return status
     }
 

@@ -1,12 +1,13 @@
 package import BoardRules
 
-// The encoding of the archive's plans and records. See `Docs/Formats/Archive.md`.
+// The encoding of the archive's plans, records and status. See `Docs/Formats/Archive.md`.
 
 extension ByteWriter {
     package mutating func archivePlan(_ plan: ArchivePlan, of part: ArchivePart) {
         u8(part.rawValue)
         varint(plan.first)
         positions(plan.lost)
+        positions(plan.skipped)
         varint(UInt64(plan.limits.count))
         for limits in plan.limits { for number in [limits.node, limits.bytes, limits.age] { varint(number) } }
     }
@@ -28,6 +29,27 @@ extension ByteWriter {
         for job in step.jobs { finished(job) }
     }
 
+    mutating func archiveStatus(_ status: ArchiveStatus) {
+        for part in ArchivePart.allCases.map({ status[$0] }) {
+            varint(flag(part.isShort, 0) | flag(part.isClusterShort, 1) | flag(part.isLimited, 2))
+            for number in [part.first, part.missing, part.unavailable, part.lost] { varint(number) }
+        }
+        varint(status.lastBeforeRestore)
+    }
+
+    mutating func maintenance(_ step: MaintenanceStep) {
+        switch step {
+        case .eraseLog(let index):
+            u8(MaintenanceTag.eraseLog.rawValue)
+            varint(index)
+        case .eraseArchive(let position):
+            u8(MaintenanceTag.eraseArchive.rawValue)
+            varint(position)
+        case .snapshot: u8(MaintenanceTag.snapshot.rawValue)
+        case .declareLost: u8(MaintenanceTag.declareLost.rawValue)
+        }
+    }
+
     /// A finished job or a mark.
     package mutating func archived(_ record: FinishedJob) {
         u8(record.fate.rawValue)
@@ -42,6 +64,7 @@ extension ByteReader {
     package mutating func archivePlan() throws(WireError) -> ArchivePlan {
         var plan = ArchivePlan()
         (plan.first, plan.lost) = (try varint(), try positions(mostRanges: ArchivePlan.mostLosses))
+        plan.skipped = try positions(mostRanges: ArchivePlan.mostSkips)
         for _ in 0..<(try count(minimumSize: 3, maximum: ArchivePlan.mostLimits)) {
             plan.limits.append(ArchivePlan.Limits(node: try varint(), bytes: try varint(), age: try varint()))
         }
@@ -72,10 +95,38 @@ extension ByteReader {
         return step
     }
 
+    mutating func archiveStatus() throws(WireError) -> ArchiveStatus {
+        var status = ArchiveStatus()
+        for name in ArchivePart.allCases {
+            var (part, flags) = (ArchiveStatus.Part(), try varint())
+            (part.isShort, part.isClusterShort, part.isLimited) = (flags.has(0), flags.has(1), flags.has(2))
+            (part.first, part.missing, part.unavailable, part.lost) = (try varint(), try varint(), try varint(), try varint())
+            status[name] = part
+        }
+        status.lastBeforeRestore = try varint()
+        return status
+    }
+
+    mutating func maintenance() throws(WireError) -> MaintenanceStep {
+        switch try tag("step of maintenance") as MaintenanceTag {
+        case .eraseLog: .eraseLog(through: try varint())
+        case .eraseArchive: .eraseArchive(through: try varint())
+        case .snapshot: .snapshot
+        case .declareLost: .declareLost
+        }
+    }
+
     package mutating func archived() throws(WireError) -> FinishedJob {
         let fate: FinishedJob.Fate = try tag("fate of a job")
         var record = try finished()
         record.fate = fate
         return record
     }
+}
+
+private enum MaintenanceTag: UInt8 {
+    case eraseLog = 1
+    case eraseArchive = 2
+    case snapshot = 3
+    case declareLost = 4
 }

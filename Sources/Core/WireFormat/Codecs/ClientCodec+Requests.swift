@@ -27,6 +27,7 @@ extension ClientCodec {
         case transferLeadership = 70
         case raiseFormat = 71
         case changeMembers = 72
+        case maintenance = 73
         case caller = 80
         case backup = 90
         case flow = 100
@@ -155,6 +156,7 @@ extension ClientCodec {
         case .read(.digest, _): .digest
         case .read(.caller, _): .caller
         case .read(.backup, _): .backup
+        case .read(.maintenance, _): .maintenance
         case .read(.flow, _): .flow
         case .waitForClaimable: .waitForClaimable
         case .waitForEnd: .waitForEnd
@@ -181,7 +183,7 @@ extension ClientCodec {
                 term: try reader.varint(), isRepeated: flags.has(0), waitMilliseconds: try reader.varint32())
             return .write(try CommandCodec.decodeOne(&reader), sending)
         case .job, .owner, .jobs, .count, .boards, .board, .sessions, .entities, .history, .explain, .explainClaim, .status,
-            .digest, .bulkOperations, .bulkPreview, .caller, .backup, .flow:
+            .digest, .bulkOperations, .bulkPreview, .caller, .backup, .maintenance, .flow:
             let fresh = try reader.bool()
             return .read(try decodeQuery(tag, &reader), fresh: fresh)
         case .waitForClaimable:
@@ -244,6 +246,7 @@ extension ClientCodec {
         case .history(let query): writer.history(query)
         case .bulkPreview(let want, let cursor): writer.bulkPreview(want, from: cursor)
         case .backup(let step): writer.backupStep(step)
+        case .maintenance(let step): writer.maintenance(step)
         case .flow(let board, let query):
             writer.string(board)
             writer.flowQuery(query)
@@ -284,6 +287,7 @@ extension ClientCodec {
         case .bulkOperations: return .bulkOperations
         case .caller: return .caller
         case .backup: return .backup(try reader.backupStep())
+        case .maintenance: return .maintenance(try reader.maintenance())
         case .flow: return .flow(board: try reader.name(), try reader.flowQuery())
         case .bulkPreview: return try reader.bulkPreviewQuery()
         case .status:
@@ -297,7 +301,8 @@ extension ClientCodec {
     }
 
     private static func append(_ query: JobsQuery, to writer: inout ByteWriter) {
-        writer.varint(flag(query.cursor != nil, 0) | flag(query.isNewestFirst, 1) | flag(query.shortID != nil, 2))
+        writer.varint(
+            flag(query.cursor != nil, 0) | flag(query.isNewestFirst, 1) | flag(query.shortID != nil, 2) | flag(query.isStored, 3))
         writer.string(query.board)
         writer.varint(UInt64(UInt32(clamping: query.limit)))
         if let cursor = query.cursor { writer.string(cursor.text) }
@@ -306,11 +311,11 @@ extension ClientCodec {
     }
 
     private static func decodeJobsQuery(_ reader: inout ByteReader) throws(WireError) -> JobsQuery {
-        let flags = try reader.flags(known: 0b111)
+        let flags = try reader.flags(known: 0b1111)
         let (board, limit) = (try reader.name(), Int(try reader.varint32()))
         let cursor = try flags.has(0) ? JobsQuery.Cursor(text: reader.string(maximum: RequestBounds.cursorBytes)) : nil
         var query = JobsQuery(board: board, filter: try reader.filter(), limit: limit, cursor: cursor)
-        query.isNewestFirst = flags.has(1)
+        (query.isNewestFirst, query.isStored) = (flags.has(1), flags.has(3))
         query.shortID = try flags.has(2) ? reader.varint32() : nil
         return query
     }

@@ -101,6 +101,7 @@ package struct NodeStatus: Sendable, Equatable {
     package var rivals: [Rival] = []
     /// The node has on its disk all jobs that were consumed since then; nil if it has none.
     package var finishedSince: JobTimestamp?
+    package var archive = ArchiveStatus()
 
     /// Whether this node leads and refuses posts.
     package var isReadOnly: Bool { clusterHeadroom.isShort || isShortOfMemory }

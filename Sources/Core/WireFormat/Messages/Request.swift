@@ -56,7 +56,7 @@ package struct Sending: Sendable, Equatable {
     }
 }
 
-/// A request that changes nothing.
+/// A request that changes no job.
 package enum Query: Sendable, Equatable {
     /// `board`: nil if the client does not know it. Then a cluster with very many boards refuses to look for the job.
     case job(board: String?, JobID)
@@ -89,6 +89,7 @@ package enum Query: Sendable, Equatable {
     /// Who the caller is to this node. Answered with `.caller`.
     case caller
     case backup(BackupStep)
+    case maintenance(MaintenanceStep)
     /// Answered with `.flow`.
     case flow(board: String, FlowQuery)
 }

@@ -6,10 +6,10 @@ import ProcessHarness
 ///
 /// It exists only in this process's mount namespace and disappears with it.
 struct ChaosDisk: Sendable {
-    /// The initial size, and by how much it grows: enough for several segments.
-    private static let step: UInt64 = 64 << 20
-    /// With less free space than this, a healthy node could fill its disk.
-    private static let leastRoom: UInt64 = 40 << 20
+    /// The initial size, and by how much it grows: enough for several segments and the archive.
+    private static let step: UInt64 = 256 << 20
+    /// With less free space than this, a healthy node could fill its disk, or would not copy the archive.
+    private static let leastRoom: UInt64 = 192 << 20
 
     let folder: String
 

@@ -21,6 +21,7 @@ final class ChaosNotes: Sendable {
         case resumes = "watches resumed"
         case compacted = "watches that hit compaction"
         case watched = "events watched"
+        case archiveReads = "finished jobs read from disk"
         case promptPosts = "posts completed on time in calm periods"
     }
 

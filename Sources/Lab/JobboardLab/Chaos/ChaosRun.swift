@@ -48,6 +48,7 @@ struct ChaosRun: Sendable {
         var ledger: EventLedger
         var flow: FlowLedger
         var watchers: [ChaosWatcher]
+        var reader: ChaosReader
     }
 
     func run(on harness: ChaosHarness, _ notes: ChaosNotes) async throws -> Ending {
@@ -58,7 +59,8 @@ struct ChaosRun: Sendable {
         let parts = Parts(
             nodes: nodes, pulse: pulse, meter: meter,
             recorder: try HistoryRecorder(harness.historyFile, meter), ledger: ledger, flow: FlowLedger(notes),
-            watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) })
+            watchers: (1...Self.watchers).map { ChaosWatcher(number: $0, harness, ledger, notes) },
+            reader: ChaosReader(harness, ledger, notes))
         do {
             let ending = try await run(on: harness, notes, parts)
             await parts.pulse.close()
@@ -95,6 +97,7 @@ struct ChaosRun: Sendable {
         // Schedules and timers keep adding events, so only an agreement after the watchers have stopped covers all they saw.
         let end = try await agreement(parts)
         notes.tell("all nodes have the same boards after entry \(end.entry)")
+        try await parts.reader.checkNodes(through: end.position, parts.pulse)
         await parts.nodes.end()
         notes.tell("all nodes have exited; reading the logs and the clients' history")
         return try await judge(harness, parts, notes, end)
@@ -133,6 +136,7 @@ struct ChaosRun: Sendable {
             let client = try harness.makeClient(beginningWith: 0, timeout: .seconds(10))
             var probe = ChaosProbe("probe", client, parts.recorder, seed: seed &+ 500)
             group.addTask { try await probe.run(until: parts.meter, pause: Self.probePause) }
+            group.addTask { try await parts.reader.run(until: parts.meter, seed: seed &+ 600) }
             var injector = FaultInjector(
                 harness, parts.nodes, parts.pulse, parts.meter, notes, parts.recorder, parts.watchers,
                 FaultSchedule(

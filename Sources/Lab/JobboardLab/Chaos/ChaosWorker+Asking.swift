@@ -113,8 +113,9 @@ extension ChaosWorker {
         if withFollowUp { followUp = NewJob(id: JobID.random(using: &random), name: "follow-up") }
         let answer = await recorder.record(asked, followUp: followUp?.id) { [client, name, followUp] in
             let posts = followUp.map { [$0] } ?? []
-            return .done(
-                state: try await client.consume(job, worker: name, fence: fence, followUps: posts, board: Self.board).state)
+            let consumed = try await client.consume(
+                job, worker: name, fence: fence, resultJSON: ChaosReader.result(of: job), followUps: posts, board: Self.board)
+            return .done(state: consumed.state)
         }
         guard answer != nil else { return }
         pool.ended()

@@ -17,6 +17,8 @@ final class EventLedger: Sendable {
     /// All events by position.
     var events: [JobEvent] { told.withLock { $0.values.sorted { $0.position < $1.position } } }
 
+    func event(at position: UInt64) -> JobEvent? { told.withLock { $0[position] } }
+
     func note(_ event: JobEvent, from source: @autoclosure () -> String) {
         let first = told.withLock { told -> JobEvent in
             if let first = told[event.position] { return first }

@@ -15,18 +15,26 @@ struct BackupCheck {
     /// The last position that the cluster has given.
     let lastPosition: UInt64
     var random: SplitMix64
+    /// Nil if the node keeps no journal.
+    var archive: ArchiveBackupCheck?
 
     /// Returns false if the folder is too damaged for a backup, or has no entries.
     mutating func run(on folder: SimulatedDisk) throws -> Bool {
         let source: BackupSource
         do {
-            source = try BackupSource(on: folder, end: .commit, fromOldest: random.below(2) == 0, version: "", time: 0)
+            source = try BackupSource(
+                on: folder, end: .commit, fromOldest: random.below(2) == 0, withArchive: archive != nil, version: "", time: 0)
         } catch {
             guard [.damaged, .missing, .notInLog].contains(error.code) else { throw Violation("a backup fails: \(error)") }
             return false
         }
-        var replay = BackupReplay(settings: settings)
-        while case let piece = try source.read(maxBytes: 1 + Int(random.below(8192))), !piece.isEmpty { try replay.take(piece) }
+        var bytes = try source.read(maxBytes: .max)
+        if source.header.hasArchive { bytes = try archive?.complete(bytes, settings: settings, &random) ?? bytes }
+        var (replay, rest) = (BackupReplay(settings: settings) { nil }, bytes[...])
+        while case let piece = rest.prefix(1 + Int(random.below(8192))), !piece.isEmpty {
+            try replay.take(Array(piece))
+            rest = rest.dropFirst(piece.count)
+        }
         let backup = try replay.finish()
         var expected = AppliedState(limits: settings.limits)
         let blocks = BlockDecoder { try? BlockCodec.payload(of: $0) }

@@ -25,6 +25,8 @@ struct ResultCheck {
     private var parts: [JobID] = []
     /// Later purges leave marks.
     var lastPositionWithoutArchive: UInt64 = 0
+    /// A job that a bulk purge of the group should have taken. Only a loss of the archive excuses that.
+    private(set) var missedByPurge: JobID?
 
     /// A command that had an effect.
     mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
@@ -56,7 +58,11 @@ struct ResultCheck {
     }
 
     mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
-        guard event.board == SimulatedResults.board, let id = event.job else { return }
+        guard event.board == SimulatedResults.board else { return }
+        if event.kind == .bulkDone, event.failure == nil, let start = event.bulk, missedByPurge == nil {
+            missedByPurge = parts.first { jobs[$0]?.consume?.position ?? .max < start && jobs[$0]?.purgedAt == .max }
+        }
+        guard let id = event.job else { return }
         guard var job = jobs[id] else { throw Violation("event \(event.position) is of job \(id), which no command has posted") }
         if event.kind == .consumed || event.kind == .extended, let fence = cancelled[id], event.fence == fence {
             throw Violation("event \(event.position) uses fence \(fence) of job \(id), whose claim was cancelled")
@@ -72,7 +78,13 @@ struct ResultCheck {
             job.isLive = event.kind != .consumed && event.kind != .trashed
             if event.kind == .consumed { job.consume = event }
         case .restored: job.isLive = true
-        case .purged: job.purgedAt = event.position
+        case .purged:
+            job.purgedAt = event.position
+            guard event.bulk != nil else { break }
+            guard job.isPart, job.consume != nil else {
+                throw Violation("event \(event.position) purges a job that doesn't match")
+            }
+            coverage.add(.finishedJobsPurged)
         default: break
         }
         jobs[id] = job
@@ -128,6 +140,19 @@ struct ResultCheck {
             job.details.isEmpty || job.details == SimulatedResults.details(of: job.id)
         else { throw Violation("job \(job.id) is served as \(job), which is not what was consumed") }
         if !job.details.isEmpty { coverage.add(.finishedJobsRead) }
+    }
+
+    /// The first page of the archive has the newest jobs in order, and leaves out only purged ones.
+    func check(listing page: JobsPage, askedAt position: UInt64) throws(Violation) {
+        let listed = page.jobs.compactMap { jobs[$0.id]?.consume?.position }
+        guard listed.count == page.jobs.count, zip(listed, listed.dropFirst()).allSatisfy(>) else {
+            throw Violation("stored jobs are listed in the order \(listed)")
+        }
+        let oldest = page.cursor == nil ? 0 : listed.last ?? .max
+        let kept = jobs.values.filter { $0.purgedAt == .max }.compactMap(\.consume?.position)
+        if let missed = kept.filter({ $0 > oldest && $0 <= position && !listed.contains($0) }).max() {
+            throw Violation("a list of stored jobs lacks the one that was consumed at \(missed)")
+        }
     }
 
     /// A page of parents that begins with the one at `offset`.

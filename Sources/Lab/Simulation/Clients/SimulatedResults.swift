@@ -44,7 +44,14 @@ struct SimulatedResults {
         case ..<57: return .board(.cancel(board: Self.board, job: held.last?.job ?? job))
         case ..<62: return .board(.revive(board: Self.board, job: job))
         case ..<66: return .board(.purge(board: Self.board, job: job))
-        case ..<83: return .result(.job(board: Self.board, job))
+        case 66 where hasArchive:
+            let filter = JobFilter([.state([.complete]), .group(Self.group)])
+            return .board(.startBulk(BulkRequest(board: Self.board, filter: filter, action: .purge)))
+        case ..<72 where hasArchive:
+            var query = JobsQuery(board: Self.board, filter: JobFilter(), limit: 1 + Int(random.below(12)))
+            query.isStored = true
+            return .result(.jobs(query))
+        case ..<85: return .result(.job(board: Self.board, job))
         default: return .result(.flow(board: Self.board, .parents(job, from: "", limit: 3)))
         }
     }

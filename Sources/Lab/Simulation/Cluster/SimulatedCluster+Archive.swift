@@ -55,6 +55,9 @@ extension SimulatedCluster {
     /// Each node's own files must come to have every event, every finished job of `SimulatedResults`, and no purged one.
     mutating func checkArchives() throws {
         guard setup.workload.hasJournals, checker.reference.state.machine.hasArchive else { return }
+        if let job = checker.reference.results.missedByPurge, !mayHaveLostArchive {
+            throw Violation("a bulk purge has ended without job \(job)")
+        }
         // Schedules may go on posting.
         let (deadline, events) = (time + Self.archiveTime, checker.reference.events)
         while let fault = inService.lazy.compactMap({ [self] in faultOfArchive(at: $0, events) }).first {

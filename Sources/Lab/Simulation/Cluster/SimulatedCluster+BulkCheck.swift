@@ -5,7 +5,7 @@ extension SimulatedCluster {
     /// For the history, each change is an operation of its own, which happened when it was committed.
     mutating func recordBulkChanges() {
         for event in checker.takeBulkChanges() {
-            guard let job = event.job else { continue }
+            guard let job = event.job, event.board != SimulatedResults.board else { continue }
             let (action, state): (Operation.Action, JobState?) =
                 switch event.kind {
                 case .restored: (.restore, .unclaimed)

@@ -142,7 +142,9 @@ extension SimulatedCluster {
         case .failed(let error):
             if case .result(let query) = goal { try checkMiss(error, of: query, client) }
             finish(client, .refused(code: error.code.rawValue, owner: error.owner))
-        case .jobs: finish(client, .unknown)
+        case .jobs:
+            if case .result(let query) = goal { return try takeResult(response, to: query, client) }
+            finish(client, .unknown)
         case .owner(let owner): finish(client, .seen(state: nil, owner: owner, fence: nil))
         case .flow:
             guard case .result(let query) = goal else { throw Violation("client \(client) got \(response) for \(goal)") }

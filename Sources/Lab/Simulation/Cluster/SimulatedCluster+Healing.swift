@@ -69,9 +69,12 @@ extension SimulatedCluster {
             settings: setup.settings, committed: checker.committedEntries,
             lastPosition: checker.reference.state.machine.lastPosition,
             random: SplitMix64(seed: report.seed, for: "backup"))
-        let folder = nodes[Int(check.random.below(UInt64(nodes.count)))].disk.copy()
-        folder.crash(using: &check.random)
+        let node = nodes[Int(check.random.below(UInt64(nodes.count)))]
+        let (folder, journal) = (node.disk.copy(), node.journal.disk.copy())
+        for disk in [folder, journal] { disk.crash(using: &check.random) }
+        if node.journal.isKept { check.archive = ArchiveBackupCheck(journal: journal, events: checker.reference.events) }
         if try check.run(on: folder) { report.coverage.add(.backupsTaken) }
+        if check.archive?.wasChecked == true { report.coverage.add(.archivesRestored) }
     }
 
     /// Frames that were to wait until a paused node resumes must not delay those sent from now on.

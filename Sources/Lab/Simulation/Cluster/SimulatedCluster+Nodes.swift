@@ -197,6 +197,7 @@ extension SimulatedCluster {
             plan(.take(state, upTo: last), at: node)
         case .computeDigest(let state):
             try step(node, [.digestComputed(state.index, state.machine.fingerprint())])
+        case .eraseLog: throw Violation("node \(nodes[node].id) erases its log, which no client has asked for")
         case .raiseFolder(let format): try raiseFolder(of: node, to: format)
         case .backup: throw Violation("no client has asked for a backup")
         case .journal(let work): perform(work, at: node)

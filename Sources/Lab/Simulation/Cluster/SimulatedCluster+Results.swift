@@ -30,6 +30,10 @@ extension SimulatedCluster {
             if let next = page.cursor {
                 clients[client].choices.results?.nextPage = FlowQuery.parents(id, from: next, limit: limit)
             }
+        case (.jobs, .jobs(let page)):
+            for job in page.jobs { try results.check(job, askedAt: askedAt, &report.coverage) }
+            if !mayHaveLostArchive { try results.check(listing: page, askedAt: askedAt) }
+            if !page.jobs.isEmpty { report.coverage.add(.storedJobsListed) }
         default: throw Violation("client \(client) got \(response) for \(query)")
         }
         clients[client].goal = nil

@@ -33,9 +33,10 @@ const Tabs = ({ query, boards, children }) => html`
     ${tabs.map((label, index) => {
       const state = label === 'All' ? everyState : index ? label.toLowerCase() : '';
       return html`
-        <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) ? 'true' : undefined}>
+        <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) && !query.stored ? 'true' : undefined}>
           ${label} <span class="muted">${boards && !withoutState(query.filter) && count(boards.reduce((sum, board) => sum + sizeOf(board, state), 0))}</span></a>`;
     })}
+    <a href=${linkTo(['jobs'], { board: query.board, filter: withoutState(query.filter) || null, stored: 'true' })} aria-current=${query.stored ? 'true' : undefined}>Archive</a>
     ${children}
   </nav>`;
 
@@ -47,13 +48,13 @@ const searchTime = 10000;
 const fillTime = 1000;
 const mostBoards = 30;
 
-async function searchBoard(board, { filter, only, cursor }, signal) {
+async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   const start = Date.now();
   const holds = await holdsOf(board, signal);
   const { status } = holds;
   // Nodes don't select ready or waiting jobs, but they count them, so the search ends with the last one. Paused names and limited groups upset that count.
   const expected = only && status && !status.limited && !status.pauses.some((pause) => pause.name) ? sizeOf(status, only) : Infinity;
-  const path = address(`${boardPath(board)}/jobs`, { filter, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
+  const path = address(`${boardPath(board)}/jobs`, { filter, stored, order: isNewestFirst(filter) ? 'newest' : null, fresh: false });
   const jobs = [];
   let page = { cursor }, limit = pageLength;
   do {
@@ -69,7 +70,7 @@ async function searchBoard(board, { filter, only, cursor }, signal) {
 function boardsFor(boards, query) {
   const named = terms(query.filter).find((one) => /^board=/i.test(one))?.slice(6).replaceAll('"', '');
   return boards.filter((one) => (named ? one.board === named
-    : (query.only && one.paused_names) || statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
+    : query.stored || (query.only && one.paused_names) || statesOf(query).split(',').some((state) => sizeOf(one, state) !== 0)));
 }
 
 /** One page of each board, merged. `more` has the boards with jobs that are not among these. */
@@ -79,7 +80,8 @@ async function searchAll(query, signal) {
   const pages = await Promise.all(wanted.slice(0, mostBoards).map((one) => searchBoard(one.board, query, signal)));
   const rank = (job) => ['VERY_HIGH', 'HIGH', 'NORMAL', 'LOW', 'VERY_LOW'].indexOf(job.priority);
   const jobs = pages.flatMap((page) => page.jobs)
-    .sort(isNewestFirst(query.filter) ? (one, other) => other.position - one.position : (one, other) => rank(one) - rank(other) || one.position - other.position);
+    .sort(query.stored ? (one, other) => Date.parse(other.last_modified) - Date.parse(one.last_modified)
+      : isNewestFirst(query.filter) ? (one, other) => other.position - one.position : (one, other) => rank(one) - rank(other) || one.position - other.position);
   const cut = new Set(jobs.splice(pageLength).map((job) => job.board));
   return { jobs, position: position ?? pages[0]?.position, more: wanted.map((one) => one.board).filter((board, index) => !pages[index] || pages[index].cursor || cut.has(board)) };
 }
@@ -161,7 +163,8 @@ function List({ query, pauses, boards, ended, recount }) {
   const paused = useCell(isPaused);
   const isAll = query.board === allBoards;
   const search = (_, signal) => (isAll ? searchAll(query, signal) : searchBoard(query.board, query, signal));
-  const answer = useData(linkTo(['jobs'], query), isStill ? null : isAll || query.only ? 5 : 2, search);
+  // A search of the archive reads the disk, so it is not repeated.
+  const answer = useData(linkTo(['jobs'], query), isStill ? null : query.stored ? 0 : isAll || query.only ? 5 : 2, search);
   useEffect(() => { if (ended) answer.reload(); }, [ended]);
   if (!answer.data) return html`<${Loaded} from=${answer} />`;
   const { cursor, position, more = [] } = answer.data;
@@ -186,15 +189,16 @@ function List({ query, pauses, boards, ended, recount }) {
       <section class="panel" ref=${area} onPointerEnter=${hold} onPointerLeave=${hold} onFocusIn=${hold} onFocusOut=${() => setTimeout(hold)}>
         <${Table} columns=${[box, ...(isAll ? withBoard : columns), retry]} rows=${jobs} id="uuid" /></section>` : html`
       <${Empty} title=${cursor || more.length ? 'No job matches so far' : query.filter ? 'No job matches' : 'No jobs here'}>
-        ${query.filter && !stateOf(query.filter) && html`<p><a href=${stateLink(query.board, everyState, query.filter)}>Include finished jobs</a></p>`}
+        ${query.filter && !query.stored && !stateOf(query.filter) && html`<p><a href=${stateLink(query.board, everyState, query.filter)}>Include finished jobs</a></p>`}
+        ${!query.stored && /COMPLETE/.test(stateOf(query.filter)) && html`<p><a href=${linkTo(['jobs'], { board: query.board, filter: withoutState(query.filter) || null, stored: 'true' })}>Search the archive</a></p>`}
         ${query.filter && html`<p><a href=${linkTo(['jobs'], { board: query.board })}>Show all jobs</a></p>`}<//>`}
     <p class="more">
       ${query.cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor: null })}>First page</a>`}
       ${cursor && html`<a href=${linkTo(['jobs'], { ...query, cursor })}>${jobs.length ? 'Next page' : 'Keep searching'}</a>`}
       ${more.length > 0 && html`<span>More on</span>${more.map((board) => html`<a href=${linkTo(['jobs'], { ...query, board })}>${board}</a>`)}`}
-      <span class="muted">${jobs.length > 0 && (isNewestFirst(query.filter) ? 'Last posted first' : 'By priority, then posting order')}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
+      <span class="muted">${jobs.length > 0 && (query.stored ? 'Last finished first' : isNewestFirst(query.filter) ? 'Last posted first' : 'By priority, then posting order')}${isStill && !paused && `; as of position ${count(position)}, while you use the list`}</span>
     </p>
-    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} boards=${boards} query=${query} changed=${changed} clear=${clear} />`}`;
+    ${chosen.length > 0 && html`<${ChoiceBar} chosen=${chosen} boards=${boards} query=${query.stored ? { filter: `state=complete ${withoutState(query.filter)}`.trim() } : query} changed=${changed} clear=${clear} />`}`;
 }
 
 /** What is paused on a board, and the way to let it go on. */

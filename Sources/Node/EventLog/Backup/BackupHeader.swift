@@ -8,7 +8,7 @@ package import Consensus
 ///     16  cluster
 package struct BackupHeader: Sendable, Equatable {
     package static let byteCount = 512
-    package static let format: UInt32 = 1
+    private static let newestFormat: UInt32 = 2
     /// The size of the SHA-256 that ends the file.
     static let trailerBytes = 32
     /// The size of the length before each item.
@@ -32,14 +32,17 @@ package struct BackupHeader: Sendable, Equatable {
     package var commit: LogIndex
     /// It was read from a data folder, so other nodes may have had later entries.
     package var isFromFolder: Bool
-    /// The size of the whole file.
+    /// The size of the file up to the archive.
     package var fileBytes: UInt64
+    package var hasArchive = false
+
+    package var format: UInt32 { hasArchive ? 2 : 1 }
 
     package func encoded() -> [UInt8] {
         var all = [UInt8](repeating: 0, count: Self.byteCount)
         all.withUnsafeMutableBytes { bytes in
             bytes.put(Self.magic, at: 0)
-            bytes.put(Self.format, at: 4)
+            bytes.put(format, at: 4)
             for (slot, number) in [fileBytes, cluster, identity.node, generation, time, commit].enumerated() {
                 bytes.put(number, at: 8 + 8 * slot)
             }
@@ -67,7 +70,7 @@ package struct BackupHeader: Sendable, Equatable {
             (Hashing.digest($0.part(0..<digestOffset)) == $0.digest(at: digestOffset), $0.integer(at: 4, as: UInt32.self))
         }
         guard isIntact else { throw EventLogError(.damaged, "the backup's header does not match its digest") }
-        guard format <= Self.format else {
+        guard format <= newestFormat else {
             throw EventLogError(.newer, "the backup has format \(format), which needs a newer version of jobboard")
         }
         guard let header = all.withUnsafeBytes(decode), header.encoded() == all else {
@@ -86,7 +89,8 @@ package struct BackupHeader: Sendable, Equatable {
         let header = BackupHeader(
             identity: LogIdentity(cluster: name, node: bytes.integer(at: 24)), cluster: bytes.integer(at: 16),
             generation: bytes.integer(at: 32), time: bytes.integer(at: 40), version: version, base: base, last: last,
-            commit: bytes.integer(at: 48), isFromFolder: bytes[170] == 1, fileBytes: bytes.integer(at: 8))
+            commit: bytes.integer(at: 48), isFromFolder: bytes[170] == 1, fileBytes: bytes.integer(at: 8),
+            hasArchive: bytes.integer(at: 4, as: UInt32.self) == 2)
         let numbers = [header.time, base.time, last.time, last.index, last.term, header.fileBytes]
         guard numbers.allSatisfy({ $0 < 1 << 61 }), base.index <= header.commit, header.commit <= last.index,
             base.index > 0 || base == .beforeFirst, header.fileBytes >= UInt64(byteCount + trailerBytes)
@@ -94,13 +98,13 @@ package struct BackupHeader: Sendable, Equatable {
         return header
     }
 
-    /// Throws `damaged` unless the file has the size that the header gives.
+    /// Throws `damaged` unless the file has the size that the header gives, or more for an archive.
     package func check(size: UInt64) throws(EventLogError) {
-        guard size != fileBytes else { return }
+        guard hasArchive ? size < fileBytes : size != fileBytes else { return }
         throw EventLogError(
             .damaged,
             size < fileBytes
-                ? "the backup is truncated: it has \(size) of \(fileBytes) bytes"
+                ? "the backup is truncated: it has \(size) of \(hasArchive ? "more than " : "")\(fileBytes) bytes"
                 : "the file continues after the end of the backup, at byte \(fileBytes)")
     }
 }

@@ -11,6 +11,8 @@ package struct BackupReader {
         case state([UInt8])
         /// The next entry after the snapshot.
         case entry(Entry)
+        /// The next block of a part of the archive. They follow the last entry.
+        case archived(JournalOptions.Kind, JournalBlock)
     }
 
     /// The table of a snapshot of 800 GiB is no larger than the largest block.
@@ -27,6 +29,8 @@ package struct BackupReader {
     private var chunks = 0
     /// The last entry so far.
     private var tip = EntrySummary.beforeFirst
+    /// The position after the last block of each part; nil until the entries have ended.
+    private var archiveEnds: [JournalOptions.Kind: UInt64]?
     private var digest: [UInt8]?
 
     package init() {}
@@ -51,6 +55,7 @@ package struct BackupReader {
         }
         guard let header else { return nil }
         if byteCount > header.fileBytes { try header.check(size: byteCount) }
+        if archiveEnds != nil { return try nextArchived(of: header) }
         if header.base.index > 0, contents == nil {
             guard let table = try item(of: header) else { return nil }
             guard let found = SnapshotContents(table), found.last == header.base, found.cluster == header.cluster else {
@@ -68,13 +73,14 @@ package struct BackupReader {
         }
         if tip.index < header.last.index { return try nextEntry(of: header).map { .entry($0) } }
         if digest == nil { try readTrailer(of: header) }
-        return nil
+        return archiveEnds == nil ? nil : try nextArchived(of: header)
     }
 
     /// To be called at the end of the file. Returns the header, and the SHA-256 that identifies the backup.
     package func finish() throws(EventLogError) -> (header: BackupHeader, digest: [UInt8]) {
         let header = if let header { header } else { try BackupHeader.read(buffer) }
         try header.check(size: byteCount)
+        if archiveEnds != nil, digest == nil { throw BackupArchive.truncation }
         guard let digest else { throw damaged("it ends before its last entry") }
         return (header, digest)
     }
@@ -99,10 +105,44 @@ package struct BackupReader {
         guard tip == header.last, offset + UInt64(BackupHeader.trailerBytes) == header.fileBytes else {
             throw damaged("its last entry is not the one in its header")
         }
-        guard available == BackupHeader.trailerBytes else { return }
+        guard available >= BackupHeader.trailerBytes else { return }
+        let expected = try takeDigest()
+        if header.hasArchive { archiveEnds = [:] } else { digest = expected }
+    }
+
+    private mutating func takeDigest() throws(EventLogError) -> [UInt8] {
         let expected = Array(hash.finalize())
         guard take(BackupHeader.trailerBytes) == expected else { throw damaged("the file does not match its SHA-256") }
-        digest = expected
+        return expected
+    }
+
+    /// The bytes that end a backup after its archive. Precondition: `next` has returned all that was added.
+    package var ending: [UInt8] {
+        var (bytes, hash) = (BackupArchive.end(at: offset), hash)
+        bytes.withUnsafeBytes { hash.update(bufferPointer: $0) }
+        bytes += hash.finalize()
+        return bytes
+    }
+
+    private mutating func nextArchived(of header: BackupHeader) throws(EventLogError) -> Part? {
+        guard digest == nil || available == 0 else { throw damaged("the file continues after the end of the backup") }
+        // Every item is longer than the end.
+        guard available >= BackupArchive.endBytes else { return nil }
+        let length = Int(buffer.withUnsafeBytes { $0.integer(at: start, as: UInt32.self) })
+        guard length > 0 else {
+            let expected = BackupArchive.end(at: offset)
+            guard take(expected.count) == expected else { throw damaged("its size is not the one at its end") }
+            digest = try takeDigest()
+            return try nextArchived(of: header)
+        }
+        guard length <= BackupArchive.maxItemBytes else { throw damaged("an item's length is invalid") }
+        guard available >= BackupHeader.lengthBytes + length else { return nil }
+        _ = take(BackupHeader.lengthBytes)
+        guard let (kind, block) = BackupArchive.block(in: take(length), cluster: header.cluster),
+            block.first >= archiveEnds?[kind] ?? 0
+        else { throw damaged("a block of the archive does not match its digest, or is out of order") }
+        archiveEnds?[kind] = block.end
+        return .archived(kind, block)
     }
 
     /// The next item; nil until all of it has arrived.

@@ -33,16 +33,21 @@ package final class BackupSource {
     private var hash: SHA256? = SHA256()
 
     /// `fromOldest`: starts at the oldest snapshot instead of the newest, to include more of the log. `time`: Unix milliseconds.
+    /// `withArchive`: the caller adds the archive if the header says so, which it does from format 4 on.
     ///
     /// Throws `damaged` if the folder lacks something that the backup needs, and `notInLog` if it has no entries.
-    package init(on disk: any Disk, end: End, fromOldest: Bool, version: String, time: UInt64) throws(EventLogError) {
+    package init(
+        on disk: any Disk, end: End, fromOldest: Bool, withArchive: Bool = false, version: String, time: UInt64
+    ) throws(EventLogError) {
         try RestoreMarker.refuse(on: disk)
         let reading = try EventLog.settledReading(of: disk)
         var snapshot: SnapshotFile?
         do throws(EventLogError) {
             let extent = BackupExtent(reading, end)
             snapshot = try extent.snapshot(on: disk, oldest: fromOldest)
-            header = try extent.header(after: snapshot, version: version, time: time)
+            var header = try extent.header(after: snapshot, version: version, time: time)
+            header.hasArchive = withArchive && EventLog.origin(on: disk).format >= .four
+            self.header = header
         } catch {
             snapshot?.close()
             reading.close()

@@ -45,6 +45,11 @@ enum FileNames {
     }
     /// Renamed when they are complete: a file that is copied from a peer, and one that is rewritten.
     static func journalDrafts(_ kind: JournalOptions.Kind) -> [String] { [kind.prefix + "copied", kind.prefix + "new"] }
+    static func isOfJournal(_ name: String) -> Bool {
+        [JournalOptions.Kind.events, .finished].contains {
+            journalPosition(name, $0) != nil || journalIndexPosition(name, $0) != nil || journalDrafts($0).contains(name)
+        }
+    }
     /// An empty file whose name repeats the generation, in case both copies of the superblock are lost.
     static func generation(_ number: UInt64) -> String { "generation-" + padded(number) }
     static func generationNumber(_ name: String) -> UInt64? { number(name, after: "generation-", atMost: .max) }

@@ -176,6 +176,7 @@ package final class PosixDisk: Disk {
     }
 
     package func remove(_ name: String) throws(DiskError) {
+        guard access != .reader else { throw DiskError(.denied, "unlink \(full(name)): the folder is open only for reading") }
         try Self.callRetryingOnNoMemory("unlink", full(name)) { unlinkat(folder, name, 0) }
     }
 

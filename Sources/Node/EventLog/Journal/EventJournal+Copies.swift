@@ -45,7 +45,11 @@ extension EventJournal {
                 header.end <= hole.upperBound, case let stored = Array(rest.prefix(header.blockBytes)),
                 header.payload(of: stored, cluster: cluster) != nil
             else { throw EventLogError(.damaged, "a peer has sent a damaged block for position \(position)") }
-            if let size = filling?.segment.bytes, size + UInt64(stored.count) > options.segmentBytes { try endFilling() }
+            if let file = filling?.segment,
+                file.bytes + UInt64(stored.count) > options.segmentBytes || header.time > file.time + options.segmentAge
+            {
+                try endFilling()
+            }
             do throws(DiskError) {
                 if filling == nil { filling = try writer(draft: 0, first: position, time: header.time) }
                 try filling?.append(stored, end: header.end)
@@ -57,6 +61,11 @@ extension EventJournal {
         }
         if position == hole.upperBound { try endFilling() }
         return position
+    }
+
+    /// The same for one block, which may be from another cluster, in a hole that ends at `end`.
+    package func fill(_ block: JournalBlock, before end: UInt64) throws(EventLogError) {
+        _ = try fill(block.first..<end, with: block.stored(cluster: cluster))
     }
 
     package var isFilling: Bool { filling != nil }
@@ -155,6 +164,13 @@ extension EventJournal {
     // MARK: Damage
 
     package var hasDamage: Bool { segments.contains { !$0.damaged.isEmpty } }
+
+    /// Rewrites one file that has damage at these positions, without it. Returns false if none has.
+    package func dropDamage(in positions: RangeSet<UInt64>) throws(EventLogError) -> Bool {
+        guard let file = segments.first(where: { !$0.damaged.intersection(positions).isEmpty }) else { return false }
+        try rewrite(fileWith: file.first)
+        return true
+    }
 
     /// Reads the next few blocks to find damage. Throws only `transient`.
     package func scrub(blocks: Int) throws(EventLogError) {

@@ -123,6 +123,10 @@ extension EventJournal {
 }
 
 extension Disk {
+    package func hasJournalFiles(of kind: JournalOptions.Kind) throws(DiskError) -> Bool {
+        try list().contains { FileNames.journalPosition($0, kind) != nil }
+    }
+
     /// Makes a journal's files and their names durable. It skips removed ones, and tries all before it throws.
     package func sync(journalFiles names: [String]) throws(DiskError) {
         var failure: DiskError?

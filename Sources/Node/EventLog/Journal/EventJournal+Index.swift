@@ -72,7 +72,7 @@ extension EventJournal {
         var entries = segments[slot].index?.entries(with: hashes)
         if entries == nil, segments[slot].indexBytes > 0 {
             do throws(DiskError) {
-                entries = try savedEntries(with: hashes, of: segments[slot])
+                entries = try savedEntries(with: hashes, of: slot)
             } catch {
                 if error.reason == .transient { throw EventLogError(error) }
             }
@@ -82,7 +82,8 @@ extension EventJournal {
     }
 
     /// Nil if the index is damaged.
-    private func savedEntries(with hashes: [UInt32], of segment: JournalSegment) throws(DiskError) -> [UInt64]? {
+    private func savedEntries(with hashes: [UInt32], of slot: Int) throws(DiskError) -> [UInt64]? {
+        let (segment, end) = (segments[slot], indexedEnd(of: slot))
         let file = try disk.open(FileNames.journalIndex(segment.first, options.kind), create: false)
         defer { disk.close(file) }
         let count = Int(segment.indexBytes) / JournalIndexPage.byteCount
@@ -91,7 +92,7 @@ extension EventJournal {
         func page(_ number: Int) throws(DiskError) -> [UInt64]? {
             if let page = pages[number] { return page }
             let bytes = try disk.read(file, at: UInt64(number * JournalIndexPage.byteCount), count: JournalIndexPage.byteCount)
-            let place = JournalIndexPage(number: number, count: count, events: segment.first..<segment.end, cluster: cluster)
+            let place = JournalIndexPage(number: number, count: count, events: segment.first..<end, cluster: cluster)
             pages[number] = place.entries(in: bytes)
             return pages[number]
         }
@@ -112,12 +113,22 @@ extension EventJournal {
         return found
     }
 
+    /// Makes the last file's index, which is never saved, so that the first search needn't. Throws only `transient`.
+    package func makeLastIndex() throws(EventLogError) {
+        if let slot = segments.indices.last, segments[slot].index == nil { try makeIndex(slot) }
+    }
+
     /// Makes one index that is missing, so that no search has to. Returns false if none is. Throws only `transient`.
     package func makeMissingIndex() throws(EventLogError) -> Bool {
         guard unsaved.count < Self.mostUnsaved, let slot = segments.lastIndex(where: { $0.index == nil && $0.indexBytes == 0 })
         else { return false }
         try makeIndex(slot)
         return true
+    }
+
+    /// The end that an index is bound to. Before format 4 that is the start of the next file, even after a gap.
+    private func indexedEnd(of slot: Int) -> UInt64 {
+        isReplicated || slot == segments.count - 1 ? segments[slot].end : segments[slot + 1].first
     }
 
     private var unsaved: [Int] { segments.indices.dropLast().filter { segments[$0].index != nil } }
@@ -145,7 +156,7 @@ extension EventJournal {
         // Without the entries of a damaged block, it would tell the next process that the block has no such jobs.
         guard segments[slot].damaged.isEmpty else { return }
         let name = FileNames.journalIndex(index.first, options.kind)
-        let bytes = index.file(to: segments[slot].end, cluster: cluster)
+        let bytes = index.file(to: indexedEnd(of: slot), cluster: cluster)
         try? disk.remove(name)
         do {
             let file = try disk.open(name, create: true)

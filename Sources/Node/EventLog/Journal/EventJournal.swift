@@ -30,8 +30,9 @@ package final class EventJournal {
     var filling: JournalFileWriter?
     /// The scrubber continues at this position.
     var scrubbed: UInt64 = 0
-    /// From format 4 on, the first block after a sync begins a new page, so that a torn write can't damage durable ones.
-    package var keepsSyncedPages = false
+    /// The cluster has format 4. The first block after a sync then begins a new page, so that a torn write can't damage durable
+    /// ones.
+    package var isReplicated = false
     /// How often positions were lost.
     package private(set) var failures: UInt64 = 0
     private var failure: String?
@@ -97,7 +98,7 @@ package final class EventJournal {
 
     private var nextOffset: UInt64 {
         guard let last = segments.last else { return 0 }
-        return keepsSyncedPages && !last.isAppending ? JournalSegment.pageStart(from: last.bytes) : last.bytes
+        return isReplicated && !last.isAppending ? JournalSegment.pageStart(from: last.bytes) : last.bytes
     }
 
     private func isFull(for bytes: UInt64, at time: UInt64) -> Bool {
@@ -127,13 +128,11 @@ package final class EventJournal {
             try? disk.remove(name)
             throw EventLogError(error)
         }
-        if let former = segments.last {
-            close(former.first)
-            saveIndex(segments.count - 1)
-        }
+        if let former = segments.last { close(former.first) }
         var segment = JournalSegment(first: block.first, time: block.time, bytes: UInt64(header.count))
         (segment.file, segment.index, segment.isAppending) = (file, JournalIndex(first: block.first), true)
         segments.append(segment)
+        if segments.count > 1 { saveIndex(segments.count - 2) }
         needsNewSegment = false
         try removeOld(at: block.time)
         measureSnapshot()
@@ -203,6 +202,9 @@ package final class EventJournal {
         block.isCut = count < header.count
         return (block, stored)
     }
+
+    /// The positions of the first file that has any from this one on.
+    package func file(from position: UInt64) -> Range<UInt64>? { segments.first { $0.end > position }.map { $0.first..<$0.end } }
 
     func slot(of position: UInt64) -> Int? {
         segments.lastIndex { $0.first <= position }.flatMap { position < segments[$0].end ? $0 : nil }

@@ -14,6 +14,7 @@ extension EventJournal {
     package var isShort: Bool { space.isShort }
     /// The time of the first file after the last hole, in milliseconds since the Unix epoch.
     package var oldestTime: UInt64? { oldest.flatMap { oldest in segments.first { $0.first >= oldest }?.time } }
+    package var firstTime: UInt64? { segments.first?.time }
     package var newestTime: UInt64? { segments.last?.time }
     /// The size at which a block should end.
     package var mostBlockBytes: Int { Int(min(256 << 10, options.segmentBytes)) }
@@ -34,7 +35,11 @@ extension EventJournal {
         while let oldest = segments.first, oldest.end <= first { try remove(0) }
         try removeOld(at: time)
         while let expiry = expiry(lastEvent: lastEvent), expiry < time { try retireOldest() }
-        // The margin keeps a node from copying what it would have to give up again.
+        try recheckSpace()
+    }
+
+    /// The margin keeps a node from copying what it would have to give up again.
+    private func recheckSpace() throws(EventLogError) {
         if space.isShort { space.isShort = try freeSpace() < neededSpace + 4 * options.reservedBytes }
     }
 
@@ -69,6 +74,7 @@ extension EventJournal {
 
     /// Removes the oldest files while the disk is short of space. Throws `noSpace` if only the last one is left.
     func leaveSpace() throws(EventLogError) {
+        try recheckSpace()
         while case let free = try freeSpace(), free < neededSpace {
             space.isShort = true
             if try removeForeign() { continue }

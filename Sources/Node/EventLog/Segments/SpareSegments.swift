@@ -46,6 +46,13 @@ struct SpareSegments {
         files.append(SpareFile(name: name, file: file))
     }
 
+    mutating func remove(on disk: any Disk) throws(DiskError) {
+        let names = files.map(\.name)
+        close(on: disk)
+        for name in names { try disk.remove(name) }
+        try disk.syncFolder()
+    }
+
     mutating func close(on disk: any Disk) {
         for spare in files { disk.close(spare.file) }
         files.removeAll()

@@ -44,9 +44,20 @@ struct EventReader: Sendable {
             examined += events.count
             return events
         case .tooOld:
+            // Positions jump at a restore, so the newest event can be far behind the tail.
+            var newest: UInt64?
+            if tail.isEmpty, let status = try? await services.client.near.status(timeout: BoardClient.statusTimeout),
+                status.archive.lastBeforeRestore > 0
+            {
+                newest = status.archive.lastBeforeRestore
+                if position == newest, tail.last == status.position {
+                    position = status.position
+                    return try await next(limit: limit, limitBehind: limitBehind, wait: wait)
+                }
+            }
             // There is one, so a round is in vain only while the node does not answer.
             while await services.catchUps.acquire() {
-                let round = await collectRound(limit: limitBehind)
+                let round = await collectRound(limit: limitBehind, newest: newest)
                 services.catchUps.release()
                 if round.examined > 0 {
                     // What went wrong after some events goes wrong again in the next round.
@@ -68,9 +79,9 @@ struct EventReader: Sendable {
     }
 
     /// Collects for no longer than the cluster has to answer.
-    private func collectRound(limit: Int) async -> Collected {
+    private func collectRound(limit: Int, newest: UInt64?) async -> Collected {
         await withTaskGroup(of: Collected?.self) { tasks in
-            tasks.addTask { await collect(limit: limit) }
+            tasks.addTask { await collect(limit: limit, newest: newest) }
             tasks.addTask {
                 try? await Task.sleep(for: services.settings.limits.answerTime)
                 return nil
@@ -84,7 +95,7 @@ struct EventReader: Sendable {
         }
     }
 
-    private func collect(limit: Int) async -> Collected {
+    private func collect(limit: Int, newest: UInt64?) async -> Collected {
         let start = beginsWithOldest && position == 0 ? 0 : position + 1
         var watch = services.client.near.watchAllBoards(from: start).makeAsyncIterator()
         var collected = Collected()
@@ -98,7 +109,9 @@ struct EventReader: Sendable {
                     collected.events.append(event)
                     bytes += event.textBytes
                 }
-                guard case .tooOld = services.tail.events(after: event.position, limit: 0) else { break }
+                guard event.position != newest, case .tooOld = services.tail.events(after: event.position, limit: 0) else {
+                    break
+                }
             }
         } catch {
             collected.problem = Problem(error)

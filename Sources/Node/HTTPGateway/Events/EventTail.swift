@@ -41,6 +41,9 @@ final class EventTail: EventObserver {
     /// The position of the last event that the near node is known to have applied.
     var last: UInt64? { state.withLockedValue { $0.last } }
 
+    /// No event has come since it began.
+    var isEmpty: Bool { state.withLockedValue { $0.last == $0.forgotten } }
+
     var counts: EventCounts { state.withLockedValue { $0.counts } }
 
     func wakeReaders(on loop: (any EventLoop)?) { state.withLockedValue { $0.loop = loop } }

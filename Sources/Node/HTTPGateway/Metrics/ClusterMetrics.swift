@@ -30,6 +30,14 @@ package enum ClusterMetrics {
             Metric(name: name, kind: "gauge", help: help) { [([], Double(value($0)))] }
         }
 
+        /// A gauge for each part of the archive.
+        static func archive(_ name: String, _ help: String, _ value: @escaping @Sendable (ArchiveStatus.Part) -> UInt64) -> Metric
+        {
+            Metric(name: "archive_" + name, kind: "gauge", help: help) { status in
+                ArchivePart.allCases.map { ([("part", $0.name)], Double(value(status.archive[$0]))) }
+            }
+        }
+
         /// The same of what a node that repairs itself can tell.
         var ofRepair: Metric {
             var metric = self
@@ -104,6 +112,12 @@ package enum ClusterMetrics {
         },
         .gauge("finished_since_timestamp_seconds", "Since when the node has all finished jobs on disk; 0 if it has none.") {
             UInt64(clamping: ($0.finishedSince?.milliseconds ?? 0) / 1000)
+        },
+        .archive("missing_positions", "Event positions that the node has yet to copy from its peers.") { $0.missing },
+        .archive("unavailable_positions", "Event positions that only silent members may have.") { $0.unavailable },
+        .archive("lost_positions", "Event positions that no member has.") { $0.lost },
+        .archive("short_of_space", "1 while the node drops its oldest files for lack of space, 2 while a majority does.") {
+            $0.isClusterShort ? 2 : $0.isShort ? 1 : 0
         },
         .counter("log_scrubbed_bytes_total", "Bytes of the log that the scrubber has read to find corrupt blocks.") {
             $0.repair.scrubbedBytes

@@ -30,10 +30,14 @@ extension RouteTable {
                     "order", .word(["priority", "newest"]),
                     "newest: the most recently posted job first. Otherwise a job whose priority changes between two pages may "
                         + "appear twice or not at all."),
+                Parameter(
+                    "stored", .bool,
+                    "Lists the complete jobs in the archive, with their details and results, the most recently consumed first."),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
                 Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
-            ] + reading, answers: [.json("A page.", Answers.jobsPage)], refusals: ["unavailable"], handler: list),
+            ] + reading, answers: [.json("A page.", Answers.jobsPage)], refusals: ["unsupported", "unavailable"],
+            handler: list),
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}", operation: "getJob", access: .node, summary: "Shows a job.",
             query: reading + [waiting], answers: jobAnswers, refusals: ["not_found", "unavailable"], waits: true
@@ -152,6 +156,8 @@ extension RouteTable {
         }
         var query = JobsQuery(board: request.board, filter: filter, limit: Int(request.pageLimit))
         query.isNewestFirst = request.text("order") == "newest"
+        query.isStored = request.flag("stored") == true
+        if query.isStored, let refusal = filter.refusalForStoredJobs { throw Problem.invalid(refusal.message, key: "state") }
         query.shortID = request.text("uuid_prefix").flatMap(JobID.shortForm)
         query.cursor = request.text("cursor").map { JobsQuery.Cursor(text: $0) }
         let read = try await services.read(request)

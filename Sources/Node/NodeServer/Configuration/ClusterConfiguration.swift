@@ -1,5 +1,5 @@
 import Consensus
-import EventLog
+package import EventLog
 import FoundationEssentials
 package import Logging
 package import NodeEngine
@@ -116,13 +116,13 @@ package struct ClusterConfiguration: Sendable, Equatable {
     }
 
     /// Nil if the node is to keep no event journal. The log needs space for its next segments.
-    var journalOptions: JournalOptions? {
+    package var journalOptions: JournalOptions? {
         guard journal.bytes > 0 else { return nil }
         return JournalOptions(maxBytes: journal.bytes, maxAge: journal.days * 86_400_000, freeBytes: 4 * segmentBytes)
     }
 
     /// Nil if the node is to store no finished jobs. On a full disk they give way before the events do.
-    var finishedOptions: JournalOptions? {
+    package var finishedOptions: JournalOptions? {
         guard var options = journalOptions, journal.finishedBytes > 0 else { return nil }
         (options.maxBytes, options.freeBytes) = (journal.finishedBytes, 2 * options.freeBytes)
         return options

@@ -31,6 +31,8 @@ enum LogKey {
     static let unobtainable = "log.unobtainable_blocks"
     static let waitsFor = "peers.awaiting"
     static let headroom = "log.headroom"
+    static let archivePart = "archive.part"
+    static let positions = "archive.positions"
     static let memoryUsed = "memory.used"
     static let memoryLimit = "memory.limit"
     static let commit = "log.commit"

@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import Logging
 import NodeEngine
@@ -47,6 +48,7 @@ struct NoticeLog {
                 "no peer has a copy of the corrupt snapshot: a new snapshot will replace it",
                 metadata: [LogKey.snapshot: "\(index)"])
         case .headroom(let headroom): write(headroom)
+        case .archive(let part, let change): write(change, [LogKey.archivePart: "\(part.name)"])
         case .readOnly(true, let headroom):
             logger.warning(
                 "refusing posts: the cluster's disks are low on space", metadata: [LogKey.headroom: "\(headroom.description)"])
@@ -86,6 +88,19 @@ struct NoticeLog {
     }
 
     private static func text(_ nodes: [NodeID]) -> Logger.MetadataValue { "\(nodes.map(\.description).joined(separator: ","))" }
+
+    private func write(_ change: Notice.ArchiveChange, _ part: Logger.Metadata) {
+        func counting(_ count: UInt64) -> Logger.Metadata { part.merging([LogKey.positions: "\(count)"]) { $1 } }
+        switch change {
+        case .lost(let count): logger.error("no member has a part of the archive: it is lost", metadata: counting(count))
+        case .missing(0): logger.info("this node's archive is complete", metadata: part)
+        case .missing(let count): logger.info("copying a part of the archive from peers", metadata: counting(count))
+        case .ownShortage:
+            logger.warning("the disk is nearly full: dropping the oldest part of this node's archive", metadata: part)
+        case .clusterShortage:
+            logger.error("most disks are nearly full: the cluster is dropping the oldest part of its archive", metadata: part)
+        }
+    }
 
     private func write(_ headroom: DiskHeadroom) {
         let metadata: Logger.Metadata = [LogKey.headroom: "\(headroom.description)"]

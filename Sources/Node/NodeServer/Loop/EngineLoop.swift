@@ -321,7 +321,7 @@ final class EngineLoop: PeerListener, ClientListener, NIOScheduledCallbackHandle
                 if case .members = notice { peers.follow(turns.engine.state) }
                 NoticeLog(logger: logger).write(notice)
             case .persist, .load, .answer, .takeSnapshot, .computeDigest, .journal, .openSnapshot, .storeChunk, .finishSnapshot,
-                .repair, .combine, .release, .meet, .backup, .raiseFolder:
+                .repair, .combine, .release, .eraseLog, .meet, .backup, .raiseFolder:
                 storage.carryOut(effect)
             case .send, .transfer, .halt: break
             }

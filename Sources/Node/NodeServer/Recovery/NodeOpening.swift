@@ -36,9 +36,10 @@ enum NodeOpening {
             }
             // At once: after a repair the journal is opened again, and the files that were removed now are not found then.
             report(badFiles: journal?.notes ?? [], logger)
+            var settings = configuration.engineSettings()
+            settings.hasUnusedFinishedFiles = try journal?.finished == nil && disk.hasJournalFiles(of: .finished)
             let found = try NodeRecovery.open(
-                on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) },
-                settings: configuration.engineSettings(),
+                on: disk, node: node, voters: configuration.nodes.map { NodeID($0.id) }, settings: settings,
                 options: EventLogOptions(segmentBytes: configuration.segmentBytes, readySpares: 2), emptyLog: emptyLog,
                 lacking: lacking, journal: journal, seed: UInt64.random(in: .min ... .max),
                 now: EngineLoop.now())

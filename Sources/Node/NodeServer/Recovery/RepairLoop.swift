@@ -55,7 +55,7 @@ final class RepairLoop: PeerListener, ClientListener, @unchecked Sendable {
         }
         (latest.repair, latest.headroom) = (repair.state.status, repair.headroom)
         (latest.formats.version, latest.formats.folder) = (context.version, repair.format.rawValue)
-        latest.formats.newest = DataFormat.offered.rawValue
+        latest.formats.newest = DataFormat.newest.rawValue
         latest.generation = repair.origin.generation
         self.repair = RepairWorker(repair, logger: logger)
         messages = BudgetMeter(.peerQuestions, connections.budgets)

@@ -64,10 +64,12 @@ final class BackupServer: @unchecked Sendable {
     func take(_ step: BackupStep, from client: ClientReference, stored: EntrySummary?) {
         do throws(JobboardError) {
             switch step {
-            case .start(let id, let index, let fromOldest): try start(id, covering: index, fromOldest, stored)
+            case .start(let id, let index, let fromOldest, let withArchive):
+                try start(id, covering: index, stored, fromOldest: fromOldest, withArchive: withArchive)
             case .read(let id, let offset, let maxBytes): return try read(id, at: offset, Int(maxBytes), for: client)
             case .close(let id): close(id)
             case .stored: noteStored()
+            case .archive: preconditionFailure("the engine reads the archive")
             }
             reply(client, .ready(true))
         } catch {
@@ -83,8 +85,9 @@ final class BackupServer: @unchecked Sendable {
         }
     }
 
-    private func start(_ id: UInt64, covering index: LogIndex, _ fromOldest: Bool, _ stored: EntrySummary?) throws(JobboardError)
-    {
+    private func start(
+        _ id: UInt64, covering index: LogIndex, _ stored: EntrySummary?, fromOldest: Bool, withArchive: Bool
+    ) throws(JobboardError) {
         guard backups[id] == nil else { return }
         guard let stored, stored.index >= index else {
             throw JobboardError(.unavailable, "this node does not have entry \(index) on its disk yet")
@@ -101,9 +104,9 @@ final class BackupServer: @unchecked Sendable {
         work(on: id) { [folder, version] files in
             let disk = try PosixDisk(path: folder, access: .reader)
             let time = EngineLoop.now().wall
-            files.open = (
-                disk, try BackupSource(on: disk, end: .entry(stored), fromOldest: fromOldest, version: version, time: time)
-            )
+            let source = try BackupSource(
+                on: disk, end: .entry(stored), fromOldest: fromOldest, withArchive: withArchive, version: version, time: time)
+            files.open = (disk, source)
             return []
         }
     }

@@ -53,6 +53,7 @@ extension DiskWorker {
         if spares.isCheckDue(now: now) { checkFreeSpace() }
         if writes.lastAt > 0, isIdle { try log.markDurable() }
         try growOlder()
+        if log.isErasing { try erase() }
         var report = DiskReport()
         report.rawBytes = log.counters.rawBytes
         report.storedBytes = log.counters.storedBytes
@@ -63,6 +64,11 @@ extension DiskWorker {
         report.syncTimes = writes.times.all
         report.syncP99Microseconds = writes.times.p99
         listener.report(.diskReport(report))
+    }
+
+    func erase() throws(EventLogError) {
+        if let index = try log.erase() { listener.report(.logErased(through: index)) }
+        checkFreeSpace()
     }
 
     /// The peers are told, so that they recognise an older copy of the folder.

@@ -28,6 +28,8 @@ final class DiskWorker: @unchecked Sendable {
         case storeCombined(MissingBlock, [UInt8])
         /// The log is no longer needed up to here.
         case release(through: LogIndex)
+        /// Begin to erase the entries so far. The idle checks continue that.
+        case erase
         /// The preparation of a spare segment has ended. If it failed: the reason.
         case spareEnded(DiskError.Reason?)
         /// Durably note the last opening of a peer's data folder that this node has seen.
@@ -168,6 +170,7 @@ final class DiskWorker: @unchecked Sendable {
         case .release(let index):
             try log.release(through: index)
             listener.report(.released(log.base.index))
+        case .erase: if !log.isErasing { try erase() }
         case .spareEnded(let failure):
             spares.ended()
             try log.spareEnded(failure)

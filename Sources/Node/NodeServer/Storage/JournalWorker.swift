@@ -9,10 +9,12 @@ import WireFormat
 
 /// Writes and reads a node's event journal on a queue of its own, so that neither the engine nor the log waits for it.
 ///
-/// `@unchecked`: `service`, `reported` and `messages` are used on the queue only.
+/// `@unchecked`: `service`, `reported` and `messages` are used on the queue only, and `isReplicated` on the engine's loop.
 final class JournalWorker: @unchecked Sendable {
     /// Pages are written together once they have this size: waking the queue for each would cost as much as writing it.
     private static let gatheredBytes = 512 << 10
+    /// The multiple of their budget that pages may take in format 4, where a backlog holds back writes. Those in flight must fit.
+    private static let overdraft = 8
 
     private let gathered = NIOLockedValueBox((pages: [EventPage](), bytes: 0, finished: [FinishedPage](), finishedBytes: 0))
     private let queue = DispatchQueue(label: "jobboard.journal", qos: .utility)
@@ -27,8 +29,11 @@ final class JournalWorker: @unchecked Sendable {
     /// What the engine was told.
     private var reported: (oldest: UInt64?, reach: FinishedReach) = (nil, FinishedReach())
     private var messages = LineLimit(atOnce: 1)
+    private let trouble = NIOLockedValueBox((isBacklogged: false, shortParts: [ArchivePart]()))
+    /// The cluster has format 4.
+    private var isReplicated = false
 
-    /// `report` is called on the queue.
+    /// `report` is called on any thread.
     init(
         _ service: JournalService, maxBytes: UInt64, finishedBytes: UInt64 = 0, budgets: Budgets = Budgets(), logger: Logger,
         report: @escaping @Sendable (EngineInput) -> Void
@@ -89,23 +94,36 @@ final class JournalWorker: @unchecked Sendable {
             return gathered
         }
         guard !pages.isEmpty || !finished.isEmpty else { return }
+        if isReplicated { tellBacklog() }
         queue.async { [self] in
             for page in pages { service.write(page) }
             unwritten.giveBack(bytes)
             for page in finished { service.store(page) }
             unstored.giveBack(finishedBytes)
+            tellBacklog()
             tell()
         }
     }
 
     var readings: [BudgetReading] { size.withLockedValue { [$0.events, $0.finished] } + [unwritten.reading] }
 
+    var shortParts: [ArchivePart] { trouble.withLockedValue { $0.shortParts } }
+
+    /// Under the lock, so that the engine learns of changes in their order.
+    private func tellBacklog() {
+        trouble.withLockedValue { trouble in
+            guard trouble.isBacklogged != (unwritten.isHalfUsed || unstored.isHalfUsed) else { return }
+            trouble.isBacklogged.toggle()
+            report(.journal(.backlog(trouble.isBacklogged)))
+        }
+    }
+
     /// If too many events wait already, these are left out, and the journal has a gap.
     func carryOut(_ work: JournalWork) {
         switch work {
         case .write(let page):
             let bytes = page.byteCount
-            guard unwritten.take(bytes) else { return flush() }
+            guard unwritten.take(bytes, times: isReplicated ? Self.overdraft : 1) else { return flush() }
             let isEnough = gathered.withLockedValue { gathered in
                 gathered.pages.append(page)
                 gathered.bytes += bytes
@@ -114,7 +132,7 @@ final class JournalWorker: @unchecked Sendable {
             if isEnough { flush() }
         case .store(let page):
             let bytes = page.byteCount
-            guard unstored.take(bytes) else { return flush() }
+            guard unstored.take(bytes, times: isReplicated ? Self.overdraft : 1) else { return flush() }
             let isEnough = gathered.withLockedValue { gathered in
                 gathered.finished.append(page)
                 gathered.finishedBytes += bytes
@@ -122,6 +140,7 @@ final class JournalWorker: @unchecked Sendable {
             }
             if isEnough { flush() }
         case .read, .tend, .fill:
+            if case .tend = work { isReplicated = true }
             flush()
             queue.async { [self] in
                 let answer = service.carryOut(work)
@@ -138,6 +157,7 @@ final class JournalWorker: @unchecked Sendable {
             size.finished.used = service.finished?.bytes ?? 0
             size.finished.refused = (service.finished?.failures ?? 0) + unstored.reading.refused
         }
+        trouble.withLockedValue { $0.shortParts = ArchivePart.allCases.filter(service.isShort) }
         let (oldest, reach) = (service.oldest, service.finished?.reach ?? FinishedReach())
         if oldest != reported.oldest { report(.journal(.oldest(oldest))) }
         if reach != reported.reach { report(.journal(.reach(reach))) }

@@ -1,3 +1,4 @@
+import BoardRules
 import Consensus
 import Dispatch
 import EventLog
@@ -67,6 +68,7 @@ struct StorageWorkers {
             if releasable == nil { work.append(.release(through: index)) }
             // A backup keeps its snapshot open, so that can go.
             snapshots.removeOlder(than: index)
+        case .eraseLog: work.append(.erase)
         case .backup(let client, let step, let stored): backups.take(step, from: client, stored: stored)
         case .meet(let peer, let opening): work.append(.meetGrown(peer, opening))
         case .reply, .send, .transfer, .notice, .halt: fatalError("\(effect) does not concern the data folder")
@@ -82,6 +84,7 @@ struct StorageWorkers {
     /// Adds what the workers know.
     func complete(_ status: inout NodeStatus) {
         status.budgets += disk.queues.readings + (journal?.readings ?? []) + [backups.reading]
+        for part in journal?.shortParts ?? [] { status.archive[part].isShort = true }
         (status.generation, status.lastBackup) = (generation, backups.lastStored)
         (status.formats.version, status.formats.folder) = (backups.version, format.rawValue)
     }

@@ -1,7 +1,8 @@
-import BoardRules
+import BoardState
 import EventLog
+import NodeEngine
 
-/// How far a node has removed purged jobs from its files. The name of an empty file says so to the next process.
+/// How far a node has removed purged jobs from its files.
 struct Erasure {
     /// The marks of some positions, while the files before them are rewritten one after another.
     struct Pass {
@@ -17,48 +18,35 @@ struct Erasure {
         }
     }
 
-    private static let prefix = "finished-erased-"
-
-    private let disk: any Disk
     /// The files have nothing that the marks before this position hide.
-    private(set) var done: UInt64
+    var done: NotedPosition
     /// There may be marks from `done` on.
     var hasMarks = true
     var pass: Pass?
+    /// The files before this position have nothing that floors or tombstones hide.
+    var swept: NotedPosition
+    /// What the files from `swept` on are being cleared of.
+    var hidden: HiddenJobs?
+    /// No file is left to sweep.
+    var isSwept = false
 
     /// Throws `transient` if descriptors or memory are short.
     init(on disk: any Disk) throws(EventLogError) {
-        self.disk = disk
-        do {
-            let noted = try disk.list().compactMap { $0.hasPrefix(Self.prefix) ? UInt64($0.dropFirst(Self.prefix.count)) : nil }
-            done = noted.min() ?? 0
-            for position in noted where position != done { try? disk.remove(Self.prefix + "\(position)") }
-        } catch {
-            if error.reason == .transient { throw EventLogError(error) }
-            done = 0
-        }
+        (done, swept) = (try NotedPosition("finished-erased-", on: disk), try NotedPosition("finished-swept-", on: disk))
     }
 
-    /// To be called before records are written from this position on. They may be hidden by marks that count as done.
+    mutating func sweepAgain(from position: UInt64) throws(EventLogError) {
+        isSwept = false
+        try swept.set(position)
+    }
+
+    /// To be called before records are written from this position on. They may be hidden by what counts as done.
     mutating func reopen(from position: UInt64, hasMarks: Bool) throws(EventLogError) {
         if hasMarks { self.hasMarks = true }
-        guard position < pass?.end ?? done else { return }
+        if position < swept.value { try sweepAgain(from: position) }
+        guard position < pass?.end ?? done.value else { return }
         (pass, self.hasMarks) = (nil, true)
-        if position < done { try note(position) }
-    }
-
-    mutating func note(_ position: UInt64) throws(EventLogError) {
-        guard position != done else { return }
-        let (old, new) = (Self.prefix + "\(done)", Self.prefix + "\(position)")
-        done = position
-        do throws(DiskError) {
-            // Without a note, the next process only repeats work.
-            do throws(DiskError) { try disk.remove(old) } catch { if error.reason != .notFound { throw error } }
-            if let file = try? disk.open(new, create: true) { disk.close(file) }
-            try disk.syncFolder()
-        } catch {
-            throw EventLogError(error)
-        }
+        if position < done.value { try done.set(position) }
     }
 }
 
@@ -66,8 +54,23 @@ extension FinishedStore {
     /// A pass takes the marks of at most this many blocks.
     private static let markedBlocks = 256
 
+    /// The files have no job that was purged before this position.
+    var erased: UInt64 {
+        guard erasure.isSwept, !files.isFilling, !files.hasDamage else { return 0 }
+        return erasure.hasMarks ? erasure.done.value : pending.first { $0.fate != .complete }?.consumed ?? .max
+    }
+
     /// Rewrites one file without its purged jobs. Returns true if more should follow at once.
-    func erase(mayBegin: Bool) throws(EventLogError) -> Bool {
+    func erase(beginningWith orders: ArchiveOrders.Erasure?) throws(EventLogError) -> Bool {
+        if let orders, try files.dropDamage(in: orders.abandoned) { return true }
+        var mayBegin = false
+        if let hidden = orders?.hidden ?? erasure.hidden.take() {
+            if try sweep(hidden) {
+                erasure.hidden = hidden
+                return true
+            }
+            (erasure.hidden, mayBegin) = (nil, true)
+        }
         if erasure.pass == nil {
             guard mayBegin else { return false }
             if pending.contains(where: { $0.fate != .complete }) { flush() }
@@ -86,14 +89,35 @@ extension FinishedStore {
             return true
         }
         // A block that can't be read now may be readable for the next process.
-        if !hashes.isEmpty && !files.hasDamage || pass.isPartial { try erasure.note(pass.end) }
+        if !hashes.isEmpty && !files.hasDamage || pass.isPartial { try erasure.done.set(pass.end) }
         erasure.hasMarks = pass.end < files.next
         if pass.isPartial { erasure.pass = try collectMarks() }
         return pass.isPartial
     }
 
+    /// Clears the next file of jobs that are deleted without a mark. Returns false if no file can have any.
+    private func sweep(_ hidden: HiddenJobs) throws(EventLogError) -> Bool {
+        let end = hidden.end
+        func mayHaveHidden(_ block: JournalBlock) -> Bool { Int64(block.time) <= end.time || block.first < end.position }
+        erasure.isSwept = true
+        guard end.time > 0 || end.position > 0, let file = files.file(from: erasure.swept.value) else { return false }
+        var (positions, next) = ([UInt64](), max(file.lowerBound, erasure.swept.value))
+        while next < file.upperBound {
+            guard let block = try files.block(at: next), mayHaveHidden(block) else { break }
+            positions.append(next)
+            next = block.end
+        }
+        // A damaged block is swept when its replacement has arrived.
+        erasure.isSwept = positions.isEmpty && files.held.contains(next)
+        guard !positions.isEmpty else { return false }
+        let isHidden = hidden.test()
+        try rewrite(file, at: positions) { $0.fate == .complete && isHidden($0.job) }
+        try erasure.swept.set(next)
+        return true
+    }
+
     private func collectMarks() throws(EventLogError) -> Erasure.Pass {
-        var (pass, blocks) = (Erasure.Pass(end: erasure.done), 0)
+        var (pass, blocks) = (Erasure.Pass(end: erasure.done.value), 0)
         while let (found, file) = try files.positions(of: [Self.markHash], inFileFrom: pass.end) {
             for position in found where position >= pass.end {
                 guard let block = try files.block(at: position) else { continue }

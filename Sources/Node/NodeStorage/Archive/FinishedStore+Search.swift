@@ -7,7 +7,8 @@ import Primitives
 /// its marks.
 extension FinishedStore {
     static let markHash: UInt32 = 0
-    private static let scannedBlocks = 32
+    /// The work of one step of a scan, and what reading a block counts for.
+    private static let (scannedRecords, recordsPerBlock) = (8192, 16)
 
     static func entries(for jobs: inout [FinishedJob]) -> [JournalIndex.Entry] {
         var (entries, shared): ([JournalIndex.Entry], Set<UInt32>) = ([], [])
@@ -37,28 +38,31 @@ extension FinishedStore {
         return before == range.positions.upperBound ? .missing : .finished(finder.found, before: before, reach)
     }
 
-    /// Reads a bounded number of blocks. Throws only `transient`.
+    /// Does a bounded amount of work. Throws only `transient`.
     func answer(_ scan: FinishedScan, in range: Range<UInt64>) throws(EventLogError) -> JournalAnswer {
         let matcher = FilterMatcher(scan.filter, now: scan.time)
-        var (found, next) = ([FinishedJob](), range.lowerBound)
-        for _ in 0..<Self.scannedBlocks where next < range.upperBound {
-            guard let (records, end) = try records(at: next) else { break }
-            for var record in records where record.consumed >= next && record.consumed < range.upperBound {
-                guard record.fate == .complete, record.job.board == scan.board, matcher.takes(record.job) else { continue }
+        var (found, rest, work) = ([FinishedJob](), range, 0)
+        while !rest.isEmpty, work < Self.scannedRecords, let (records, covered) = try records(at: scan.start(in: rest)) {
+            work += Self.recordsPerBlock
+            for var record in scan.isNewestFirst ? records.reversed() : records where rest.contains(record.consumed) {
+                work += matcher.records(toSearch: record.job.lastFailure) + record.job.answerBytes / 1024
+                guard record.fate == .complete, record.job.board == scan.board, matcher.takes(record.job),
+                    scan.shortID ?? record.job.id.shortForm == record.job.id.shortForm
+                else { continue }
                 record.job = record.job.withoutBody
                 found.append(record)
-                if found.count >= scan.limit { return .scanned(found, next: record.consumed + 1) }
+                if found.count >= scan.limit { return .scanned(found, next: record.consumed + (scan.isNewestFirst ? 0 : 1)) }
             }
-            next = min(end, range.upperBound)
+            rest = scan.rest(of: rest, at: scan.isNewestFirst ? covered.lowerBound : covered.upperBound)
         }
-        return next == range.lowerBound ? .missing : .scanned(found, next: next)
+        return rest == range ? .missing : .scanned(found, next: scan.isNewestFirst ? rest.upperBound : rest.lowerBound)
     }
 
-    /// Those of the block that covers a position, and where that ends; nil in a hole.
-    private func records(at position: UInt64) throws(EventLogError) -> ([FinishedJob], end: UInt64)? {
-        if positions.contains(position) { return (pending, positions.upperBound) }
+    /// Those of the block that covers a position, and its positions; nil in a hole.
+    private func records(at position: UInt64) throws(EventLogError) -> ([FinishedJob], Range<UInt64>)? {
+        if positions.contains(position) { return (pending, positions) }
         guard let block = try files.block(at: position) else { return nil }
-        if let records = block.finishedJobs { return (records, block.end) }
+        if let records = block.finishedJobs { return (records, block.first..<block.end) }
         files.lose(position, because: "they can't be decoded")
         return nil
     }

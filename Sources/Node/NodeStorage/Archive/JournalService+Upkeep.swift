@@ -7,25 +7,29 @@ extension JournalService {
     /// The blocks of each part that one round reads to find damage. A gigabyte takes some hours.
     private static let scrubbedBlocks = 4
 
-    private func files(of part: ArchivePart) -> EventJournal? { part == .events ? journal : finished?.files }
+    func files(of part: ArchivePart) -> EventJournal? { part == .events ? journal : finished?.files }
 
     package func held(_ part: ArchivePart) -> RangeSet<UInt64> { part == .events ? journal.held : finished?.held ?? RangeSet() }
 
+    /// The node drops its oldest files of this part because the disk is nearly full.
+    package func isShort(_ part: ArchivePart) -> Bool { files(of: part)?.isShort ?? false }
+
     /// Does at most one long piece of work for each part, since reads wait meanwhile.
     func tend(_ orders: ArchiveOrders) -> JournalReport {
-        var (report, hasMore) = (orders.report, false)
+        var (report, progress) = (orders.report, ArchiveProgress())
         for part in ArchivePart.allCases {
             guard let files = files(of: part) else { continue }
             files.retryDamaged()
             do throws(EventLogError) {
+                if part == .finished, orders.erasure?.startsOver == true { try finished?.erasure.sweepAgain(from: 0) }
                 if !orders.isFetching { try files.endFilling() }
                 try files.trim(before: orders.firsts[part] ?? 0, at: orders.time, lastEvent: orders.lastEvent)
                 // Erasing waits for a file that is being filled, or it would count as done without that file.
                 var hasWorked =
-                    part == .finished && !files.isFilling ? try finished?.erase(mayBegin: orders.erases) == true : false
+                    part == .finished && !files.isFilling ? try finished?.erase(beginningWith: orders.erasure) == true : false
                 if !hasWorked { hasWorked = try files.makeMissingIndex() }
                 if !hasWorked { try files.scrub(blocks: Self.scrubbedBlocks) }
-                hasMore = hasMore || hasWorked
+                progress.hasMore = progress.hasMore || hasWorked
             } catch {
                 if error.code != .transient { files.failed(error) }
             }
@@ -37,15 +41,14 @@ extension JournalService {
             holding.expiry = files.expiry(lastEvent: orders.lastEvent) ?? .max
             report[part] = holding
         }
-        return .tended(report, hasMore: hasMore)
+        progress.erased = min(finished?.erased ?? .max, orders.report.position + 1)
+        progress.oldestTime = finished?.files.firstTime.map { JobTimestamp(milliseconds: Int64($0)) }
+        return .tended(report, progress)
     }
 
     func copy(_ positions: Range<UInt64>, of part: ArchivePart) throws(EventLogError) -> JournalAnswer {
         if part == .finished, finished?.positions.contains(positions.lowerBound) == true { finished?.flush(isThorough: true) }
-        let bytes = try files(of: part)?.copy(positions) { block, wanted in
-            guard part == .events else { return block.keeping(wanted) }
-            return block.events.map { JournalBlock(EventPage($0.filter { wanted.contains($0.position) })) }
-        }
+        let bytes = try files(of: part)?.copy(positions) { $0.trimmed(to: $1, as: part) }
         return bytes.flatMap { $0.isEmpty ? nil : .blocks($0) } ?? .missing
     }
 
@@ -59,5 +62,13 @@ extension JournalService {
             if error.code != .transient, error.code != .noSpace { files(of: part)?.failed(error) }
             return nil
         }
+    }
+}
+
+extension JournalBlock {
+    /// This block with only some of its positions; nil if it can't be decoded.
+    func trimmed(to wanted: Range<UInt64>, as part: ArchivePart) -> JournalBlock? {
+        guard part == .events else { return keeping(wanted) }
+        return events.map { JournalBlock(EventPage($0.filter { wanted.contains($0.position) })) }
     }
 }

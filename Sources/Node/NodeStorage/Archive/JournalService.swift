@@ -40,10 +40,12 @@ package final class JournalService: EventRecorder {
 
     package var storesFinishedJobs: Bool { finished != nil }
 
-    package func beginArchive() { for files in [journal, finished?.files] { files?.keepsSyncedPages = true } }
+    package func beginArchive() { for files in [journal, finished?.files] { files?.isReplicated = true } }
+
+    package func prepareReads() { try? finished?.files.makeLastIndex() }
 
     package func store(_ page: FinishedPage) {
-        if page.time > 0, !journal.keepsSyncedPages { beginArchive() }
+        if page.time > 0, !journal.isReplicated { beginArchive() }
         finished?.store(page)
     }
 
@@ -76,7 +78,10 @@ package final class JournalService: EventRecorder {
 
     package func write(_ page: EventPage) {
         if waiting.isEmpty, next > 0, page[0].position != next {
-            journal.failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
+            // In format 4 the gap is a restore's, or peers fill it.
+            if !journal.isReplicated {
+                journal.failed(EventLogError(.missing, "found event \(page[0].position) instead of \(next)"))
+            }
             events = []
         }
         waiting.append(page)

@@ -1,4 +1,4 @@
-import BoardState
+package import BoardState
 import Consensus
 package import EventLog
 package import NodeEngine
@@ -20,7 +20,14 @@ package struct BackupReplay {
         package let digest: [UInt8]
         /// The state at the limit.
         package var state: AppliedState
+        /// Empty if it has none, or if that was left out.
+        package let archive: [ArchivePart: RestoredArchive.Part]
+        /// The size of the whole file.
+        package let bytes: UInt64
     }
+
+    /// Called once for a backup with an archive, before its first entry. Returns nil to leave the archive out.
+    package typealias ArchiveOpener = () throws(EventLogError) -> RestoredArchive?
 
     /// A copy of the state makes its next changes slow, so one is made only after this many bytes of blocks.
     private static let checkpointBytes = 4 << 20
@@ -32,14 +39,18 @@ package struct BackupReplay {
     private var decoder: SnapshotDecoder?
     private var state: AppliedState
     private var hasStopped = false
+    private let openArchive: ArchiveOpener
+    private var archive: RestoredArchive?
+    private var hasEnded = false
     /// An entry's positions are known only once it is applied. This earlier state and the entries since are the way back.
     private var checkpoint: AppliedState?
     private var recent: (entries: [Entry], bytes: Int) = ([], 0)
 
     /// `settings`: the board's limits, and the largest state that can be loaded.
-    package init(until limit: Limit? = nil, settings: EngineSettings) {
-        self.limit = limit
-        decoder = SnapshotDecoder(limits: settings.limits, rememberedEvents: 1, largest: settings.loadableBytes)
+    package init(until limit: Limit? = nil, settings: EngineSettings, archive: @escaping ArchiveOpener = { RestoredArchive() }) {
+        (self.limit, openArchive) = (limit, archive)
+        decoder = SnapshotDecoder(
+            limits: settings.limits, rememberedEvents: RestoredArchive.rememberedEvents, largest: settings.loadableBytes)
         state = AppliedState(limits: settings.limits)
     }
 
@@ -55,7 +66,13 @@ package struct BackupReplay {
                 do { try decoder?.take(bytes) } catch { throw Self.unreadable(error) }
             case .entry(let entry):
                 try endSnapshot()
-                do { if !hasStopped { try apply(entry) } } catch { throw EventLogError(.damaged, error.description) }
+                guard !hasStopped else { continue }
+                // What the archive has taken can't be undone, so it gets only what a checkpoint has.
+                if checkpoint == nil || recent.bytes > Self.checkpointBytes { try archive?.record(&state) }
+                do { try apply(entry) } catch { throw EventLogError(.damaged, error.description) }
+            case .archived(let kind, let block):
+                try endReplay()
+                try archive?.add(block, of: kind == .events ? .events : .finished)
             }
         }
     }
@@ -63,6 +80,14 @@ package struct BackupReplay {
     /// To be called at the end of the file. Also throws `notInLog` if the limit is after the end of the backup.
     package consuming func finish() throws(EventLogError) -> Contents {
         let (header, digest) = try reader.finish()
+        try endReplay()
+        let parts = try archive?.finish(state, isFromFolder: header.isFromFolder) ?? [:]
+        return Contents(header: header, digest: digest, state: state, archive: parts, bytes: reader.byteCount)
+    }
+
+    private mutating func endReplay() throws(EventLogError) {
+        guard !hasEnded, let header = reader.header else { return }
+        hasEnded = true
         try endSnapshot()
         switch limit {
         case .position(let position)? where !hasStopped && position > state.machine.lastPosition:
@@ -71,12 +96,18 @@ package struct BackupReplay {
             throw EventLogError(.notInLog, "the backup was taken earlier, at \(Self.text(max(header.time, header.last.time)))")
         case .time? where state.index == 0:
             throw EventLogError(.notInLog, "the cluster did not exist yet")
-        default: return Contents(header: header, digest: digest, state: state)
+        default: try archive?.endReplay(&state)
         }
     }
 
     private mutating func endSnapshot() throws(EventLogError) {
-        guard var decoder = decoder.take(), let base = reader.header?.base, base.index > 0 else { return }
+        guard let decoder = decoder.take(), let header = reader.header else { return }
+        if header.base.index > 0 { try load(decoder, at: header.base) }
+        if header.hasArchive { archive = try openArchive() }
+        try archive?.record(&state)
+    }
+
+    private mutating func load(_ decoder: consuming SnapshotDecoder, at base: EntrySummary) throws(EventLogError) {
         do { state = try decoder.finish() } catch { throw Self.unreadable(error) }
         guard state.index == base.index else { throw Self.unreadable(SnapshotError("it belongs to entry \(state.index)")) }
         let isTooEarly =

@@ -11,11 +11,12 @@ extension NewFolder {
     ) {
         guard generation.number > max(backup.header.generation, backup.state.machine.highestCounter) else { return nil }
         let (term, index) = (backup.header.last.term + 1, backup.restoredIndex)
-        var state = backup.state
-        state.beginGeneration(generation.number, at: index)
+        var (state, archive) = (backup.state, backup.archive)
+        state.beginGeneration(generation.number, at: index, archivedFrom: archive.mapValues(\.first))
         self.init(
             state, term: term, origin: Digest(high: generation.number, low: 0),
             membership: Membership(voters: voters, generation: generation.number), settings: settings)
+        hasArchive = !archive.isEmpty
     }
 }
 
@@ -26,7 +27,8 @@ extension BackupReplay.Contents {
     /// The `Generation.mark` for restoring this backup, as far as it was replayed, into this cluster. `logTime`: to which the
     /// restore sets log time back.
     package func mark(cluster: String, voters: [UInt64], logTime: Int64? = nil) -> UInt64 {
-        let restore = "\(state.index) \(state.machine.lastPosition) \(voters.sorted()) \(cluster)"
+        let restore =
+            "\(state.index) \(state.machine.lastPosition) \(voters.sorted()) \(cluster)" + (archive.isEmpty ? "" : " archive")
         return Generation.mark(of: digest + Array((restore + (logTime.map { "\n\($0)" } ?? "")).utf8))
     }
 }

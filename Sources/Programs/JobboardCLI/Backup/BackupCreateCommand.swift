@@ -3,6 +3,7 @@ import BoardRules
 import CommandSupport
 import Consensus
 import EventLog
+import NodeStorage
 import WireFormat
 
 /// `jobboard backup FILE`.
@@ -11,8 +12,9 @@ struct BackupCreateCommand: AsyncParsableCommand {
         commandName: "create",
         abstract: "Write a backup of a running cluster, or of a data folder.",
         discussion: """
-            The backup holds everything that was acknowledged before the command started. It is read from a follower if \
-            possible, and from another node if that one fails. It is not encrypted.
+            The backup holds everything that was acknowledged before the command started, and from format 4 on the archive of \
+            finished jobs and events. It is read from a follower if possible, and from another node if that one fails. It is \
+            not encrypted.
 
             The file appears only when it is complete and on disk, with mode 0600. It replaces an earlier backup of that name, \
             but no other file.
@@ -49,6 +51,9 @@ struct BackupCreateCommand: AsyncParsableCommand {
     @Flag(help: "Start at the oldest snapshot instead of the newest, so that 'restore-backup --until' reaches further back.")
     var fullLog = false
 
+    @Flag(help: "Leave out the archive of finished jobs and events.")
+    var noArchive = false
+
     @Option(
         help: ArgumentHelp("Read this data folder instead of asking the cluster.", valueName: "folder"), completion: .directory)
     var data: String?
@@ -69,31 +74,42 @@ struct BackupCreateCommand: AsyncParsableCommand {
         let done = try await Interruption.cancelling { [self] in
             let copy = BackupCopy(to: try BackupOutput(path: file), rate: rate)
             defer { copy.end() }
-            let header =
+            let copied =
                 if let data { try await read(folder: data, into: copy) } else {
                     try await cluster.withClient {
-                        try await LiveBackup(cluster: cluster, client: $0, node: from, fromOldest: fullLog).take(into: copy)
+                        try await LiveBackup(
+                            cluster: cluster, client: $0, node: from, fromOldest: fullLog, withArchive: !noArchive
+                        )
+                        .take(into: copy)
                     }
                 }
-            return (header, copy.isStandardOutput)
+            return (copied.header, copied.bytes, copy.isStandardOutput)
         }
-        guard let (header, isStandardOutput) = done else { throw CommandFailure.failed("interrupted; the backup is incomplete") }
+        guard let (header, bytes, isStandardOutput) = done else {
+            throw CommandFailure.failed("interrupted; the backup is incomplete")
+        }
         let line =
-            "backed up \(header.identity) through entry \(header.last.index): \(Figures.bytes(header.fileBytes)) in "
+            "backed up \(header.identity) through entry \(header.last.index): \(Figures.bytes(bytes)) in "
             + "\(Figures.fixed((ContinuousClock.now - start).inSeconds, 1)) s"
         guard !isStandardOutput else { return Console.note(Console.printable(line)) }
-        try output.print([line], ids: [file]) { BackupText.write(header, to: &$0) }
+        try output.print([line], ids: [file]) { BackupText.write(header, bytes: bytes, to: &$0) }
     }
 
-    private func read(folder: String, into copy: BackupCopy) async throws -> BackupHeader {
+    private func read(folder: String, into copy: BackupCopy) async throws -> BackupCopy.Copied {
         try LegacyDataFolder.refuse(folder)
         let end: BackupSource.End = extent == .committedOnly ? .commit : extent == .untilDamage ? .damage : .last
         do {
+            let disk = try PosixDisk(path: folder, access: .reader)
             let source = try BackupSource(
-                on: try PosixDisk(path: folder, access: .reader), end: end, fromOldest: fullLog, version: RootCommand.number,
+                on: disk, end: end, fromOldest: fullLog, withArchive: !noArchive, version: RootCommand.number,
                 time: UInt64(JobTimestamp.now.milliseconds))
             defer { source.close() }
-            return try await copy.run { _, maxBytes in try source.read(maxBytes: maxBytes) }
+            let archive = source.header.hasArchive ? try FolderArchive(on: disk, cluster: source.header.identity.cluster) : nil
+            return try await copy.run { _, maxBytes in
+                try source.read(maxBytes: maxBytes)
+            } archive: { part, position in
+                try archive?.blocks(of: part, from: position) ?? []
+            }
         } catch let error as EventLogError {
             let advice = error.code == .missing ? "; use another node's folder, or pass --until-damage to save the rest" : ""
             throw EventLogError(

@@ -44,27 +44,39 @@ final class BackupInput {
         return bytes
     }
 
-    /// Reads only the header, and checks the size of a regular file.
-    func header() throws -> BackupHeader {
+    /// Returns the header and the size of the backup. Checks that size if the file is a regular one, or has an archive.
+    func header() throws -> (BackupHeader, bytes: UInt64) {
         try naming {
             let header = try BackupHeader.read(try read(maxBytes: BackupHeader.byteCount))
             if let size { try header.check(size: size) }
-            return header
+            guard header.hasArchive else { return (header, header.fileBytes) }
+            // Only the end tells the size.
+            var (end, bytes) = ([UInt8](), UInt64(BackupHeader.byteCount))
+            if size != nil { bytes = UInt64(clamping: lseek(file, -off_t(BackupArchive.endBytes), SEEK_END)) }
+            while case let piece = try read(maxBytes: 1 << 20), !piece.isEmpty {
+                (end, bytes) = ((end + piece).suffix(BackupArchive.endBytes), bytes + UInt64(piece.count))
+            }
+            try BackupArchive.check(end: end, size: bytes)
+            return (header, bytes)
         }
     }
 
     /// Verifies and replays all of it, and shows the progress.
-    func replay(until limit: BackupReplay.Limit? = nil, settings: EngineSettings) throws -> BackupReplay.Contents {
+    func replay(
+        until limit: BackupReplay.Limit? = nil, settings: EngineSettings,
+        archive: @escaping BackupReplay.ArchiveOpener = { RestoredArchive() }
+    ) throws -> BackupReplay.Contents {
         var progress = ProgressBar()
         defer { progress.clear() }
         return try naming {
-            var (replay, done) = (BackupReplay(until: limit, settings: settings), 0 as UInt64)
+            var (replay, done) = (BackupReplay(until: limit, settings: settings, archive: archive), 0 as UInt64)
             while case let piece = try read(maxBytes: 1 << 20), !piece.isEmpty {
                 try replay.take(piece)
                 done += UInt64(piece.count)
                 guard let header = replay.header else { continue }
                 if let size { try header.check(size: size) }
-                progress.draw(done: done, of: header.fileBytes, BackupText.progress(done, of: header.fileBytes))
+                let total = max(size ?? header.fileBytes, done)
+                progress.draw(done: done, of: total, BackupText.progress(done, of: total))
             }
             return try replay.finish()
         }
@@ -75,6 +87,10 @@ final class BackupInput {
             return try body()
         } catch let error as EventLogError {
             if error.code == .notInLog { throw CommandFailure.usage("--until can't be reached: \(error.description)") }
+            // These are about the folder that a restore writes.
+            if error.code == .disk || error.code == .noSpace {
+                throw CommandFailure.failed("\(error.description); nothing was restored, and the command can be run again")
+            }
             throw EventLogError(error.code, "\(name): \(error.description)")
         }
     }

@@ -21,7 +21,7 @@ struct BackupInspectCommand: AsyncParsableCommand {
     @OptionGroup var output: OutputOptions
 
     func run() async throws {
-        let header = try BackupInput(path: file).header()
-        try output.print(BackupText.lines(header), ids: [file]) { BackupText.write(header, to: &$0) }
+        let (header, bytes) = try BackupInput(path: file).header()
+        try output.print(BackupText.lines(header, bytes: bytes), ids: [file]) { BackupText.write(header, bytes: bytes, to: &$0) }
     }
 }

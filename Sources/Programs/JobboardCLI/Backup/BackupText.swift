@@ -2,23 +2,26 @@ import BoardState
 import CommandSupport
 import Consensus
 import EventLog
+import Logging
 import NodeEngine
+import NodeStorage
 import WireFormat
 
 /// Describes backups, as lines and as JSON.
 enum BackupText {
     static func progress(_ done: UInt64, of total: UInt64) -> String { "\(Figures.bytes(done)) of \(Figures.bytes(total))" }
 
-    static func lines(_ header: BackupHeader) -> [String] {
+    static func lines(_ header: BackupHeader, bytes: UInt64) -> [String] {
         let start =
             header.base.index == 0 ? "the first entry" : "the snapshot of entry \(header.base.index), \(time(header.base.time))"
         var rows = [
             ("cluster", header.identity.cluster), ("generation", "\(header.generation)"),
             ("taken", "\(time(header.time)) by jobboard \(header.version)"),
             ("source", header.isFromFolder ? "the data folder of node \(header.identity.node)" : "node \(header.identity.node)"),
-            ("size", Figures.bytes(header.fileBytes)), ("starts at", start),
+            ("size", Figures.bytes(bytes)), ("starts at", start),
             ("last entry", "term \(header.last.term), index \(header.last.index), \(time(header.last.time))"),
         ]
+        if header.hasArchive { rows.append(("archive", "included")) }
         if header.isFromFolder {
             rows.append(("committed", "through entry \(header.commit), as far as this folder knows"))
             rows.append(("note", "later writes that only other nodes had are not included"))
@@ -26,20 +29,29 @@ enum BackupText {
         return table(rows)
     }
 
-    static func write(_ header: BackupHeader, to json: inout JSONWriter) {
-        json.field("format", UInt64(BackupHeader.format))
+    static func write(_ header: BackupHeader, bytes: UInt64, to json: inout JSONWriter) {
+        json.field("format", UInt64(header.format))
         json.field("cluster", header.identity.cluster)
         json.field("generation", header.generation)
         json.field("node", header.identity.node)
         json.field("from_folder", header.isFromFolder)
         json.field("version", header.version)
         json.field("taken", time(header.time))
-        json.field("bytes", header.fileBytes)
+        json.field("bytes", bytes)
+        json.field("archive", header.hasArchive)
         json.field("snapshot_entry", header.base.index)
         json.field("last_term", header.last.term)
         json.field("last_entry", header.last.index)
         json.field("last_time", time(header.last.time))
         json.field("commit", header.commit)
+    }
+
+    /// Warns of what the archive of a folder's backup lacks.
+    static func warnOfGaps(in backup: BackupReplay.Contents) {
+        for part in ArchivePart.allCases {
+            guard let missing = backup.archive[part]?.missing, missing > 0 else { continue }
+            Console.report("warning: the backup lacks the \(part.contents) of \(Figures.grouped(missing)) positions", .warning)
+        }
     }
 
     /// Such as "12 unclaimed, 3 claimed, 40 complete, 0 trashed".

@@ -26,9 +26,10 @@ struct BackupVerifyCommand: AsyncParsableCommand {
     func run() async throws {
         let backup = try BackupInput(path: file).replay(settings: ClusterConfiguration.singleNode().engineSettings())
         let digest = JSONWriter.hex(backup.state.machine.fingerprint())
-        let lines = BackupText.lines(backup.header) + BackupText.lines(backup.state, digest: digest) + ["the backup is intact"]
-        try output.print(lines, ids: [file]) { json in
-            BackupText.write(backup.header, to: &json)
+        let lines = BackupText.lines(backup.header, bytes: backup.bytes) + BackupText.lines(backup.state, digest: digest)
+        BackupText.warnOfGaps(in: backup)
+        try output.print(lines + ["the backup is intact"], ids: [file]) { json in
+            BackupText.write(backup.header, bytes: backup.bytes, to: &json)
             BackupText.write(backup.state, to: &json)
             json.field("state_digest", digest)
         }

@@ -3,6 +3,8 @@ import CommandSupport
 import EventLog
 import Jobboard
 import Logging
+import NodeEngine
+import Primitives
 import WireFormat
 
 /// Takes a backup from a running cluster.
@@ -18,8 +20,9 @@ struct LiveBackup {
     /// The only node to read from.
     let node: UInt64?
     let fromOldest: Bool
+    let withArchive: Bool
 
-    func take(into copy: BackupCopy) async throws -> BackupHeader {
+    func take(into copy: BackupCopy) async throws -> BackupCopy.Copied {
         let confirmed = try await confirmedStatus()
         var failure = CommandFailure(.unavailable, code: "unavailable", "no node can serve a backup; see 'jobboard status'")
         var warnings: Set<String> = []
@@ -30,9 +33,9 @@ struct LiveBackup {
                 .filter { $0.status?.belongs(to: confirmed.history, ledBy: confirmed.leader) ?? true }
             for source in try sources(in: reports) {
                 do {
-                    let header = try await read(from: source.address, covering: confirmed.applied, into: copy)
+                    let copied = try await read(from: source.address, covering: confirmed, into: copy)
                     await announce(to: reports)
-                    return header
+                    return copied
                 } catch let error where error is JobboardError || error is EventLogError {
                     try Task.checkCancellation()
                     failure = Self.failure(error, of: source.name)
@@ -70,13 +73,25 @@ struct LiveBackup {
         return reports.filter { $0.status.map { $0.role != .repairing } ?? false }.sorted { rank($0) > rank($1) }
     }
 
-    private func read(from address: String, covering index: UInt64, into copy: BackupCopy) async throws -> BackupHeader {
+    private func read(from address: String, covering confirmed: NodeStatus, into copy: BackupCopy)
+        async throws -> BackupCopy.Copied
+    {
         let (source, id) = (try client.pinned(to: address), UInt64.random(in: .min ... .max))
-        let result: Result<BackupHeader, any Error>
+        let result: Result<BackupCopy.Copied, any Error>
         do {
-            try await source.backup(.start(id: id, covering: index, fromOldest: fromOldest))
-            let header = try await copy.run { try await source.backup(.read(id: id, offset: $0, maxBytes: UInt32($1))) }
-            result = .success(header)
+            let withArchive = withArchive && confirmed.formats.cluster >= DataFormat.four.rawValue
+            try await source.backup(.start(id: id, covering: confirmed.applied, fromOldest: fromOldest, withArchive: withArchive))
+            // Asked after the start, so its position is not before the backup's snapshot.
+            let status = withArchive ? try await source.status() : confirmed
+            let sizes = status.budgets.filter { [Budget.journalBytes.name, Budget.finishedBytes.name].contains($0.name) }
+            let copied = try await copy.run(archiveBytes: sizes.reduce(0) { $0 + $1.used }) {
+                try await source.backup(.read(id: id, offset: $0, maxBytes: UInt32($1)))
+            } archive: { part, position in
+                // The node may compact its log again.
+                if position == 1 { try await source.backup(.close(id: id)) }
+                return try await blocks(of: part, in: min(position, status.position + 1)..<status.position + 1, from: source)
+            }
+            result = .success(copied)
         } catch {
             result = .failure(error)
         }
@@ -84,6 +99,16 @@ struct LiveBackup {
         await Task { _ = try? await source.backup(.close(id: id), timeout: .milliseconds(500)) }.value
         await source.shutdown()
         return try result.get()
+    }
+
+    private func blocks(of part: ArchivePart, in positions: Range<UInt64>, from source: JobboardClient) async throws -> [UInt8] {
+        do {
+            return try await source.backup(.archive(part, positions))
+        } catch {
+            var failure = error
+            if error.code == .unavailable { failure.message += "; --no-archive leaves out finished jobs and events" }
+            throw failure
+        }
     }
 
     /// Tells every node that runs, so that the metric does not depend on the source.

@@ -18,7 +18,8 @@ struct RestoreBackupCommand: AsyncParsableCommand {
             first run prints a generation; pass it to the other runs within an hour. Fences and positions continue from that \
             number, so none is ever handed out twice. Never reuse it for another restore.
 
-            Jobs that were consumed after the backup run again, and those posted after it are gone. Events are not restored.
+            Jobs that were consumed after the backup run again, and those posted after it are gone. Finished jobs and events \
+            are restored if the backup has the archive.
 
             If a wrong clock has put log time ahead, --log-time now sets it back, so that schedules and times of jobs are right \
             again. Leases and delays keep the time that they had left.
@@ -77,6 +78,9 @@ struct RestoreBackupCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Leave out everything after this event or time.", valueName: "position|time"))
     var until: Until?
 
+    @Flag(help: "Leave out the backup's archive of finished jobs and events.")
+    var noArchive = false
+
     @Option(help: ArgumentHelp("Set log time back to now, or to the time that the first run printed.", valueName: "now|time"))
     var logTime: LogTime?
 
@@ -107,10 +111,15 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         let own = try (node ?? .id(1)).node(in: configuration).id
         let folder = RestoreFolder(path: data ?? ServeCommand.defaultFolder(clusterFile, own))
         try folder.check()
+        defer { folder.end() }
         var choice = try GenerationChoice(
             given: generation.map(Generation.init), above: above, for: configuration, tokenFile: tokenFile)
         let (settings, voters) = (configuration.engineSettings(), try configuration.founders())
-        var backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings)
+        var backup = try BackupInput(path: file).replay(until: until?.limit, settings: settings) {
+            [noArchive] () throws(EventLogError) in
+            noArchive ? nil : try folder.beginArchive(for: configuration)
+        }
+        BackupText.warnOfGaps(in: backup)
         let time = try rewind(&backup.state)
         let chosen = try await choice.generation(for: backup, logTime: time, nearby: folder.nearbyGenerations)
         if let used = folder.sibling(serving: chosen, after: backup.restoredIndex) {
@@ -128,7 +137,9 @@ struct RestoreBackupCommand: AsyncParsableCommand {
         if generation == nil {
             Console.note("jobs that were consumed after that position will run again")
             if voters.count > 1 {
-                let options = (choice.above.map { " --above \($0)" } ?? "") + (time.map { " --log-time \($0)" } ?? "")
+                let options =
+                    (choice.above.map { " --above \($0)" } ?? "") + (time.map { " --log-time \($0)" } ?? "")
+                    + (noArchive ? " --no-archive" : "")
                 Console.note("restore each other node with --generation \(chosen.number)\(options), then start them all")
             }
         }

@@ -1,11 +1,20 @@
 import CommandSupport
 import EventLog
 import Glibc
+import NodeServer
 import NodeStorage
 
 /// The data folder that a restore writes.
-struct RestoreFolder {
+final class RestoreFolder {
     let path: String
+    /// The folder and those of its parents that the restore has made, and the status of the nearest one that existed.
+    private var (created, owner) = ([String](), stat())
+    /// Holds the lock.
+    private var disk: PosixDisk?
+    /// It was empty before the archive was written, and nothing else has been since.
+    private var hasOnlyArchive = false
+
+    init(path: String) { self.path = path }
 
     /// Throws if the folder exists and holds anything but an interrupted restore. Changes nothing.
     func check() throws {
@@ -43,8 +52,9 @@ struct RestoreFolder {
         return ((try? PosixDisk(path: parent, access: .reader).list()) ?? []).map { parent + "/" + $0 }
     }
 
-    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64) throws {
-        var (created, existing, owner) = ([String](), path, stat())
+    private func lock() throws -> PosixDisk {
+        if let disk { return disk }
+        var existing = path
         while stat(existing, &owner) != 0, existing != Self.parent(of: existing) {
             created.append(existing)
             existing = Self.parent(of: existing)
@@ -52,6 +62,36 @@ struct RestoreFolder {
         let disk = try PosixDisk(path: path, access: .owner)
         // Again, now that it is locked.
         try check(disk)
+        self.disk = disk
+        return disk
+    }
+
+    /// The archive is written while the backup is read, since it need not fit into memory.
+    func beginArchive(for configuration: ClusterConfiguration) throws(EventLogError) -> RestoredArchive {
+        guard let options = configuration.journalOptions else { return RestoredArchive() }
+        do {
+            let disk = try lock()
+            hasOnlyArchive = (try? RestoreMarker.refuse(on: disk)) != nil
+            try RestoreMarker.set(on: disk)
+            return try RestoredArchive(
+                on: try PosixDisk(path: path, access: .journal), cluster: configuration.cluster, options: options,
+                finished: configuration.finishedOptions)
+        } catch {
+            throw EventLogError(.disk, "data folder: \((error as? CommandFailure)?.message ?? "\(error)")")
+        }
+    }
+
+    /// Undoes `beginArchive` unless `write` has followed, so that a refused backup leaves nothing behind.
+    func end() {
+        guard hasOnlyArchive, let disk, (try? RestoreMarker.set(on: disk)) != nil else { return }
+        try? RestoreMarker.clear(on: disk)
+        unlink(path + "/lock")
+        for folder in created { rmdir(folder) }
+    }
+
+    func write(_ cluster: NewFolder, node: UInt64, segmentBytes: UInt64) throws {
+        let disk = try lock()
+        hasOnlyArchive = false
         do throws(EventLogError) {
             try pass(created, to: owner)
             try cluster.write(

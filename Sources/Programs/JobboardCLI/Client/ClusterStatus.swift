@@ -174,7 +174,7 @@ enum ClusterStatus {
             table.add(cells + (hasDigests ? [digest] : []))
         }
         let doFilesDiffer = Set(reports.compactMap(\.status?.security?.accessDigest)).count > 1
-        let notes: [String] = reports.compactMap(finished) + reports.compactMap(security)
+        let notes: [String] = reports.compactMap(finished) + archive(reports) + reports.compactMap(security)
         return table.text + notes.joined() + (doFilesDiffer ? "the nodes' access files differ\n" : "")
             + histories(reports) + changes(reports)
             + (clocks(reports) + unlisted(reports) + [membership?.progress].compactMap(\.self)).map { "\($0)\n" }.joined()

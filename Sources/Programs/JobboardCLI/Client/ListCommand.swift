@@ -13,9 +13,12 @@ struct ListCommand: AsyncParsableCommand {
             the meantime may appear in its old or new state. If its priority changes, it may appear twice or not at all; with \
             --newest, each job appears once. See Docs/Filters.md for the filter syntax.
 
+            Complete jobs stay in memory only for a while. --stored searches all that the cluster keeps on disk.
+
             Examples:
               jobboard list --state claimed --owner worker-7
               jobboard list 'state=trashed name^=re failures>=3 failure~timeout' --limit 20 -o id
+              jobboard list --stored tag=customer:7 -o jsonl
             """)
 
     private static let pageSize = 1000
@@ -36,6 +39,9 @@ struct ListCommand: AsyncParsableCommand {
 
     @Flag(help: "List the most recently posted jobs first.")
     var newest = false
+
+    @Flag(help: "List the complete jobs in the archive, with details and results, the most recently consumed first.")
+    var stored = false
 
     @Flag(help: "List the jobs of all boards, one board after another.")
     var allBoards = false
@@ -58,7 +64,7 @@ struct ListCommand: AsyncParsableCommand {
             [.state(JobStates(state.flatMap(\.states))), owner.map { .owner($0) }, name.map { .name($0) }] as [JobFilter.Term?]
         let filter = try filter.read(adding: options.compactMap(\.self))
         var query = JobsQuery(board: filter.board ?? board.board, filter: filter, limit: min(limit ?? .max, Self.pageSize))
-        query.isNewestFirst = newest
+        (query.isNewestFirst, query.isStored) = (newest, stored)
         return query
     }
 
@@ -95,7 +101,7 @@ struct ListCommand: AsyncParsableCommand {
         }
         // Only on a terminal, since cron mails any output.
         guard Console.isErrorTerminal, !stale, let names = try? await client.boardNames() else { return nil }
-        guard !allBoards, !names.contains(query.board) else { return "no job matches" }
+        guard !allBoards, !stored, !names.contains(query.board) else { return "no job matches" }
         let near = CommandWords.nearest(to: query.board, in: names).map { "; did you mean \($0)?" } ?? ""
         return "there is no board \(query.board)\(near)"
     }

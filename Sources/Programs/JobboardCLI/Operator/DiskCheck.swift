@@ -10,7 +10,7 @@ struct DiskCheck: Check {
         commandName: "disk", abstract: "Check the disk headroom of all nodes.",
         discussion: """
             A node whose headroom is low is a WARNING, and so is one that does not answer. A node that is using up its reserve \
-            is CRITICAL.
+            is CRITICAL. A node that drops old finished jobs or events for lack of space is a WARNING.
             """)
 
     @OptionGroup var cluster: ClusterOptions
@@ -24,8 +24,10 @@ struct DiskCheck: Check {
         guard let least = answers.map(\.headroom).min() else { return CheckResult(.unknown, "no node answered") }
         var parts = reports.map { "\($0.name): \($0.troubleText ?? $0.status?.headroom.description ?? "")" }
         if answers.contains(where: \.clusterHeadroom.isShort) { parts.append("posts are refused") }
+        let shortages = answers.compactMap(\.archiveShortage) + [ClusterStatus.clusterShortage(answers)].compactMap(\.self)
+        parts += shortages
         return CheckResult(
-            least.isShort ? .critical : least == .low || answers.count < reports.count ? .warning : .ok,
+            least.isShort ? .critical : least == .low || !shortages.isEmpty || answers.count < reports.count ? .warning : .ok,
             parts.joined(separator: ", "), answers.map { .init(name: "log_\($0.node)", value: $0.diskBytes, unit: "B") })
     }
 }

@@ -13,7 +13,8 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
             Run it when all nodes have the new version and you won't go back: older versions can neither open the data folders \
             nor join afterwards. All nodes must be serving. Clients are not affected.
 
-            Format 3 adds finished jobs on disk, parents, cancel, --max-run, checkpoints and the outcomes of schedules.
+            Format 3 adds finished jobs on disk, parents, cancel, --max-run, checkpoints and the outcomes of schedules. Format 4 \
+            replicates finished jobs and old events, and lets you search, purge and back them up.
 
             Example:
               jobboard upgrade finalize --config cluster.json --yes
@@ -27,7 +28,7 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
         let reports = try await ClusterStatus.ask(cluster)
         if let failure = ClusterStatus.failure(reports) { throw failure }
         let progress = UpgradeProgress(reports: reports)
-        let (old, new) = (progress.format, max(DataFormat.offered.rawValue, progress.newest))
+        let (old, new) = (progress.format, max(DataFormat.newest.rawValue, progress.newest))
         if old < new {
             if let obstacle = progress.obstacle(to: new) { throw obstacle }
             guard try confirmation.allows("raise the cluster from format \(old) to \(new), after which no node can be downgraded")

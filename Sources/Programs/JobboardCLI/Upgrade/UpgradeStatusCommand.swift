@@ -21,7 +21,7 @@ struct UpgradeStatusCommand: AsyncParsableCommand {
     func run() async throws {
         let reports = try await ClusterStatus.ask(cluster)
         if reports.allSatisfy({ $0.status == nil }), let failure = ClusterStatus.failure(reports) { throw failure }
-        let (progress, wanted) = (UpgradeProgress(reports: reports), DataFormat.offered.rawValue)
+        let (progress, wanted) = (UpgradeProgress(reports: reports), DataFormat.newest.rawValue)
         try output.print(progress.lines(wanted: wanted), ids: ["\(progress.format)"]) { progress.write(wanted: wanted, to: &$0) }
     }
 }

@@ -1,0 +1,17 @@
+package import BoardRules
+package import Primitives
+
+/// An operator's request about the nodes' files. It is answered with `.ready`, and repeated until that is true.
+package enum MaintenanceStep: Sendable, Equatable {
+    /// Asks one node to remove the entries up to this one from its files. That takes two more snapshots.
+    case eraseLog(through: LogIndex)
+    /// Asks one node to remove from its archive the jobs that were purged or hidden up to this position.
+    case eraseArchive(through: UInt64)
+    /// Asks the leader for a snapshot on all nodes.
+    case snapshot
+    /// Asks the leader to record as lost what only silent members may have of the archive.
+    case declareLost
+
+    /// The code of refusals that an operator has to resolve.
+    package static let refused = JobboardError.Code(rawValue: "erasure_refused")
+}

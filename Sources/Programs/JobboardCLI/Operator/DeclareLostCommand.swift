@@ -1,0 +1,46 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// `jobboard declare-lost`.
+struct DeclareLostCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "declare-lost",
+        abstract: "Stop waiting for finished jobs and events that only silent members have.",
+        discussion: """
+            Until then, reads that need them fail as unavailable, and bulk purges and backups can't finish. Afterwards such \
+            jobs are forgotten. If a member returns with them, they count again, so repeat any bulk purge that ran meanwhile.
+
+            Example:
+              jobboard declare-lost --dry-run
+            """)
+
+    @OptionGroup var confirmation: ConfirmationOptions
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let reports = try await ClusterStatus.ask(cluster)
+        if let failure = ClusterStatus.failure(reports) { throw failure }
+        let archive = ClusterStatus.bestInformed(ClusterStatus.serving(reports))?.archive ?? ArchiveStatus()
+        let parts = archive.parts { $0.unavailable > 0 }
+        guard try confirmation.allows("record as lost the \(parts ?? "parts of the archive") that only silent members may have")
+        else { return }
+        try await cluster.withClient { client in
+            let deadline = ContinuousClock.now + cluster.timeout
+            while try await !client.maintain(.declareLost) {
+                guard .now < deadline else {
+                    throw CommandFailure(
+                        .outcomeUnknown, code: "unavailable", "the loss is not recorded yet; see 'jobboard status'")
+                }
+                try await Task.sleep(for: .milliseconds(100))
+            }
+        }
+        try output.print([parts.map { "recorded the missing \($0) as lost" } ?? "nothing waits for silent members"], ids: []) {
+            json in
+            for part in ArchivePart.allCases { json.field(part.name, archive[part].unavailable) }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import Jobboard
+import WireFormat
+
+/// `jobboard erase-purged`.
+struct ErasePurgedCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "erase-purged",
+        abstract: "Remove the data of purged jobs from every node's files.",
+        discussion: """
+            A purge hides a job at once, but its details, result and checkpoints stay in the log and in snapshots until those \
+            are replaced. This command replaces them now, and waits until the archive is clean too. The cluster keeps serving.
+
+            It covers the jobs that were purged before it started. All members must be serving. Events, and backups that \
+            were taken earlier, stay as they are. Interrupting it is harmless.
+
+            Example:
+              jobboard bulk purge 'state=complete tag=customer:7' --wait --yes
+              jobboard erase-purged --yes
+            """)
+
+    private static let pause = Duration.milliseconds(250)
+
+    @OptionGroup var confirmation: ConfirmationOptions
+    @OptionGroup var cluster: ClusterOptions
+    @OptionGroup var output: OutputOptions
+
+    func run() async throws {
+        let reports = ClusterStatus.ofMembers(try await ClusterStatus.ask(cluster))
+        if let failure = ClusterStatus.failure(reports) { throw failure }
+        for report in reports {
+            guard let trouble = report.status?.role == .repairing ? "repairing" : report.troubleText else { continue }
+            throw CommandFailure(.unavailable, code: "unavailable", "\(report.name): \(trouble); its files can't be erased now")
+        }
+        guard try confirmation.allows("erase purged jobs and compact all logs, after which no purge can be undone") else {
+            return
+        }
+        let position = try await cluster.withClient { client in
+            let confirmed = try await client.confirmedStatus()
+            // The log first, since a replay of it would write the jobs to the archive again.
+            try await complete(.eraseLog(through: confirmed.applied), on: reports, through: client)
+            try await complete(.eraseArchive(through: confirmed.position), on: reports, through: client)
+            return confirmed.position
+        }
+        try output.print(["no node has data of the jobs that were purged through position \(position)"], ids: ["\(position)"]) {
+            $0.field("through_position", position)
+        }
+    }
+
+    private func complete(_ step: MaintenanceStep, on reports: [ClusterStatus.Report], through client: JobboardClient)
+        async throws
+    {
+        var (left, told) = (reports, ContinuousClock.now)
+        // The pause grows, so that one slow node doesn't keep all others writing snapshots.
+        var snapshot = (due: ContinuousClock.now, pause: Self.pause)
+        while true {
+            var waiting: [ClusterStatus.Report] = []
+            for report in left where try await !isDone(step, at: report.address, through: client) { waiting.append(report) }
+            guard !waiting.isEmpty else { return }
+            left = waiting
+            if .now - told > .seconds(10) {
+                Console.note("waiting for \(left.map(\.name).joined(separator: " and "))")
+                told = .now
+            }
+            try await Task.sleep(for: Self.pause)
+            guard case .eraseLog = step, .now >= snapshot.due else { continue }
+            _ = try await client.maintain(.snapshot)
+            snapshot = (.now + snapshot.pause, min(snapshot.pause * 2, .seconds(60)))
+        }
+    }
+
+    private func isDone(_ step: MaintenanceStep, at address: String, through client: JobboardClient) async throws -> Bool {
+        let node = try client.pinned(to: address)
+        let result: Result<Bool, JobboardError>
+        do { result = .success(try await node.maintain(step)) } catch { result = .failure(error) }
+        await node.shutdown()
+        return try result.get()
+    }
+}
