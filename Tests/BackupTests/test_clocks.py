@@ -57,6 +57,7 @@ def test_a_folder_that_was_moved_away_keeps_the_next_generation_above_its_own():
         assert board.restore("jobs.backup") > ahead
 
 
+@pytest.mark.proof
 def test_a_restore_brings_log_time_back():
     with Board() as old, Board(3) as new:
         flows.fill(old.start())

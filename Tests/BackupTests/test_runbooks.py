@@ -49,6 +49,7 @@ class Runbooks(unittest.TestCase):
                 wait_for(lambda node=node: last_backup(board, node) >= start, "the metric")
 
     @pytest.mark.long
+    @pytest.mark.proof
     def test_a_restore_to_any_size(self):
         with Board(3) as old, Board(1, cluster="a") as one, Board(3, cluster="b") as three, Board(5, cluster="c") as five:
             old.start().fill()

@@ -17,11 +17,11 @@ import Testing
     }
 
     /// Also over claims that expire, jobs that are trashed by a timer, and jobs that are posted again once they are forgotten.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22] : [21] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsProofs ? [21, 22] : [21] as [UInt64])
     func `each event names the one before it of its job, and the board knows the last one`(history: FormatHistory, seed: UInt64)
         throws
     {
-        let steps = runsAllTests ? 3000 : 800
+        let steps = history.isThorough ? 3000 : 800
         var maker = CommandMaker(seed: seed)
         var fixture = BoardFixture(format: history.first, limits: RandomCommandTests.limits)
         var last: [Key: UInt64] = [:]

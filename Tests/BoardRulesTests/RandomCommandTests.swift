@@ -23,10 +23,10 @@ import Testing
     }
 
     /// Commands in several sessions, with retries, late acknowledgements and sessions that expire.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [1, 2] : [1] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsProofs ? [1, 2] : [1] as [UInt64])
     func `two machines agree after any commands, and precheck tells what apply does`(history: FormatHistory, seed: UInt64) throws
     {
-        let steps = runsAllTests ? 7000 : 2000
+        let steps = history.isThorough ? 7000 : 2000
         var maker = CommandMaker(seed: seed)
         var machines = [BoardMachine(limits: Self.limits), BoardMachine(limits: Self.limits)]
         var time: Int64 = 0

@@ -8,9 +8,9 @@ import Testing
 
 @Suite struct SnapshotTests {
     /// One state only applies blocks; the other one is also saved and restored repeatedly. Both must stay equal.
-    @Test(arguments: FormatHistory.all, runsAllTests ? [21, 22] : [21] as [UInt64])
+    @Test(arguments: FormatHistory.all, runsProofs ? [21, 22] : [21] as [UInt64])
     func `a state goes on from its bytes as if nothing had happened`(history: FormatHistory, seed: UInt64) throws {
-        let steps = runsAllTests ? 1500 : 400
+        let steps = history.isThorough ? 1500 : 400
         var maker = BlockMaker(seed: seed)
         var cuts = SeededRandom(seed: seed)
         var fed = SnapshotService(format: history.first)
@@ -52,7 +52,7 @@ import Testing
         return try decoder.finishCheck()
     }
 
-    @Test(arguments: DataFormat.all, runsAllTests ? [24, 25] : [24] as [UInt64])
+    @Test(arguments: DataFormat.all, runsProofs ? [24, 25] : [24] as [UInt64])
     func `a page at a time, a state is found to be readable`(format: DataFormat, seed: UInt64) throws {
         var maker = BlockMaker(seed: seed)
         var fixture = SnapshotService(format: format)

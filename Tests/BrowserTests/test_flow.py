@@ -96,6 +96,18 @@ class FlowTests(ConsoleCase):
         self.find("tbody tr", "schedule poll left out")
         self.look("missed")
 
+    def test_the_archive_has_the_jobs_that_left_memory(self) -> None:
+        self.cluster.post("v1/boards/done/set", {"keep_complete": 1})
+        for name in ("first", "second", "third"):
+            job = self.post("done", name=name)
+            for action in ("claim", "consume"):
+                self.cluster.post(f"v1/boards/done/jobs/{job}/{action}", {"who": "me"})
+        self.show_list("done", filter="state=complete")
+        self.expect(".job", ["third"])
+        self.press("a[href*='stored=true']", "Archive")
+        self.expect(".job", ["third", "second", "first"])
+        self.look("archive")
+
     def test_a_dependant_waits_and_is_restored_with_its_dependency(self) -> None:
         first = self.post("chain", name="build")
         second = self.post("chain", name="deploy", after=[first])

@@ -97,7 +97,10 @@ def cut_power(cluster: Flowing) -> None:
     os.close(folder)
     cluster.kill()
     subprocess.run(["umount", cluster.folder], check=True)
-    subprocess.run(["mount", "-o", "loop", cluster.folder.with_name("image"), cluster.folder], check=True)
+    image = cluster.folder.with_name("image")
+    # Until the kernel has released the old file system, a mount would get that one again.
+    wait_for(lambda: not subprocess.check_output(["losetup", "--associated", image]), "releasing the file system")
+    subprocess.run(["mount", "-o", "loop", image, cluster.folder], check=True)
 
 
 def lasting(jobs: int) -> Iterator[str]:

@@ -2,12 +2,16 @@
 
 import json
 import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import jobboard
 import pytest
 from archive_proof import BOARD, await_archives, pass_through, purge_and_erase, replace, sample
 from flow import Flowing
-from jobboard.errors import InvalidArgument
+from jobboard._context import Parents
+from jobboard._nodes import wait_for
+from jobboard.errors import InvalidArgument, Unavailable
 from results_proof import drain, job_id, parents, post
 from test_finished_jobs import await_snapshots
 
@@ -44,6 +48,47 @@ def test_results_and_parents_outlast_all_machines():
 def test_a_purge_is_exact_and_leaves_all_files():
     with Flowing(3, snapshot_bytes=1 << 16) as cluster:
         list(purge_and_erase(started(cluster), 1000))
+
+
+@pytest.mark.long
+def test_while_the_only_holder_is_down_calls_say_so_and_a_task_waits_for_its_parents():
+    with Flowing(3, snapshot_bytes=1 << 16) as cluster:
+        post(started(cluster), BOARD, range(300), group="parts")
+        drain(cluster, BOARD)
+        await_snapshots(cluster)
+        total = cluster.call("jobs", {"name": "sum", "after_group": "parts"})["uuid"]
+        cluster.kill()
+        for node in (1, 2):
+            for file in (cluster.folder / f"n{node}").glob("finished-*"):
+                file.unlink()
+        cluster.start(1, 2)
+        for command in (["show", job_id(0)], ["post", "next", "--after", job_id(0)]):
+            cluster.refuse(5, "no node that can be reached has this part of the archive", *command)
+        with jobboard.Client(cluster.url(1), timeout=4) as client, ThreadPoolExecutor(1) as pool:
+            with pytest.raises(Unavailable, match="this part of the archive"):
+                client.get(job_id(0))
+            has_failed = threading.Event()
+            results = pool.submit(lambda: [job.result for job in Parents(client, client.get(total), has_failed.set)])
+            wait_for(has_failed.is_set, "a failed read of the parents")
+            cluster.start(3)
+            assert results.result() == [n**2 for n in range(300)]
+
+
+@pytest.mark.long
+def test_a_search_says_that_it_skips_lost_jobs():
+    with Flowing(snapshot_bytes=1 << 16) as cluster:
+        pass_through(started(cluster), range(5))
+        await_snapshots(cluster)
+        assert cluster.succeed("list", "--stored").stderr == ""
+        cluster.stop(1)
+        oldest = min((cluster.folder / "n1").glob("finished-0*"))
+        damaged = bytearray(oldest.read_bytes())
+        damaged[115] ^= 1
+        oldest.write_bytes(damaged)
+        pass_through(cluster.start(), range(5, 10))
+        wait_for(lambda: cluster.statuses()[1]["archive"]["finished"]["lost"], "noticing the loss")
+        for command in (["list", "--stored"], ["bulk", "purge", "state=complete", "--dry-run"]):
+            assert "some finished jobs are lost" in cluster.succeed(*command).stderr
 
 
 def test_python_lists_stored_jobs():

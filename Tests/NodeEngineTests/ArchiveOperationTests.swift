@@ -66,7 +66,8 @@ import WireFormat
         try cluster.awaitPlans()
         try cluster.fillHoles()
         let kept = (3..<20).filter { $0 != 9 && $0 != 12 }
-        for node in 0..<3 { #expect(try cluster.stored(0..<20, at: node) == kept) }
+        let stored = try (0..<3).map { try cluster.stored(0..<20, at: $0) }
+        #expect(stored == [kept, kept, kept])
         #expect(try cluster.read(kept) == ["first"] && cluster.nodes[0].engine.routes.archive.own.progress.erased > 60)
     }
 

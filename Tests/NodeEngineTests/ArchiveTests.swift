@@ -188,16 +188,33 @@ import WireFormat
         let holder = cluster.followers[0]
         try cluster.without([0, 1, 2].filter { $0 != holder }) { try $0.finish(0..<5) }
         try cluster.finish(5..<20)
-        cluster.nodes[holder].isDown = true
         let want = try purge("state=complete", limit: 8)
-        #expect(
-            #expect(throws: JobboardError.self) { try preview(want, at: cluster.followers[1], &cluster) }?.code == .unavailable)
+        // Jobs 18 and 19 are still in memory, and must not come first.
+        let counted = try preview(want, at: holder, &cluster)
+        #expect(counted.matched == 20 && counted.sample.map(\.id) == (0..<10).map(ArchiveCluster.id))
+        cluster.nodes[holder].isDown = true
+        let error = #expect(throws: JobboardError.self) { try preview(want, at: cluster.followers[1], &cluster) }
+        #expect(error?.code == .unavailable && error?.reason == .archive)
         try cluster.write(.startBulk(want))
         try cluster.pass(2000)
         #expect(cluster.nodes[cluster.followers[1]].engine.state.machine.bulkOperations.first?.changed == 0)
         cluster.nodes[holder].isDown = false
         #expect(try awaitBulk(&cluster).changed == 8)
         #expect(try cluster.read(0..<8) == ["not_found"] && cluster.read(8..<20) == ["first"])
+    }
+
+    @Test func `a dry run counts a pinned job that the board's settings keep out of the archive`() throws {
+        var cluster = try ArchiveCluster()
+        var settings = BoardSettings()
+        settings.keepComplete = 0
+        try cluster.write(.configure(board: "default", settings, resets: false))
+        try cluster.post(1)
+        try cluster.post(2) { $0.after = [ArchiveCluster.id(1)] }
+        try cluster.finish(1..<2)
+        let want = try purge("state=complete")
+        #expect(try preview(want, at: 0, &cluster).matched == 1)
+        try cluster.write(.startBulk(want))
+        #expect(try awaitBulk(&cluster).changed == 1)
     }
 
     @Test func `a purged job that comes from a peer is erased too`() throws {

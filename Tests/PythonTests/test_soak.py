@@ -8,6 +8,7 @@ from soak import soak
 pytestmark = pytest.mark.long
 
 
+@pytest.mark.proof
 def test_a_short_soak_has_no_problem_and_would_show_each_kind(tmp_path):
     record = soak(tmp_path, seed=1, jobs=200)
     assert not list(record.problems()), (tmp_path / "output").read_text()

@@ -235,6 +235,7 @@ def test_only_a_secure_cluster_may_leave_loopback():
         cluster.output(*cluster.serve_arguments(1), "--check")
 
 
+@pytest.mark.proof
 def test_an_operators_own_authority_with_rsa_and_an_intermediate(tmp_path):
     cluster = Cluster(3, folder=tmp_path)
     authority = ["basicConstraints=critical,CA:TRUE", "keyUsage=critical,keyCertSign"]
@@ -257,6 +258,7 @@ def test_an_operators_own_authority_with_rsa_and_an_intermediate(tmp_path):
         assert cluster.ask("/v1/boards/default/count", cluster.admin).json["count"] == 1
 
 
+@pytest.mark.proof
 def test_from_plain_text_to_tls_under_load(tmp_path):
     (tmp_path / "secret").touch(0o600)
     (tmp_path / "secret").write_text("s" * 32)

@@ -18,7 +18,7 @@ from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
 from jobboard._core.running import running
 from jobboard._rules import DEFAULT, final
-from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError, ReadOnly, TooLarge, Unsupported
+from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, JobboardError, ReadOnly, TooLarge, Unavailable, Unsupported
 from jobboard.models import Job
 
 if TYPE_CHECKING:
@@ -62,15 +62,25 @@ class Failure(Exception):
 class Parents:
     """A job's parents, for `for` and `async for`. Each loop reads them again."""
 
-    def __init__(self, client: Client, job: Job) -> None:
-        self._client, self._job = client, job
+    def __init__(self, client: Client, job: Job, is_lost: Callable[[], bool] = lambda: True) -> None:
+        self._client, self._job, self._is_lost = client, job, is_lost
 
     def __iter__(self) -> Iterator[Job]:
-        try:
-            yield from self._client.parents(self._job)
-        except Forgotten as error:
-            final(error)
-            raise
+        seen = 0
+        while True:
+            try:
+                for job in islice(self._client.parents(self._job), seen, None):
+                    seen += 1
+                    yield job
+                return
+            except Forgotten as error:
+                final(error)
+                raise
+            except Unavailable as error:
+                # Failing would use up the job's attempts while the node with its parents is away.
+                if not calls.is_of_archive(error) or self._is_lost():
+                    raise
+                time.sleep(calls.backoff(5))
 
     async def __aiter__(self) -> AsyncIterator[Job]:
         import asyncio
@@ -183,7 +193,7 @@ class Context:
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
-        return Parents(self._client, self.job)
+        return Parents(self._client, self.job, lambda: self.lost)
 
     def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.

@@ -130,7 +130,7 @@ class Unsupported(JobboardError, code="unsupported"):
 
 
 class Unavailable(JobboardError, code="unavailable"):
-    """No node, or no leader, answered within the timeout."""
+    """No node, no leader, or no holder of a part of the archive answered within the timeout."""
 
 
 class CertificateError(Unavailable):

@@ -55,8 +55,8 @@ extension JobboardClient {
                 // That node has no gap, or knows that the job is deleted. One with larger limits may still have it.
                 isDenied = isDenied || error.settled.reason == error.reason
             }
-            let unsure = JobboardError(.unavailable, "a node that may have the finished job does not answer; try again shortly")
-            return Reply.failed(isSilent && !isDenied ? unsure : best)
+            let text = "a node that may have the finished job does not answer; try again shortly"
+            return Reply.failed(isSilent && !isDenied ? JobboardError(.unavailable, text, reason: .archive) : best)
         }
         return try reply.response()
     }

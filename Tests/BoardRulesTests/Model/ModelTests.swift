@@ -4,10 +4,9 @@ import Testing
 
 @Suite struct ModelTests {
     @Test(arguments: FormatHistory.all) func `the machine does what the plain model does`(history: FormatHistory) {
-        // The old formats no longer change, so the newest gets the most seeds.
         let count: UInt64 = history.first == .newest ? 6 : history.last == .newest ? 4 : history.first == history.last ? 3 : 2
         let (seeds, steps): (Range<UInt64>, Int) =
-            runsAllTests ? (11..<(11 + count), 3300) : (11..<(history.last == .newest ? 13 : 12), 1000)
+            history.isThorough ? (11..<(11 + count), 3300) : (11..<(history.last == .newest ? 13 : 12), 1000)
         var reached: Set<Model.Rule> = []
         for seed in seeds {
             var run = ModelRun(seed: seed, history: history)
@@ -24,7 +23,7 @@ import Testing
             reached.formUnion(run.model.reached)
         }
         // The other runs have too few commands for the rarest rules.
-        guard runsAllTests, history.first == .newest || history.last == .one else { return }
+        guard history.isThorough, history.first == .newest || history.last == .one else { return }
         #expect(Model.Rule.all(in: history.last).subtracting(reached) == [], "the random commands miss these rules")
     }
 }

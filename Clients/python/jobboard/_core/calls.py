@@ -165,7 +165,9 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                     raise Unavailable("it doesn't accept the token")
             return _answer(node, request, reply)
         except TRANSIENT as error:
-            errors[node] = error
+            # The last attempt may end before the node has heard from its peers.
+            if not (isinstance(error, Unavailable) and is_of_archive(errors.get(node))):
+                errors[node] = error
             request.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
             if request.key_is_optional and isinstance(error, Overloaded) and not request.was_repeated:
                 request.key = None
@@ -292,11 +294,18 @@ def _are_all_untrusted(errors: Mapping[str, JobboardError]) -> bool:
     return all(isinstance(error, CertificateError) for error in errors.values())
 
 
+def is_of_archive(error: JobboardError | None) -> bool:
+    """Whether the cluster works, but can't reach a part of its archive."""
+    return isinstance(error, Unavailable) and error.details.get("reason") == "archive"
+
+
 def _given_up(errors: Mapping[str, JobboardError], request: Request, timeout: float, pin: history.Pin) -> JobboardError:
     reasons = "; ".join(f"{node}: {error}" for node, error in errors.items())
     result = next((error for error in errors.values() if not isinstance(error, Unavailable)), None)
     if _are_all_untrusted(errors):
         result = CertificateError(reasons)
+    # Such a node has answered, and knows more than the silent ones.
+    result = result or next((error for error in errors.values() if is_of_archive(error)), None)
     result = result or Unavailable(f"no node answered within {timeout:.3g} s ({reasons}){pin.describe_strangers()}")
     result.outcome = "unknown" if request.was_repeated and request.method != "GET" else "not_applied"
     return result

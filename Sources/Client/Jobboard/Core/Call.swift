@@ -49,6 +49,11 @@ package final class Call<Waiter> {
         (caller, phase, identity, uncertain, isElsewhere, addressed) = (nil, .queued, nil, false, false, AddressedTerm())
     }
 
+    /// Whether its last copy was sent at least this many nanoseconds ago.
+    func hasWaited(_ time: Int64, at now: Moment) -> Bool {
+        if case .onWire(let since, _) = phase { since.adding(time) <= now } else { false }
+    }
+
     var isOnWire: Bool {
         switch phase {
         case .queued: false

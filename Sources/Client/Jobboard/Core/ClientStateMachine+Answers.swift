@@ -81,6 +81,11 @@ extension ClientStateMachine {
         switch error.code {
         case .sessionExpired where error.isOfRequestSession:
             sessionLost(number, now: now, actions: &actions)
+        // The node works, and has already waited for its peers. A pause would only delay the other calls.
+        case .unavailable where error.reason == .archive && calls[number].hasWaited(.milliseconds(1000), at: now):
+            var error = error
+            if calls[number].uncertain, calls[number].work.changes { error.outcome = .unknown }
+            settle(number, .failed(error), actions: &actions)
         case .unavailable, .overloaded, .closed:
             calls[number].isElsewhere = false
             if error.outcome == .unknown, calls[number].work.changes { calls[number].uncertain = true }

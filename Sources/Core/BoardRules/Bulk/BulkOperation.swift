@@ -31,7 +31,7 @@ public struct BulkOperation: Sendable, Equatable {
     public package(set) var state = State.running
     /// When it ended; nil while it runs.
     public package(set) var endedOn: JobTimestamp?
-    /// About how many jobs it has to look at: those that were there when it began.
+    /// About how many jobs it has to look at: those that were in memory when it began.
     public let expected: Int
     /// How many it has looked at.
     public package(set) var examined = 0

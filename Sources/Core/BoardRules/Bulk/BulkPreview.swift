@@ -37,7 +37,7 @@ public struct BulkPreview: Sendable, Equatable {
 
         package init(after: UInt64, last: UInt64) { (self.after, self.last) = (after, last) }
 
-        /// After the jobs in memory, the preview of a purge goes through the archive. Clients see only a larger `after`.
+        /// Like a purge, its preview goes through the archive before the memory. Clients see only a larger `after`.
         package init(archive position: UInt64, last: UInt64) { self.init(after: position | Self.archiveFlag, last: last) }
 
         package var archivePosition: UInt64? { after & Self.archiveFlag == 0 ? nil : after & ~Self.archiveFlag }

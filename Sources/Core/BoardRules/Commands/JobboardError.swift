@@ -88,6 +88,8 @@ public struct JobboardError: Error, Sendable {
         public static let owningSession = Reason(rawValue: "owning_session")
         /// For `not_found`: the job is known to have existed, and the message names the setting that has removed it.
         public static let forgotten = Reason(rawValue: "forgotten")
+        /// For `unavailable`: no node that can be reached has the part of the archive that the request needs.
+        public static let archive = Reason(rawValue: "archive")
         /// For `not_found`: the node lacks some of the finished jobs that other nodes may have on disk. The client asks those.
         package static let askOthers = Reason(rawValue: "ask_others")
         /// The same for a parent, which is known to have existed.

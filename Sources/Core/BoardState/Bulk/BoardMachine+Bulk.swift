@@ -152,20 +152,22 @@ extension BoardMachine {
     ) throws(JobboardError) -> BulkPreview {
         try check(want)
         let last = min(cursor?.last ?? lastPosition, want.filter.lastPosition)
-        let inArchive = purgesArchive(want) ? BulkPreview.Cursor(archive: 1, last: cursor?.last ?? lastPosition) : nil
+        let position = cursor?.last ?? lastPosition
         guard let board = try board(of: want) else {
-            return BulkPreview(
-                examined: 0, expected: 0, matched: 0, skipped: 0, sample: [], cursor: inArchive,
-                position: cursor?.last ?? lastPosition)
+            return BulkPreview(examined: 0, expected: 0, matched: 0, skipped: 0, sample: [], cursor: nil, position: position)
         }
-        let search = search(
+        var search = search(
             want, on: board, after: cursor?.after ?? 0, through: last, at: max(now, time), most: limits.pageScan)
+        if purgesArchive(want) {
+            // The archive's part of the preview has counted these. It misses pinned jobs that the board's settings hide there.
+            search.slots.removeAll { isArchived($0, through: position) && deletion(of: job(in: $0), at: time) == nil }
+        }
         return BulkPreview(
             examined: search.examined, expected: recordCount(of: want, on: board), matched: search.slots.count + search.skipped,
             skipped: search.skipped,
             sample: search.slots.prefix(BulkPreview.mostSamples).map { job(in: $0).withoutBody },
-            cursor: search.isComplete ? inArchive : BulkPreview.Cursor(after: search.cursor, last: inArchive?.last ?? last),
-            position: cursor?.last ?? lastPosition)
+            cursor: search.isComplete ? nil : .init(after: search.cursor, last: purgesArchive(want) ? position : last),
+            position: position)
     }
 }
 

@@ -12,14 +12,16 @@ extension BoardMachine {
 
     package func purgesArchive(_ want: BulkRequest) -> Bool { want.purgesComplete && archive[.finished]?.isKept == true }
 
-    package func match(of stored: Job) -> StoredMatch {
-        guard deletion(of: stored, at: now) == nil else { return .deleted }
+    package func match(of stored: Job, at time: JobTimestamp) -> StoredMatch {
+        guard deletion(of: stored, at: time) == nil else { return .deleted }
         return job(stored.id, on: stored.board).map { $0.position == stored.position ? .inMemory : .superseded } ?? .onlyStored
     }
 
-    /// Whether the newest record of an id is also what a read of that id returns.
-    package func isListed(_ stored: Job, at time: JobTimestamp) -> Bool {
-        deletion(of: stored, at: time) == nil && job(stored.id, on: stored.board)?.position ?? stored.position == stored.position
+    /// Whether the archive has this job, up to a position.
+    func isArchived(_ slot: Slot, through position: UInt64) -> Bool {
+        let consumed = slots[slot].lastEvent
+        return slots[slot].state == .complete && consumed > finishedStoredAfter && consumed <= position
+            && archive[.finished]?.keeps(consumed) == true
     }
 
     /// The purge whose turn it is in the archive: the first one after `last` that need not wait for its rate.
@@ -48,7 +50,7 @@ extension BoardMachine {
         let first = events.count
         var changed = 0
         for stored in step.jobs where stored.job.position <= operation.last {
-            let match = match(of: stored.job)
+            let match = match(of: stored.job, at: now)
             guard match != .superseded else {
                 search.skipped += 1
                 continue

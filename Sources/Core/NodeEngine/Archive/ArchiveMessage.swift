@@ -95,7 +95,8 @@ package enum ArchiveMessage: Sendable, Equatable {
             writer.signedVarint(scan.time.milliseconds)
             writer.varint(UInt64(scan.limit))
             writer.bool(scan.isNewestFirst)
-            writer.varint(scan.shortID.map { UInt64($0) + 1 } ?? 0)
+            writer.bool(scan.shortID != nil)
+            if let digits = scan.shortID { writer.varint(UInt64(digits)) }
         case .copy(let part, let positions):
             head(.copy)
             writer.u8(part.rawValue)
@@ -160,7 +161,7 @@ package enum ArchiveMessage: Sendable, Equatable {
             let (positions, board, filter) = (try reader.positions(), try reader.string(), try reader.filter())
             let (time, limit) = (JobTimestamp(milliseconds: try reader.signedVarint()), Int(try reader.varint32()))
             var scan = FinishedScan(board: board, filter: filter, time: time, limit: limit)
-            (scan.isNewestFirst, scan.shortID) = (try reader.bool(), UInt32(exactly: try reader.varint() &- 1))
+            (scan.isNewestFirst, scan.shortID) = (try reader.bool(), try reader.bool() ? reader.varint32() : nil)
             message = .question(number, .scan(scan, positions))
         case .scanned:
             var (next, jobs) = (try reader.varint(), [FinishedJob]())

@@ -87,7 +87,8 @@ extension Engine {
         case .preview(let client): answerPreview(current.map(\.0.job), next: next, last: step.positions.upperBound - 1, client)
         case .list(let client, let query):
             var page = JobsPage(jobs: [], cursor: nil, position: state.machine.lastPosition)
-            for var job in current.compactMap(\.1?.job) where state.machine.isListed(job, at: time) {
+            for var job in current.compactMap(\.1?.job) {
+                guard [.inMemory, .onlyStored].contains(state.machine.match(of: job, at: time)) else { continue }
                 job.setCheckpoint(nil)
                 page.jobs.append(job)
             }

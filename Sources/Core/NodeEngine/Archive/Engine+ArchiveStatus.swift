@@ -29,7 +29,8 @@ extension Engine {
             if state.history.hasJournal { status.missing = plan.kept(before: state.history.nextPosition).size }
             return status
         }
-        own.end = max(own.end, routes.archive.own.installed)
+        // The newest events stay in memory until their page is full.
+        own.end = max(own.end, min(routes.archive.own.installed, part == .events ? state.history.unrecorded ?? .max : .max))
         let reports = replica.configuration.members.map { $0 == replica.id ? own : freshReport(of: $0)?[part] }
         status.missing = own.holes(in: plan).subtracting(plan.lost).size
         // Once all have reported, the leader records the rest as lost.

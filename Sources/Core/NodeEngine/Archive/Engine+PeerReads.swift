@@ -35,8 +35,9 @@ extension Engine {
             return true
         }
         let (number, now) = (nextQuestionNumber(), turn.now.monotonic)
+        // It must end before the client takes this node for silent.
         routes.archive.reads[number] = ArchiveUpkeep.Read(
-            reader: reader, question: question, deadline: now + 4 * settings.archiveInterval, retry: now + Self.retryPause)
+            reader: reader, question: question, deadline: now + 3 * settings.archiveInterval, retry: now + Self.retryPause)
         // All at once, so that a silent one delays nothing.
         for peer in replica.peers { send(.question(number, question), to: peer) }
         return true

@@ -29,7 +29,8 @@ extension Budget {
             "Events waiting to be written to the journal, and as many bytes of finished jobs; more while descriptors are low.",
         whenExceeded:
             "Unless a majority is below half of it, posts and consumes are refused as `overloaded`. "
-            + "At eight times as much, the node drops them and copies them later. Before format 4, it drops them at once.")
+            + "At eight times as much, the node drops its queue, and later copies that from its peers. "
+            + "Before format 4, it drops the queue at once.")
 
     package static let journalReads = Budget(
         "journal_reads", per: .node, 4, .count,

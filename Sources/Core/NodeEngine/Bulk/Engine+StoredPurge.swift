@@ -46,13 +46,13 @@ extension Engine {
     }
 
     mutating func answerPreview(_ jobs: [Job], next: UInt64, last: UInt64, _ client: ClientReference) {
-        // Those in memory were counted there.
-        let stored = jobs.filter { state.machine.match(of: $0) == .onlyStored }
-        let skipped = jobs.count { state.machine.match(of: $0) == .superseded }
+        let matches = jobs.map { state.machine.match(of: $0, at: time) }
+        let matched = matches.count { $0 != .deleted }
+        let purged = zip(jobs, matches).filter { $1 == .onlyStored || $1 == .inMemory }.map(\.0)
         let preview = BulkPreview(
-            examined: stored.count + skipped, expected: 0, matched: stored.count + skipped, skipped: skipped,
-            sample: Array(stored.prefix(BulkPreview.mostSamples)),
-            cursor: next > last ? nil : BulkPreview.Cursor(archive: next, last: last), position: last)
+            examined: matched, expected: 0, matched: matched, skipped: matched - purged.count,
+            sample: Array(purged.prefix(BulkPreview.mostSamples)),
+            cursor: next > last ? .init(after: 0, last: last) : .init(archive: next, last: last), position: last)
         reply(.bulkPreview(preview), to: client)
     }
 }

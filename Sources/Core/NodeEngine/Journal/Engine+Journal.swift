@@ -61,8 +61,10 @@ extension Engine {
             return nil
         case .finished(let read):
             return read.client == .own || connections.contains(read.client.connection) ? question(of: read) : nil
-        case .scan(let scan): return question(of: scan)
+        case .scan(let scan):
+            return scan.client == .own || connections.contains(scan.client.connection) ? question(of: scan) : nil
         case .backup(let client, let part, let positions):
+            guard connections.contains(client.connection) else { return nil }
             if let range = archived(part, in: positions).ranges.first { return .copy(part, range) }
             reply(.backup([]), to: client)
             return nil
@@ -144,14 +146,17 @@ extension Engine {
     }
 
     func unreadable(_ part: ArchivePart) -> JobboardError {
-        let text =
-            archivePlan(part) == nil
-            ? "this node can't read its event journal right now" : "no node that can be reached has this part of the archive"
-        return JobboardError(.unavailable, "\(text); try again shortly")
+        guard archivePlan(part) != nil else {
+            return JobboardError(.unavailable, "this node can't read its event journal right now; try again shortly")
+        }
+        let text = "no node that can be reached has this part of the archive; see 'jobboard status'"
+        return JobboardError(.unavailable, text, reason: .archive)
     }
 
     /// The newest events may be only in memory. The snapshot and the log of the backup have them.
     mutating func startBackup(of part: ArchivePart, in positions: Range<UInt64>, _ client: ClientReference) {
+        // This node's own files may be only a part of the archive.
+        guard !awaitsArchivePlan else { return reply(.failed(Self.noPlanYet), to: client) }
         let end = part == .events ? state.history.firstRecent : state.history.nextPosition
         wait(.backup(client, part, positions.clamped(to: 0..<end)), client)
     }

@@ -86,8 +86,9 @@ extension Engine {
             startListing(query, read.client)
         case .query(.bulkPreview(let want, _)) where want.purgesComplete && awaitsArchivePlan:
             reply(.failed(Self.noPlanYet), to: read.client)
-        case .query(.bulkPreview(let want, let cursor?)) where state.machine.purgesArchive(want) && cursor.archivePosition != nil:
-            startPreview(want, inArchiveFrom: cursor.archivePosition ?? 1, last: cursor.last, read.client)
+        case .query(.bulkPreview(let want, let cursor))
+        where state.machine.purgesArchive(want) && (cursor == nil || cursor?.archivePosition != nil):
+            startPreview(want, inArchiveFrom: cursor?.archivePosition ?? 1, last: cursor?.last ?? .max, read.client)
         case .query(.flow(let board, let query)) where query.subject != nil:
             if let id = query.subject { startRelated(query, of: id, on: board, read.client) }
         case .query(let query):

@@ -98,7 +98,7 @@ extension ByteReader {
     mutating func archiveStatus() throws(WireError) -> ArchiveStatus {
         var status = ArchiveStatus()
         for name in ArchivePart.allCases {
-            var (part, flags) = (ArchiveStatus.Part(), try varint())
+            var (part, flags) = (ArchiveStatus.Part(), try flags(known: 0b111))
             (part.isShort, part.isClusterShort, part.isLimited) = (flags.has(0), flags.has(1), flags.has(2))
             (part.first, part.missing, part.unavailable, part.lost) = (try varint(), try varint(), try varint(), try varint())
             status[name] = part

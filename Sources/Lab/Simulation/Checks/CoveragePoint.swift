@@ -151,6 +151,7 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     /// Answers to questions that began in a hole of the asking node's archive.
     case readsFromPeers = "reads_from_peers"
     case holesFilled = "holes_filled"
+    case writesHeldBack = "writes_held_back"
     case storedJobsListed = "stored_jobs_listed"
     case finishedJobsPurged = "finished_jobs_purged"
     case archivesRestored = "archives_restored"

@@ -3,6 +3,7 @@ import Consensus
 import DiskSimulation
 import NodeEngine
 import NodeStorage
+import WireFormat
 
 /// Faults of the nodes' archives, and the check that all are whole in the end.
 extension SimulatedCluster {
@@ -25,6 +26,24 @@ extension SimulatedCluster {
         switch bytes.withUnsafeBytes({ try? ArchiveMessage.decode($0) }) {
         case .answer(_, .events), .answer(_, .finished): report.coverage.add(.readsFromPeers)
         default: break
+        }
+    }
+
+    /// Sometimes most nodes fall behind with their archives for a while.
+    mutating func slowDownArchives() {
+        guard checker.reference.state.machine.hasArchive, random.below(4) == 0 else { return }
+        for node in nodes.indices where random.below(4) > 0 {
+            plan(.report(.backlog(true)), at: node, after: 1)
+            plan(.report(.backlog(false)), at: node, after: 2 + random.below(300_000))
+        }
+    }
+
+    /// Slow archives must never delay a claim, or what its owner does to keep it.
+    mutating func checkBackPressure(_ error: JobboardError, for goal: SimulatedClient.Goal) throws {
+        guard error.message.contains(Budget.journalQueueBytes.name) else { return }
+        switch goal {
+        case .post, .consume, .board(.post), .board(.consume): report.coverage.add(.writesHeldBack)
+        default: throw Violation("\(goal) is refused because the archives are slow")
         }
     }
 

@@ -136,6 +136,7 @@ extension SimulatedCluster {
             clients[client].node.term = term
             askAgainSoon(client)
         case .failed(let error) where error.code == .unavailable || error.code == .overloaded:
+            try checkBackPressure(error, for: goal)
             if error.outcome == .notApplied { clients[client].takeBack(isShed: error.code == .overloaded) }
             clients[client].node.number = anyServer()
             askAgainSoon(client)

@@ -76,7 +76,9 @@ extension SimulatedCluster {
         case .transferRequest: try requestTransfer(to: node)
         case .upgrade: try upgrade(node)
         case .memberChange: try changeMembers(node)
-        case .archiveLoss: try loseArchive(of: node)
+        case .archiveLoss:
+            slowDownArchives()
+            try loseArchive(of: node)
         case .clockJump:
             report.coverage.add(.clockJumps)
             nodes[node].clock.skew += Int64(random.below(10_000)) - 5000

@@ -27,7 +27,7 @@ extension SimulatedCluster {
         }
     }
 
-    private mutating func plan(_ task: JournalTask, at node: Int, after delay: UInt64) {
+    mutating func plan(_ task: JournalTask, at node: Int, after delay: UInt64) {
         queue.plan(.journal(node: node, incarnation: nodes[node].incarnation, task), at: time + delay)
     }
 

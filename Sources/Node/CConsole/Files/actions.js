@@ -263,7 +263,7 @@ function BulkForm({ action, boards, filter, changed, close }) {
       command=${command} send=${send} close=${close}>
       <p role="status">
         ${preview.isComplete ? html`<b>${plural(number, 'job')}</b> of ${place} ${number === 1 ? 'matches' : 'match'} <code>${filter}</code>. ` : html`
-          Counting: <b>${count(number)}</b> so far, ${Math.min(99, Math.floor((100 * preview.examined) / (preview.expected || 1)))} % scanned. `}
+          Counting: <b>${count(number)}</b> so far${preview.examined < preview.expected ? `, ${Math.floor((100 * preview.examined) / preview.expected)} % scanned` : ''}. `}
         ${action.effect({ length: number })}
       </p><//>`;
 }

@@ -99,19 +99,22 @@ extension FinishedStore {
     private func sweep(_ hidden: HiddenJobs) throws(EventLogError) -> Bool {
         let end = hidden.end
         func mayHaveHidden(_ block: JournalBlock) -> Bool { Int64(block.time) <= end.time || block.first < end.position }
+        if let first = pending.first, first.job.lastModified.milliseconds <= end.time || positions.lowerBound < end.position {
+            flush()
+        }
         erasure.isSwept = true
         guard end.time > 0 || end.position > 0, let file = files.file(from: erasure.swept.value) else { return false }
-        var (positions, next) = ([UInt64](), max(file.lowerBound, erasure.swept.value))
+        var (blocks, next) = ([UInt64](), max(file.lowerBound, erasure.swept.value))
         while next < file.upperBound {
             guard let block = try files.block(at: next), mayHaveHidden(block) else { break }
-            positions.append(next)
+            blocks.append(next)
             next = block.end
         }
         // A damaged block is swept when its replacement has arrived.
-        erasure.isSwept = positions.isEmpty && files.held.contains(next)
-        guard !positions.isEmpty else { return false }
+        erasure.isSwept = blocks.isEmpty && files.held.contains(next)
+        guard !blocks.isEmpty else { return false }
         let isHidden = hidden.test()
-        try rewrite(file, at: positions) { $0.fate == .complete && isHidden($0.job) }
+        try rewrite(file, at: blocks) { $0.fate == .complete && isHidden($0.job) }
         try erasure.swept.set(next)
         return true
     }

@@ -42,6 +42,7 @@ struct BulkOptions: ParsableArguments {
         var request = request
         request.includesDependants = withDependants
         try await cluster.withClient(board: request.board, key: idempotency.key) { client in
+            if request.purgesComplete { await ClusterStatus.noteLostJobs(client) }
             if !confirmation.yes {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
@@ -65,8 +66,7 @@ struct BulkOptions: ParsableArguments {
         var bar = ProgressBar()
         defer { bar.clear() }
         return try await client.previewBulk(request) { found in
-            bar.draw(
-                done: UInt64(found.examined), of: UInt64(found.expected), "\(Figures.grouped(found.matched)) jobs match so far")
+            bar.draw(found.examined, of: found.expected, "\(Figures.grouped(found.matched)) jobs match so far")
         }
     }
 
@@ -84,9 +84,16 @@ struct BulkOptions: ParsableArguments {
         defer { bar.clear() }
         return try await JobboardError.reading(after: "bulk operation \(operation.id) was started") {
             try await client.finishedBulk(operation.id) { now in
-                bar.draw(done: UInt64(now.examined), of: UInt64(now.expected), "\(Figures.grouped(now.changed)) jobs changed")
+                bar.draw(now.examined, of: now.expected, "\(Figures.grouped(now.changed)) jobs changed")
             }
         }
+    }
+}
+
+extension ProgressBar {
+    /// The estimate leaves out the archive, so the total may be unknown.
+    fileprivate mutating func draw(_ examined: Int, of expected: Int, _ remark: String) {
+        if examined < expected { draw(done: UInt64(examined), of: UInt64(expected), remark) } else { draw(remark) }
     }
 }
 

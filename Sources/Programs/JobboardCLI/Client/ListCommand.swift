@@ -84,6 +84,7 @@ struct ListCommand: AsyncParsableCommand {
                 }
             }
             try printer.finish()
+            if stored { await ClusterStatus.noteLostJobs(client) }
             if count == 0, let hint = await hint(query, client) { Console.note(Console.printable(hint)) }
         }
     }

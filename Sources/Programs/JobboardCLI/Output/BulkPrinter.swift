@@ -34,6 +34,8 @@ enum BulkPrinter {
     /// How much of its way the operation has gone.
     static func share(of operation: BulkOperation) -> String {
         if operation.state == .done { return "100 %" }
+        // The estimate leaves out the archive.
+        if operation.request.purgesComplete, operation.examined > operation.expected { return "-" }
         // Below 100 until it has ended, since the number of jobs to look at is an estimate.
         return "\(min(99, operation.examined * 100 / max(1, operation.expected))) %"
     }
