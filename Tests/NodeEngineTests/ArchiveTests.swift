@@ -73,7 +73,7 @@ import WireFormat
         try cluster.finish(5..<10)
         cluster.nodes[holder].isDown = true
         try cluster.pass(3000)
-        #expect(try cluster.read([1]) == ["unavailable"] && cluster.read([6]) == ["first"])
+        #expect(try cluster.read([1]) == ["archive"] && cluster.read([6]) == ["first"])
         let error = #expect(throws: JobboardError.self) { try cluster.post(100) { $0.after = [ArchiveCluster.id(1)] } }
         #expect(error?.code == .unavailable)
         cluster.nodes[holder].isDown = false
@@ -247,7 +247,7 @@ import WireFormat
         #expect(try !cluster.stored(0..<100, at: 0).contains(0) && cluster.nodes[0].service.finished?.bytes ?? .max <= 32 << 10)
         cluster.nodes[2].isDown = true
         try cluster.pass(5000)
-        #expect(try cluster.read([0]) == ["unavailable"] && cluster.plan(.finished)?.first == 1)
+        #expect(try cluster.read([0]) == ["archive"] && cluster.plan(.finished)?.first == 1)
         #expect(cluster.nodes.map { $0.engine.status.archive[.finished].isLimited } == [true, true, false])
     }
 
