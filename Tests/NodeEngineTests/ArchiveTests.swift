@@ -133,6 +133,18 @@ import WireFormat
         for node in 0..<3 { #expect(try cluster.stored(0..<40, at: node) == kept) }
     }
 
+    @Test func `parents fail for a purged part after its tombstone is gone`() throws {
+        var cluster = try ArchiveCluster()
+        try cluster.finish(0..<5, group: "parts")
+        try cluster.finish(5..<12)
+        try cluster.post(100) { $0.afterGroup = "parts" }
+        #expect(try parents(of: 100, at: 0, &cluster).count == 5)
+        for number in [1, 5, 6, 7] { try cluster.write(.purge(board: "default", job: ArchiveCluster.id(number))) }
+        for node in 0..<3 {
+            #expect(#expect(throws: JobboardError.self) { try parents(of: 100, at: node, &cluster) }?.reason == .forgotten)
+        }
+    }
+
     private func preview(_ want: BulkRequest, at node: Int, _ cluster: inout ArchiveCluster) throws -> BulkPreview {
         var all: BulkPreview?
         repeat {
