@@ -32,10 +32,7 @@ extension SimulatedCluster {
     /// Sometimes most nodes fall behind with their archives for a while.
     mutating func slowDownArchives() {
         guard checker.reference.state.machine.hasArchive, random.below(4) == 0 else { return }
-        for node in nodes.indices where random.below(4) > 0 {
-            plan(.report(.backlog(true)), at: node, after: 1)
-            plan(.report(.backlog(false)), at: node, after: 2 + random.below(300_000))
-        }
+        for node in nodes.indices where random.below(4) > 0 { plan(.report(.backlog(true)), at: node, after: 1) }
     }
 
     /// Slow archives must never delay a claim, or what its owner does to keep it.

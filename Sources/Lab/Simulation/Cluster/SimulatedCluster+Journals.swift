@@ -39,7 +39,12 @@ extension SimulatedCluster {
             return plan(task, at: node, after: nodes[node].faults.pausedUntil - time)
         }
         switch task {
-        case .report(let report): try step(node, [.journal(report)])
+        case .report(let report):
+            // Planned only now, since a pause could otherwise put the end of a backlog before its start.
+            if case .backlog(true) = report {
+                plan(.report(.backlog(false)), at: node, after: 1 + nodes[node].journal.random.below(300_000))
+            }
+            try step(node, [.journal(report)])
         case .tell: try step(node, [.journal(.oldest(service.oldest))])
         case .read(let number, let question):
             let answer = service.answer(question)
