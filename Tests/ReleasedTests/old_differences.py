@@ -55,6 +55,10 @@ DIFFERENCES = [
         "new nodes ignore --bootstrap if a listed node runs a cluster, so the mistake that it stages no longer has an effect",
     ),
     Difference(
+        "0.3.0", "BackupTests/test_runbooks.py::Runbooks::test_a_second_restore_of_one_file", "'watch', '--from'", ALLOWED,
+        "events now survive a restore, so a watch from one of them continues instead of ending with compacted",
+    ),
+    Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
     ),
