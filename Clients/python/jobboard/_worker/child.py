@@ -11,8 +11,9 @@ from jobboard._client import Client, Session
 from jobboard._worker import processes
 from jobboard._worker.isolation import Isolation, Lifetime
 from jobboard._worker.logs import log
-from jobboard._worker.page import Exit, Page, State
 from jobboard._worker.processes import Command, Role
+from jobboard._worker.shared_status import Exit, SharedStatus, State
+from jobboard._worker.turns import Turn
 
 #: The roles of a supervisor's children. A replacement has had a predecessor that served.
 FIRST, REPLACEMENT = "first", "replacement"
@@ -22,21 +23,25 @@ class Supervision:
     """The caller holds the worker's lock, except for `leave`."""
 
     def __init__(self, role: Role, command: Command, client: Client, concurrency: int, lifetime: Lifetime) -> None:
-        self.page, self._client = Page(role.channel, concurrency), client
+        self.status, self._client = SharedStatus(role.channel, concurrency), client
         os.close(role.channel)
         self.lifetime, self.isolation = lifetime, Isolation(command, lifetime)
         self.is_replacement = role.name == REPLACEMENT
         self._measured = 0.0
-        self.page.advance(State.SERVING)
+        self.status.advance(State.SERVING)
 
     def publish(self, session: Session) -> None:
         state = session._keeper.get().state
-        self.page.publish(self._client, state.who, state.ledger)
+        self.status.publish(self._client, state.who, state.ledger)
 
     def tend(self, session: Session) -> None:
         self.publish(session)
-        self.page.pulse()
+        self.status.pulse()
         self.isolation.trim()
+
+    def turn(self, wants_alone: bool, is_busy: bool) -> Turn:
+        """`is_busy`: this process runs jobs, or may still start one. Once it has said no, it must ask again before it does."""
+        return Turn.ALONE if wants_alone else Turn.SHARED
 
     def is_too_large(self) -> bool:
         """Asked when jobs have ended."""
@@ -48,10 +53,10 @@ class Supervision:
         return used > self.lifetime.memory
 
     def retire(self, is_stuck: bool) -> None:
-        self.page.advance(State.STUCK if is_stuck else State.RETIRED)
+        self.status.advance(State.STUCK if is_stuck else State.RETIRED)
 
     def leave(self, is_working: bool) -> None:
         if is_working:
             _integrations.flush()
-        self.page.leave(Exit.FORCED if is_working else Exit.CLEAN)
+        self.status.leave(Exit.FORCED if is_working else Exit.CLEAN)
         self.isolation.close()

@@ -21,8 +21,8 @@ from jobboard._worker.child import Supervision
 from jobboard._worker.lead import UNSET
 from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops
+from jobboard._worker.supervised_process import WorkerSettings
 from jobboard._worker.supervisor import INVALID, NO_ACCESS, UNAVAILABLE, Supervisor
-from jobboard._worker.ward import Terms
 from jobboard._worker.worker import Worker
 from jobboard.errors import InvalidArgument
 
@@ -101,8 +101,8 @@ def work(
         set_up_logs()
         if os.name != "posix":
             return _restart_plainly([*again, "--processes=1"], options.processes)
-        terms = Terms(options.concurrency, options.ttl, options.grace)
-        return Supervisor(command, options.processes, terms, until_idle=options.until_idle is not None).run()
+        settings = WorkerSettings(options.concurrency, options.ttl, options.grace)
+        return Supervisor(command, options.processes, settings, until_idle=options.until_idle is not None).run()
     _export_credentials(options)
     logs.name_jobs()
     logs.show_prints_at_once()

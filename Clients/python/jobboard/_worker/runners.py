@@ -50,7 +50,7 @@ class Runners:
             if self._supervision is not None:
                 limit = run.rules.timeout
                 deadline = math.inf if limit is None else time.monotonic() + limit + (_START if run.is_alone else 0)
-                self._supervision.page.enter(id(run), run.job.fence or 0, deadline, not run.is_alone)
+                self._supervision.status.enter(id(run), run.job.fence or 0, deadline, not run.is_alone)
             elif run.is_alone:
                 run.is_alone = False
                 if run.rules.isolated:
@@ -90,7 +90,7 @@ class Runners:
         try:
             with self._lock:
                 run.is_alone = False
-                self._supervision.page.move_here(id(run), time.monotonic() + (run.rules.timeout or math.inf))
+                self._supervision.status.move_here(id(run), time.monotonic() + (run.rules.timeout or math.inf))
             return run.call(self._event_loop)
         finally:
             self._suspect_lock.release()
@@ -105,7 +105,7 @@ class Runners:
             self.stuck.discard(run)
             return
         if self._supervision is not None:
-            self._supervision.page.remove(id(run))
+            self._supervision.status.remove(id(run))
         self._done(run, run.verdict or ending)
         self.start_waiting(awake)
 

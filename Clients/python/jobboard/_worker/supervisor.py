@@ -11,9 +11,9 @@ from contextlib import suppress
 from jobboard._core.calls import DENIED, TRANSIENT, backoff
 from jobboard._worker.child import FIRST, REPLACEMENT
 from jobboard._worker.logs import log
-from jobboard._worker.page import Exit, State
 from jobboard._worker.processes import Command
-from jobboard._worker.ward import Terms, Ward
+from jobboard._worker.shared_status import Exit, State
+from jobboard._worker.supervised_process import SupervisedProcess, WorkerSettings
 from jobboard.errors import JobboardError
 
 #: The exit codes of a worker that has stopped deliberately, as `jobboard` has them.
@@ -25,9 +25,9 @@ def exit_code(error: JobboardError) -> int:
 
 
 class Supervisor:
-    def __init__(self, command: Command, count: int, terms: Terms, *, until_idle: bool) -> None:
-        self._command, self._count, self._terms, self._until_idle = command, count, terms, until_idle
-        self._wards: list[Ward] = []
+    def __init__(self, command: Command, count: int, settings: WorkerSettings, *, until_idle: bool) -> None:
+        self._command, self._count, self._settings, self._until_idle = command, count, settings, until_idle
+        self._children: list[SupervisedProcess] = []
         #: Processes beyond `count` that may be finishing their last jobs.
         self._most_draining = max(count, 4)
         #: Fewer than `count` once some have found the boards idle.
@@ -45,14 +45,14 @@ class Supervisor:
         for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
             if signal.getsignal(number) != signal.SIG_IGN:
                 signal.signal(number, self._forward)
-        while self._wards or (self._wanted and self._deadline == math.inf):
-            for ward in list(self._wards):
-                has_ended = not ward.thread.is_alive()
-                self._has_loaded |= ward.page.state != State.STARTING
-                self._has_served = self._has_served or ward.page.expires > 0
+        while self._children or (self._wanted and self._deadline == math.inf):
+            for child in list(self._children):
+                has_ended = not child.thread.is_alive()
+                self._has_loaded |= child.shared.state != State.STARTING
+                self._has_served = self._has_served or child.shared.expires > 0
                 if has_ended:
-                    self._wards.remove(ward)
-                    self._ended(ward)
+                    self._children.remove(child)
+                    self._ended(child)
             if self._deadline == math.inf and time.monotonic() >= self._next_start:
                 self._replenish()
             if os.getpid() == 1:
@@ -63,53 +63,53 @@ class Supervisor:
     def _stop(self, number: int, _: object = None) -> None:
         # SIGTERM can arrive twice, from a service manager and from a wrapper.
         self._interrupts += number == signal.SIGINT
-        self._deadline = min(self._deadline, time.monotonic() + (0 if self._interrupts > 1 else self._terms.grace))
-        for ward in list(self._wards):
-            ward.deadline = self._deadline
-            ward.process.send(number)
+        self._deadline = min(self._deadline, time.monotonic() + (0 if self._interrupts > 1 else self._settings.grace))
+        for child in list(self._children):
+            child.deadline = self._deadline
+            child.process.send(number)
 
     def _forward(self, number: int, _: object) -> None:
-        for ward in list(self._wards):
-            if ward.page.state != State.STARTING:
-                ward.forwarded.add(number)
-                ward.process.send(number)
+        for child in list(self._children):
+            if child.shared.state != State.STARTING:
+                child.forwarded.add(number)
+                child.process.send(number)
 
     def _replenish(self) -> None:
-        draining = [ward for ward in self._wards if ward.page.state >= State.RETIRED]
+        draining = [child for child in self._children if child.shared.state >= State.RETIRED]
         # One goes first, so that a mistake in the app or the options is reported once.
-        if len(self._wards) - len(draining) >= (self._wanted if self._has_loaded else 1):
+        if len(self._children) - len(draining) >= (self._wanted if self._has_loaded else 1):
             return
         if len(draining) > self._most_draining:
-            stuck = [ward for ward in draining if ward.page.state == State.STUCK]
-            if stuck and not any(ward.eviction or ward.page.exit for ward in draining):
+            stuck = [child for child in draining if child.shared.state == State.STUCK]
+            if stuck and not any(child.eviction or child.shared.exit for child in draining):
                 stuck[0].eviction = "it had a stuck task, and too many processes were waiting for their last jobs"
             return
         try:
-            self._wards.append(Ward(self._command, REPLACEMENT if self._has_served else FIRST, self._terms))
+            self._children.append(SupervisedProcess(self._command, REPLACEMENT if self._has_served else FIRST, self._settings))
         except OSError as error:
             log.error("can't start a worker process: %s", error)
             self._pause()
         if self._deadline != math.inf:
             self._stop(signal.SIGTERM)
 
-    def _ended(self, ward: Ward) -> None:
-        status, page = ward.process.status or 0, ward.page
+    def _ended(self, child: SupervisedProcess) -> None:
+        status, shared = child.process.status or 0, child.shared
         if self._deadline != math.inf:
             return
-        if not self._has_loaded or -status in ward.forwarded or (page.exit and status in (INVALID, UNAVAILABLE, NO_ACCESS)):
+        if not self._has_loaded or -status in child.forwarded or (shared.exit and status in (INVALID, UNAVAILABLE, NO_ACCESS)):
             if status < 0 and not self._has_loaded:
-                log.error("the app could not be loaded: %s", ward.cause)
+                log.error("the app could not be loaded: %s", child.cause)
             self._status = status if status >= 0 else 128 - status
             self._stop(signal.SIGTERM)
-        elif page.state == State.STARTING:
-            log.error("a new worker process could not start: %s", ward.cause or "it exited")
+        elif shared.state == State.STARTING:
+            log.error("a new worker process could not start: %s", child.cause or "it exited")
             self._pause()
-        elif page.exit != Exit.CLEAN or page.state != State.SERVING or status:
+        elif shared.exit != Exit.CLEAN or shared.state != State.SERVING or status:
             self._wanted, self._last_return = self._count, time.monotonic()
             # A crash among runs is theirs, and they run alone from now on.
-            if (ward.cause is not None and not ward.had_runs) or (page.exit == Exit.CLEAN and status > 0):
+            if (child.cause is not None and not child.had_runs) or (shared.exit == Exit.CLEAN and status > 0):
                 self._pause()
-        elif self._until_idle and ward.started > self._last_return:
+        elif self._until_idle and child.started > self._last_return:
             self._wanted -= 1
 
     def _pause(self) -> None:
@@ -121,6 +121,6 @@ class Supervisor:
         """The first process of a container inherits the programs that tasks leave behind."""
         with suppress(ChildProcessError):
             while (found := os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOHANG | os.WNOWAIT)) is not None:
-                if any(ward.process.pid == found.si_pid for ward in self._wards):
+                if any(child.process.pid == found.si_pid for child in self._children):
                     return
                 os.waitpid(found.si_pid, 0)

@@ -46,7 +46,7 @@ class Access:
     serial: int
 
 
-class Page:
+class SharedStatus:
     """Each number has one writer, and is written in one piece. Times are by the monotonic clock, which processes share."""
 
     def __init__(self, file: int, runs: int) -> None:

@@ -15,8 +15,8 @@ from jobboard._core.calls import Request
 from jobboard._core.endings import Abandon, Ending
 from jobboard._worker import crashes, outcomes
 from jobboard._worker.logs import log
-from jobboard._worker.page import Access, Exit, Page, State
 from jobboard._worker.processes import Command, Process, anonymous_file
+from jobboard._worker.shared_status import Access, Exit, SharedStatus, State
 from jobboard.errors import JobboardError, SessionExpired
 from jobboard.models import Claim
 
@@ -27,21 +27,21 @@ _EXIT, _LAST_REPORTS = 2, 10
 
 
 @dataclass(frozen=True)
-class Terms:
+class WorkerSettings:
     concurrency: int
     ttl: float
     grace: float
 
 
-class Ward:
-    def __init__(self, command: Command, role: str, terms: Terms) -> None:
+class SupervisedProcess:
+    def __init__(self, command: Command, role: str, settings: WorkerSettings) -> None:
         file = anonymous_file()
         try:
-            self.page = Page(file, terms.concurrency)
+            self.shared = SharedStatus(file, settings.concurrency)
             self.process = Process(command, role, file)
         finally:
             os.close(file)
-        self._terms, self.started = terms, time.monotonic()
+        self._settings, self.started = settings, time.monotonic()
         #: The end of the grace period, once the worker is stopping.
         self.deadline = math.inf
         #: The supervisor wants it gone now, for this reason.
@@ -56,11 +56,11 @@ class Ward:
         self._beat: threading.Thread | None = None
         self._next_beat = 0.0
         self._client: Client | None = None
-        self.thread = threading.Thread(target=self._look_after, name="jobboard-ward", daemon=True)
+        self.thread = threading.Thread(target=self._look_after, name="jobboard-supervisor", daemon=True)
         self.thread.start()
 
     def _look_after(self) -> None:
-        page, process, culprit = self.page, self.process, None
+        shared, process, culprit = self.shared, self.process, None
         while process.status is None:
             if self._is_overdue():
                 break
@@ -71,63 +71,67 @@ class Ward:
             self._stand_in()
             time.sleep(0.05)
         else:
-            is_intended = page.exit != Exit.NONE or -process.status in self.forwarded
-            if not is_intended and (page.state != State.STARTING or process.status):
+            is_intended = shared.exit != Exit.NONE or -process.status in self.forwarded
+            if not is_intended and (shared.state != State.STARTING or process.status):
                 self.cause = process.cause()
-        process.kill(spare_detached=page.exit == Exit.CLEAN)
-        self.had_runs = bool(page.runs())
-        if self.cause is not None and page.state != State.STARTING:
+        process.kill(spare_detached=shared.exit == Exit.CLEAN)
+        self.had_runs = bool(shared.runs())
+        if self.cause is not None and shared.state != State.STARTING:
             stack, _, summary = self.cause.rpartition("\n")
             log.error("worker process %d has ended: %s%s", process.pid, summary, stack and f"\n{stack}")
-        if page.exit != Exit.CLEAN and (access := page.access()) is not None:
+        if shared.exit != Exit.CLEAN and (access := shared.access()) is not None:
             self._give_back(access, culprit)
         if self._client is not None:
             self._client.close()
 
     def _is_overdue(self) -> bool:
-        page, now = self.page, time.monotonic()
-        if page.exit != Exit.NONE and page.silence > (_EXIT if page.exit == Exit.FORCED else max(self._terms.grace, 5)):
+        shared, now = self.shared, time.monotonic()
+        if shared.exit != Exit.NONE and shared.silence > (_EXIT if shared.exit == Exit.FORCED else max(self._settings.grace, 5)):
             return True
-        is_deaf = page.exit == Exit.NONE and page.silence > _SILENCE
+        is_deaf = shared.exit == Exit.NONE and shared.silence > _SILENCE
         return now > self.deadline + (0 if is_deaf else _LAST_REPORTS)
 
     def _fault(self) -> str | None:
         """A responsive process handles all of these itself."""
-        page, now = self.page, time.monotonic()
-        if page.state == State.STARTING or page.exit != Exit.NONE or page.silence < _SILENCE:
+        shared, now = self.shared, time.monotonic()
+        if shared.state == State.STARTING or shared.exit != Exit.NONE or shared.silence < _SILENCE:
             return None
-        runs = page.runs()
+        runs = shared.runs()
         if any(now > deadline + 1 for _, deadline, _ in runs):
             return "it was unresponsive when a task exceeded its timeout"
         if any(fence in self._lost for fence, _, _ in runs):
             return "it was unresponsive when a job was cancelled or lost its claim"
-        if now > page.expires and page.silence > self._terms.ttl / 2:
+        if now > shared.expires and shared.silence > self._settings.ttl / 2:
             return "it was unresponsive until its session ended"
         return None
 
     def _culprit(self) -> tuple[int, str] | None:
         """A timeout is a task's own fault if no other ran in the process."""
-        here = [(fence, deadline) for fence, deadline, is_here in self.page.runs() if is_here]
-        if len(here) != 1 or time.monotonic() < here[0][1] or self.page.state == State.STUCK:
+        here = [(fence, deadline) for fence, deadline, is_here in self.shared.runs() if is_here]
+        if len(here) != 1 or time.monotonic() < here[0][1] or self.shared.state == State.STUCK:
             return None
         return here[0][0], f"{self.process.stacks()}{outcomes.timeout_text(None)}"
 
     def _stand_in(self) -> None:
         """Sends the heartbeats of a process that is too busy for them, as long as it runs tasks."""
-        page, ttl, now = self.page, self._terms.ttl, time.monotonic()
+        shared, ttl, now = self.shared, self._settings.ttl, time.monotonic()
         interval = min(ttl / 4, 1)
         if now < self._next_beat or (self._beat is not None and self._beat.is_alive()):
             return
-        if (page.silence > interval or page.expires - now < ttl / 2) and page.runs() and (access := page.access()) is not None:
+        if (
+            (shared.silence > interval or shared.expires - now < ttl / 2)
+            and shared.runs()
+            and (access := shared.access()) is not None
+        ):
             self._next_beat = now + interval
             self._beat = threading.Thread(target=self._send_beat, args=(access,), name="jobboard-heartbeat", daemon=True)
             self._beat.start()
 
     def _send_beat(self, access: Access) -> None:
-        known, sent = {fence for fence, _, _ in self.page.runs()}, time.monotonic()
+        known, sent = {fence for fence, _, _ in self.shared.runs()}, time.monotonic()
         try:
-            self._lost = known.difference(self._send(access, "PUT", self._terms.ttl / 4)["fences"])
-            self.page.vouch(access, sent + self._terms.ttl)
+            self._lost = known.difference(self._send(access, "PUT", self._settings.ttl / 4)["fences"])
+            self.shared.vouch(access, sent + self._settings.ttl)
         except SessionExpired:
             self._lost = known
         except JobboardError as error:
@@ -146,7 +150,7 @@ class Ward:
         """The process and its programs have ended. Closing its session returns all claims without a failure."""
         try:
             if self.cause is not None:
-                if (held := self._send(access, "PUT", self._terms.ttl).get("claims")) is None:
+                if (held := self._send(access, "PUT", self._settings.ttl).get("claims")) is None:
                     # A node of 0.1.0 doesn't name them. They count as lost when the session expires.
                     return
                 claims = [Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in held]
@@ -158,7 +162,7 @@ class Ward:
             log.warning("the jobs of process %d return when its session expires: %s", self.process.pid, error)
 
     def _mark(self, client: Client, claims: list[Claim], cause: str, culprit: tuple[int, str] | None) -> None:
-        here = {fence for fence, _, is_here in self.page.runs() if is_here}
+        here = {fence for fence, _, is_here in self.shared.runs() if is_here}
         # Without a run, the crash may have come from reading a job.
         suspects = [claim for claim in claims if claim.fence in here] if here or self.eviction else claims
         for claim in suspects:
