@@ -5,7 +5,9 @@ import contextlib
 import functools
 import http.client
 import inspect
+import os
 import re
+import signal
 import socket
 import ssl
 import threading
@@ -28,6 +30,38 @@ def refusing_url():
     with socket.socket() as reserved:
         reserved.bind(("127.0.0.1", 0))
         yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
+
+
+@contextlib.contextmanager
+def frozen(cluster, node):
+    (process := cluster.processes[node]).send_signal(signal.SIGSTOP)
+    try:
+        # Its threads don't stop at once.
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+        yield
+    finally:
+        process.send_signal(signal.SIGCONT)
+
+
+class Interrupted(BaseException):
+    pass
+
+
+@contextlib.contextmanager
+def deadline(seconds):
+    """Interrupts the block from a signal handler, as Airflow does with a publish."""
+
+    def interrupt(*_):
+        raise Interrupted
+
+    handler = signal.signal(signal.SIGALRM, interrupt)
+    timer = signal.setitimer(signal.ITIMER_REAL, seconds)
+    try:
+        yield
+    finally:
+        # pytest's own timeout uses the same timer.
+        signal.setitimer(signal.ITIMER_REAL, *timer)
+        signal.signal(signal.SIGALRM, handler)
 
 
 @contextlib.contextmanager

@@ -9,8 +9,9 @@ from unittest import mock
 
 import jobboard
 import pytest
-from jobboard._core import sharing
+from jobboard._core import calls, sharing
 from jobboard._nodes import PATIENCE, wait_for
+from PythonTests.support import Interrupted, deadline, frozen
 from taskflow import exceptions, states
 from taskflow.jobs import backends, base
 from taskflow.persistence import models
@@ -219,3 +220,17 @@ def test_notifications_continue_after_their_events_are_discarded(board, open_boa
     assert [notification()[:2] for _ in range(2)] == [(base.REMOVAL, "gone"), (base.POSTED, "new")]
     other.post("last")
     assert notification()[:2] == (base.POSTED, "last")
+
+
+def test_the_post_after_an_interrupted_one_avoids_the_frozen_node(cluster, open_board, monkeypatch):
+    def attempt(request, node, security, wait, _, make=calls.Request.attempt):
+        return make(request, node, security, wait, PATIENCE)
+
+    monkeypatch.setattr(calls.Request, "attempt", attempt)
+    leader = cluster.leader()
+    board = open_board(hosts=sorted(cluster.urls, key=lambda url: url != cluster.urls[leader - 1]), timeout=PATIENCE)
+    with frozen(cluster, leader):
+        with pytest.raises(Interrupted), deadline(0.5):
+            board.post("interrupted")
+        with deadline(30):
+            assert board.post("next").state == states.UNCLAIMED

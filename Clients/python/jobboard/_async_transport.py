@@ -8,7 +8,7 @@ import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
+from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.security import tls_context, tls_reason
 
@@ -98,24 +98,16 @@ class AsyncTransport:
             return asyncio.get_running_loop(), asyncio.current_task()
         if isinstance(step, Wait):
             return await _wait(step)
-        if isinstance(step, Survey):
-            return await self._survey(step)
         if isinstance(step, Background):
-            self._background.add(task := asyncio.create_task(self.run(step.call), name="jobboard-survey"))
+            self._background.add(task := asyncio.create_task(self._run_quietly(step.call), name="jobboard-survey"))
             task.add_done_callback(self._background.discard)
-        else:
-            await asyncio.sleep(step.seconds)
+            return True
+        await asyncio.sleep(step.seconds)
         return None
 
-    async def _survey(self, survey: Survey) -> dict[str, Reply]:
-        async def ask(step: Attempt) -> Reply | NoReply | None:
-            # Besides the timeout: a request to this node raises the error again.
-            with suppress(Exception):
-                return await asyncio.wait_for(self._attempt(step), survey.seconds)
-            return None
-
-        replies = zip(survey.attempts, await asyncio.gather(*map(ask, survey.attempts)), strict=True)
-        return {step.node: reply for step, reply in replies if isinstance(reply, Reply)}
+    async def _run_quietly(self, call: Call[None]) -> None:
+        with suppress(Exception):
+            await self.run(call)
 
     async def _attempt(self, step: Attempt) -> Reply | NoReply:
         http = await self._connections()

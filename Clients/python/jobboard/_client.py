@@ -48,7 +48,8 @@ class Client:
 
     A client stays with one node until it fails. If the leader is among its `urls`, calls other than waits and stale reads
     go there first, and fall back to that node after 1 s. With several `urls`, the first call asks each for its cluster,
-    which can add 1 s to the timeout. Addresses of another cluster are skipped with a warning.
+    which can add 1 s to the timeout. Addresses of another cluster are skipped with a warning. After a call was interrupted,
+    the next one avoids the node that didn't answer.
 
     An address without a scheme uses HTTPS if there is a token or a CA file. Both files are checked for changes before each
     request; while one is missing or invalid, its earlier content is used. Pass "" for a file to ignore its variable.

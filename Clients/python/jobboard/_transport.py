@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 
 from jobboard._connections import Connections
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
+from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Items, Step, Stream, T
 from jobboard._core.forking import PerProcess
 
@@ -54,36 +54,18 @@ class Transport:
             return os.getpid(), threading.get_ident()
         if isinstance(step, Wait):
             return _wait(step)
-        if isinstance(step, Survey):
-            return self._survey(step)
         if isinstance(step, Background):
-            # The interpreter may be exiting, or the process may have no more threads.
-            with suppress(RuntimeError):
-                threading.Thread(target=self.run, args=(step.call,), name="jobboard-survey", daemon=True).start()
-        else:
-            (sleep or time.sleep)(step.seconds)
-        return None
-
-    def _survey(self, survey: Survey) -> dict[str, Reply]:
-        def ask(step: Attempt) -> None:
-            # A request to this node raises the error again.
-            with suppress(Exception):
-                if isinstance(reply := self._attempt(step), Reply):
-                    replies[step.node] = reply
-
-        replies: dict[str, Reply] = {}
-        threads, end = [], time.monotonic() + survey.seconds
-        for step in survey.attempts:
-            thread = threading.Thread(target=ask, args=(step,), name="jobboard-survey", daemon=True)
             try:
-                thread.start()
-                threads.append(thread)
+                threading.Thread(target=self._run_quietly, args=(step.call,), name="jobboard-survey", daemon=True).start()
             except RuntimeError:
                 # The interpreter is exiting, or the process may have no more threads.
-                ask(step)
-        for thread in threads:
-            thread.join(max(end - time.monotonic(), 0))
-        return replies.copy()
+                return False
+            return True
+        return (sleep or time.sleep)(step.seconds)
+
+    def _run_quietly(self, call: Call[None]) -> None:
+        with suppress(Exception):
+            self.run(call)
 
     def _attempt(self, step: Attempt) -> Reply | NoReply:
         pools = self._pools.get()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
 from jobboard._core.security import Security
@@ -47,14 +47,6 @@ class NoReply:
     #: False if the request certainly didn't reach the node.
     was_sent: bool
     is_bad_certificate: bool = False
-
-
-@dataclass
-class Survey:
-    """Attempts that are made at the same time. Its result has, by node, the replies that came within `seconds`."""
-
-    attempts: Sequence[Attempt]
-    seconds: float
 
 
 class Signal:

@@ -1,4 +1,4 @@
-"""A call is a generator. It yields HTTP attempts, surveys and pauses, and is sent the result of each."""
+"""A call is a generator. It yields HTTP attempts and pauses, and is sent the result of each."""
 
 from __future__ import annotations
 
@@ -7,13 +7,13 @@ import math
 import os
 import random
 import time
-from collections.abc import Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
-from jobboard._core import history, values
-from jobboard._core.attempts import Attempt, NoReply, Reply, Survey, Wait, Where
+from jobboard._core import history, silence, values
+from jobboard._core.attempts import Attempt, NoReply, Reply, Signal, Wait, Where
 from jobboard._core.cluster import Cluster, Nodes, default_name
 from jobboard._core.security import Security
 from jobboard.errors import (
@@ -33,8 +33,8 @@ log = logging.getLogger("jobboard")
 
 #: Long waits are made in slices, so that a silent node is noticed.
 WAIT_SLICE = 10.0
-#: Seconds that the addresses get to say which cluster they belong to.
-SURVEY_TIME = 1.0
+#: Seconds that the addresses get to say which cluster they belong to, and the least for the rest once that is settled.
+SURVEY_TIME, _SURVEY_GRACE = 1.0, 0.05
 #: Seconds until a silent leader is given up, by when the others have about replaced it.
 _SHORTCUT_TIME = 1.0
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
@@ -48,7 +48,10 @@ class Pause:
 
 @dataclass
 class Background:
-    """A call that is started and not waited for. It may never run to its end."""
+    """A call that is started and not waited for. It may never run to its end, and its errors are ignored.
+
+    The result says whether it could be started.
+    """
 
     call: Call[None]
 
@@ -60,7 +63,7 @@ class Items(Generic[T]):
     items: Sequence[T]
 
 
-Step = Attempt | Survey | Pause | Background | Wait | Where
+Step = Attempt | Pause | Background | Wait | Where
 Call = Generator[Step, Any, T]
 Stream = Generator[Step | Items[T], Any, None]
 
@@ -139,18 +142,19 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
     errors: dict[str, JobboardError] = {}
     # Any node serves a stale read locally, and a follower notices a silent leader long before a wait is over.
     is_stale_read = request.method == "GET" and request.fields and request.fields.get("fresh") is False
-    may_cut_short = request.is_repeatable and not is_stale_read
+    may_cut_short, is_first = request.is_repeatable and not is_stale_read, True
     while True:
-        node, began = nodes.current, time.monotonic()
+        began = time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
-        shortcut = nodes.shortcut.url if may_cut_short and not wait else None
-        node, is_shortcut, may_cut_short = shortcut or node, shortcut not in (None, node), False
+        may_cut_short = may_cut_short and is_first and not wait
+        node, is_first = nodes.first(may_cut_short, wait, began) if is_first else nodes.current, False
+        is_shortcut = may_cut_short and node == nodes.shortcut.url != nodes.current
         replacements = cluster.security.reload()
-        patience = min(limit / 2, _SHORTCUT_TIME) if is_shortcut else limit
-        step = request.attempt(node, cluster.security, wait, max(min(patience, end - began), 0.01))
+        allowed = min(limit / 2, _SHORTCUT_TIME) if is_shortcut else limit
+        step = request.attempt(node, cluster.security, wait, max(min(allowed, end - began), 0.01))
         if (pinned := nodes.pin.history) is not None:
             step.headers[history.HEADER] = pinned.text
-        reply = yield step
+        reply = yield from silence.exchange(step, wait, began)
         better = None
         try:
             if isinstance(reply, Reply):
@@ -203,25 +207,67 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                 yield from _choose_cluster(cluster)
 
 
-def _survey(cluster: Cluster, urls: Sequence[str]) -> Call[tuple[list[str], list[history.Sighting]]]:
-    """Returns the addresses that have replied, and the histories of those that name one."""
-    cluster.security.reload()
-    # A secure node names its history only to a caller that it knows, and every token may use this route.
-    attempts = [Request("GET", "/v1/whoami").attempt(url, cluster.security, 0, SURVEY_TIME) for url in urls]
-    replies: Mapping[str, Reply] = (yield Survey(attempts, SURVEY_TIME)) if urls else {}
-    found = {url: history.parse(replies[url].history) for url in urls if url in replies}
-    for url in found:
-        cluster.nodes.shortcut.identify(url, replies[url])
-    return list(found), [history.Sighting(url, each, replies[url].has_leader) for url, each in found.items() if each]
+class _Survey(Signal):
+    """Asks several addresses at the same time which cluster they belong to."""
+
+    def __init__(self, cluster: Cluster, urls: Sequence[str]) -> None:
+        self._cluster, self._urls, self._end = cluster, urls, time.monotonic() + SURVEY_TIME
+        self.pending = set(urls)
+        self.replies: dict[str, Reply] = {}
+        self.on_reply: Callable[[], object] = lambda: None
+
+    @property
+    def sightings(self) -> list[history.Sighting]:
+        found = [(url, self.replies[url]) for url in self._urls if url in self.replies]
+        return [history.Sighting(url, each, reply.has_leader) for url, reply in found if (each := history.parse(reply.history))]
+
+    def run(self, *, may_end_early: bool = False) -> Call[list[history.Sighting]]:
+        self._cluster.security.reload()
+        for call in map(self._ask, self._urls):
+            if not (yield Background(call)):
+                yield from call
+        while True:
+            self.is_set, now = False, time.monotonic()
+            if may_end_early and self._is_settled():
+                # The others get as long again, so that a silent node doesn't use up a short deadline.
+                taken = now - (self._end - SURVEY_TIME)
+                self._end, may_end_early = min(self._end, now + max(taken, _SURVEY_GRACE)), False
+            if not self.pending or now >= self._end:
+                return self.sightings
+            yield Wait(self, self._end - now)
+
+    def _is_settled(self) -> bool:
+        # Nodes of earlier releases name no history.
+        missing, sightings = len(self.pending), self.sightings
+        return history.is_settled(sightings, missing) if sightings else missing < len(self.replies)
+
+    def _ask(self, url: str) -> Call[None]:
+        # A secure node names its history only to a caller that it knows, and every token may use this route.
+        step = Request("GET", "/v1/whoami").attempt(url, self._cluster.security, 0, SURVEY_TIME)
+        try:
+            if isinstance(reply := (yield from silence.exchange(step, 0, time.monotonic())), Reply):
+                self._cluster.nodes.shortcut.identify(url, reply)
+                self.replies[url] = reply
+                self.on_reply()
+        finally:
+            self.pending.discard(url)
+            self.set()
 
 
 def _identify(cluster: Cluster, urls: Sequence[str]) -> Call[None]:
-    for each in (yield from _survey(cluster, urls))[1]:
+    for each in (yield from _Survey(cluster, urls).run()):
         cluster.nodes.pin.meet(each.url, each.history.text)
 
 
 def _choose_cluster(cluster: Cluster) -> Call[None]:
     """At first contact. Calls that begin together share one survey."""
+
+    def decide() -> None:
+        if (chosen := nodes.pin.decide(survey.sightings, None)) is not None:
+            nodes.current = chosen
+        elif survey.replies and nodes.current not in survey.replies:
+            nodes.current = min(survey.replies.copy(), key=nodes.urls.index)
+
     nodes = cluster.nodes
     until = nodes.surveyed_until
     while nodes.surveyed_until == until > time.monotonic():
@@ -231,11 +277,12 @@ def _choose_cluster(cluster: Cluster) -> Call[None]:
     # Not a lock: a forked child would wait for it forever.
     nodes.surveyed_until = time.monotonic() + 1.5 * SURVEY_TIME
     try:
-        replied, sightings = yield from _survey(cluster, nodes.urls)
-        if (chosen := nodes.pin.decide(sightings, None)) is not None:
-            nodes.current = chosen
-        elif replied and nodes.current not in replied:
-            nodes.current = replied[0]
+        yield from (survey := _Survey(cluster, nodes.urls)).run(may_end_early=True)
+        if survey.pending:
+            # A late answer can't change the cluster, but it shows which one its address belongs to.
+            survey.on_reply = decide
+            nodes.shortcut.expect(SURVEY_TIME)
+        decide()
     finally:
         nodes.surveyed_until = 0
 
@@ -246,7 +293,7 @@ def _consider(cluster: Cluster, met: history.Sighting, pinned: history.History |
     if not nodes.pin.may_follow(met.url, met.history):
         nodes.pin.report(met.url, met.history)
         return None
-    _, others = yield from _survey(cluster, [url for url in nodes.urls if url != met.url])
+    others = yield from _Survey(cluster, [url for url in nodes.urls if url != met.url]).run()
     return nodes.pin.decide(sorted([met, *others], key=lambda each: nodes.urls.index(each.url)), pinned)
 
 

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from urllib.parse import urlsplit
 from weakref import WeakSet
 
-from jobboard._core import values
+from jobboard._core import silence, values
 from jobboard._core.forking import PerProcess
 from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
@@ -19,6 +19,8 @@ from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, Job
 
 DEFAULT_PORT = 7301
+#: Seconds until a shortcut that owes an answer is no longer taken to be merely slow.
+_OVERDUE = 3
 
 
 def default_name() -> str:
@@ -67,6 +69,22 @@ class Nodes:
     @property
     def need_survey(self) -> bool:
         return self.pin.history is None and len(self.urls) > 1 and not self.lack_history
+
+    def first(self, may_cut_short: bool, wait: float, now: float) -> str:
+        """Where a call begins. It passes over addresses that owe an answer, since its caller may not outlast a timeout."""
+        if may_cut_short and (url := self.shortcut.url) is not None:
+            if not (overdue := silence.overdue(url, now)):
+                return url
+            if overdue > _OVERDUE:
+                self.shortcut.failed(url)
+        if not silence.misses(self.current, wait, now):
+            return self.current
+        misses = {url: silence.misses(url, wait, now) for url in self.urls if url not in self.pin.strangers}
+        followers, silent = set(filter(self.shortcut.is_follower, misses)), [url for url in misses if misses[url]]
+        if len(silent) > 1 or not followers.issuperset(silent):
+            # The leader may be the cause. A follower gives up on it some time after its first request, so each gets two tries.
+            misses = {url: count // 2 if url in followers else count + 1 for url, count in misses.items()}
+        return min(misses, key=lambda url: (misses[url], url not in followers, url != self.current), default=self.current)
 
     def failed(self, url: str, better: str | None = None) -> None:
         self.shortcut.failed(url)

@@ -115,6 +115,14 @@ def choose(sightings: Iterable[Sighting]) -> Sighting:
     return best[0]._replace(history=best.history)
 
 
+def is_settled(sightings: Sequence[Sighting], missing: int) -> bool:
+    """Whether all answers are of one living cluster with several voters, to which the missing ones likely belong too."""
+    side = _Side(sightings)
+    if not (side.is_alive and all(each.history.is_same(side.history) for each in side)):
+        return False
+    return side.history.voters > 1 and missing <= max(side.history.voters - len(side), len(side) - 1)
+
+
 class Pin:
     """The cluster that a client stays with."""
 

@@ -27,11 +27,16 @@ class Shortcut:
         self.url: str | None = None
         #: By address: the node that has answered there since its last failure.
         self._nodes: dict[str, str] = {}
+        self._leader: str | None = None
         self._rest: float = _AFTER_FAILURE
         #: By the monotonic clock.
         self._taken_at = self._rests_until = self._next_survey = 0.0
 
+    def is_follower(self, url: str) -> bool:
+        return self._nodes.get(url) not in (None, self._leader)
+
     def identify(self, url: str, reply: Reply) -> None:
+        self._leader = reply.leader or self._leader
         if reply.node is not None and self._nodes.setdefault(url, reply.node) != reply.node:
             self._nodes[url] = _SEVERAL
 
@@ -54,6 +59,10 @@ class Shortcut:
         if unknown := [each for each in others if each not in self._nodes]:
             self._next_survey = now + _SURVEY_INTERVAL
         return unknown
+
+    def expect(self, seconds: float) -> None:
+        """The answers of a survey may still come within this time, so no other is needed."""
+        self._next_survey = time.monotonic() + seconds
 
     def failed(self, url: str) -> None:
         """The address has to answer again before it becomes a shortcut."""

@@ -1,0 +1,192 @@
+"""One node of three is silent, and callers give up sooner than the client would. Their next try succeeds."""
+
+import asyncio
+import multiprocessing
+import socket
+import threading
+from contextlib import ExitStack, suppress
+
+import jobboard
+import pytest
+from jobboard import errors
+from jobboard._core import calls, silence
+from jobboard._nodes import PATIENCE, wait_for
+from jobboard.testing import LocalCluster
+from support import HOUR, Interrupted, Proxy, deadline, frozen
+from test_shortcut import World
+
+#: Seconds for a try that goes to the silent node, and for one that must succeed even on a busy machine.
+SHORT, LONG = 0.2, 30
+
+
+@pytest.fixture(autouse=True)
+def _no_timeouts(monkeypatch):
+    """With the timeout `HOUR`, the client never leaves a silent node of its own accord."""
+
+    def attempt(request, node, security, wait, limit, make=calls.Request.attempt):
+        return make(request, node, security, wait, PATIENCE if limit >= 1 else limit)
+
+    monkeypatch.setattr(calls.Request, "attempt", attempt)
+    monkeypatch.setattr(calls, "SURVEY_TIME", PATIENCE)
+    # Each test begins without the silences of the one before.
+    monkeypatch.setattr(silence, "_times", silence._table("d"))
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with LocalCluster(3) as cluster:
+        yield cluster
+
+
+def beginning_with(cluster, node):
+    return sorted(cluster.urls, key=lambda url: url != cluster.urls[node - 1])
+
+
+@pytest.fixture
+def follower(cluster):
+    return cluster.leader() % 3 + 1
+
+
+def interrupted(call, seconds):
+    with suppress(Interrupted), deadline(seconds):
+        call()
+        return True
+    return False
+
+
+def forked(call, seconds):
+    """The child is killed at its deadline."""
+    (child := multiprocessing.get_context("fork").Process(target=call)).start()
+    # A busy machine may take a while to get it as far as its request.
+    child.join(seconds + 1)
+    child.kill()
+    child.join()
+    return child.exitcode == 0
+
+
+def left_behind(call, seconds):
+    (thread := threading.Thread(target=call, daemon=True)).start()
+    thread.join(seconds + silence._IN_FLIGHT)
+    return not thread.is_alive()
+
+
+@pytest.mark.parametrize("within", [interrupted, forked, left_behind])
+def test_the_next_try_goes_elsewhere(cluster, follower, within):
+    with jobboard.Client(beginning_with(cluster, follower), timeout=HOUR) as client:
+        client.count()
+        client._cluster.nodes.current = cluster.urls[follower - 1]
+        with frozen(cluster, follower):
+            assert [within(lambda: client.count(fresh=False), seconds) for seconds in (SHORT, LONG, LONG)] == [False, True, True]
+
+
+def test_a_cancelled_wait_of_a_session_is_followed_by_one_elsewhere(cluster, follower):
+    async def main():
+        client = jobboard.AsyncClient(beginning_with(cluster, follower), "waits", timeout=HOUR)
+        async with client, client.session(ttl=HOUR) as session:
+            await session.claim_next()
+            job = await client.post("x")
+            client._cluster.nodes.current = cluster.urls[follower - 1]
+            with frozen(cluster, follower):
+                with pytest.raises(asyncio.TimeoutError):
+                    await asyncio.wait_for(session.claim_next(wait=None), SHORT)
+                assert [each.uuid for each in await asyncio.wait_for(session.claim_next(wait=None), LONG)] == [job.uuid]
+
+    asyncio.run(main())
+
+
+def test_a_new_client_does_not_wait_for_a_frozen_node(cluster, follower, connect):
+    with frozen(cluster, follower), deadline(LONG):
+        connect(beginning_with(cluster, follower), timeout=HOUR).post("x")
+
+
+@pytest.mark.parametrize("hole", ["connect", "handshake"])
+def test_a_new_client_does_not_wait_for_a_black_hole(cluster, connect, hole):
+    with socket.create_server(("127.0.0.1", 0), backlog=0) as listener, ExitStack() as stack:
+        if hole == "connect":
+            # Once the backlog is full, Linux drops further attempts.
+            stack.enter_context(socket.create_connection(listener.getsockname()))
+        client = connect([f"https://127.0.0.1:{listener.getsockname()[1]}", *cluster.urls[:2]], timeout=HOUR)
+        with deadline(LONG):
+            client.post("x")
+
+
+def test_a_short_timeout_of_the_client_is_not_spent_on_the_same_node_again(cluster, follower, connect):
+    client = connect(beginning_with(cluster, follower), timeout=HOUR)
+    client.count()
+    client._cluster.nodes.current = url = cluster.urls[follower - 1]
+    with frozen(cluster, follower):
+        with pytest.raises(errors.Unavailable):
+            connect(url, timeout=SHORT).count()
+        with deadline(LONG):
+            client.count(fresh=False)
+
+
+def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster):
+    leader = cluster.leader()
+    urls, uuid = beginning_with(cluster, leader), "0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21"
+    with jobboard.Client(urls, "once", timeout=HOUR) as client:
+        client.count()
+        with frozen(cluster, leader):
+            assert [interrupted(lambda: client.post("x", uuid=uuid), seconds) for seconds in (SHORT, LONG)] == [False, True]
+        with jobboard.Client(urls[0], "once", timeout=HOUR) as thawed:
+            assert thawed.count() == 1 and [event.event for event in thawed.events(0).events] == ["POSTED"]
+
+
+def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cluster, connect):
+    with ExitStack() as stack:
+        proxies = [stack.enter_context(Proxy(url)) for url in beginning_with(cluster, cluster.leader())]
+        is_released = threading.Event()
+        proxies[0].drops = lambda *_: not is_released.wait(PATIENCE)
+        client = connect([proxy.url for proxy in proxies], timeout=HOUR)
+        client.count()
+        is_released.set()
+        wait_for(lambda: client._cluster.nodes.current == proxies[0].url)
+        client.count()
+        assert [len(proxy.requests) for proxy in proxies] == [2, 2, 1]
+
+
+class TestTheOrderOfTries:
+    """The leader is c."""
+
+    @pytest.fixture
+    def world(self, monkeypatch):
+        monkeypatch.setattr(silence, "_GIVEN_UP", -1)
+        return World(monkeypatch)
+
+    @staticmethod
+    def tries(world, count, silent, call=jobboard.Client.count):
+        def attempt(step):
+            reply = world._answer(step)
+            if step.node[-1] in silent:
+                raise Interrupted
+            return reply
+
+        def attempt_once(client):
+            with suppress(Interrupted):
+                call(client)
+
+        world.client._transport._attempt = attempt
+        return world.calls(count, call=attempt_once)
+
+    def test_after_the_leader_each_follower_gets_time_to_give_it_up(self, world):
+        world.calls()
+        assert self.tries(world, 5, "abc") == "caabb"
+
+    def test_after_two_followers_the_leader_is_not_next(self, world):
+        world.calls()
+        assert self.tries(world, 3, "abc", lambda client: client.claim_next(wait=HOUR)) == "aba"
+
+    def test_waits_that_are_given_up_do_not_divert_other_calls(self, world):
+        world.calls()
+        assert "c" in self.tries(world, 20, "abc", lambda client: client.claim_next(wait=HOUR))
+        assert self.tries(world, 2, "") == "cc"
+
+    def test_a_call_that_is_cancelled_at_once_says_nothing_about_its_node(self, world, monkeypatch):
+        monkeypatch.setattr(silence, "_GIVEN_UP", HOUR)
+        world.calls()
+        assert self.tries(world, 2, "c") == "cc"
+
+    def test_another_cluster_is_no_way_out(self, world):
+        world.histories["b"] = "2.5.8.0.1.1"
+        world.calls()
+        assert "b" not in self.tries(world, 10, "ac")
