@@ -7,29 +7,27 @@ import threading
 import jobboard
 import pytest
 from jobboard._nodes import PATIENCE, wait_for
-from jobboard._worker import command, lead, shift
-from jobboard._worker.lead import Lead
-from jobboard._worker.slots import Slots
+from jobboard._worker import command, prefetch
+from jobboard._worker.prefetch import AdaptivePrefetch
 from support import HOUR, working
 
 
 def after(ahead, rounds=50, *, task=0.0001, wait=0.0, got=8, now=0):
     for _ in range(rounds):
         ahead.ran(wait, task)
-        ahead.reported(0.002)
-        ahead.claimed(8, got, now)
+        ahead.replaced(8, got, 0.002, now)
     return ahead.size
 
 
-def test_the_lead_needs_short_tasks_short_waits_and_enough_jobs():
-    assert [after(Lead(8, 492)), after(Lead(8, 20)), after(Lead(600, -100))] == [120, 20, 0]
+def test_it_needs_short_tasks_short_waits_and_enough_jobs():
+    assert [after(AdaptivePrefetch(8, 492)), after(AdaptivePrefetch(8, 20)), after(AdaptivePrefetch(600, -100))] == [120, 20, 0]
     for change in ({"task": 0.003}, {"wait": 0.03}, {"got": 0}):
-        after(ahead := Lead(8, 492))
+        after(ahead := AdaptivePrefetch(8, 492))
         assert after(ahead, **change) == 0
 
 
-def test_long_tasks_that_keep_coming_between_short_ones_end_the_lead_ever_longer():
-    ahead, overshoots = Lead(8, 492), 0
+def test_long_tasks_that_keep_coming_between_short_ones_suspend_it_ever_longer():
+    ahead, overshoots = AdaptivePrefetch(8, 492), 0
     for second in range(600):
         if after(ahead, 2, now=second):
             ahead.overshot(second)
@@ -37,19 +35,11 @@ def test_long_tasks_that_keep_coming_between_short_ones_end_the_lead_ever_longer
     assert 10 < overshoots < 20
 
 
-def test_only_replacements_are_claimed_ahead_and_only_within_the_quota():
-    after(ahead := Lead(8, 492))
-    slots = Slots(8, 0, 30, ahead)
-    slots.fill(slots.reserve(), 8)
-    assert (slots.free, slots.replace(1)) == (0, 22)
-
-
 @pytest.fixture
 def eager(monkeypatch):
     """However slow the machine is, tasks count as short."""
-    monkeypatch.setattr(Lead, "are_tasks_short", True)
-    for module in (lead, shift):
-        monkeypatch.setattr(module, "LONGEST_WAIT", HOUR)
+    monkeypatch.setattr(AdaptivePrefetch, "are_tasks_short", True)
+    monkeypatch.setattr(prefetch, "LONGEST_WAIT", HOUR)
 
 
 @pytest.mark.parametrize(
@@ -75,7 +65,7 @@ def test_jobs_that_wait_behind_a_long_one_are_abandoned(eager, direct, monkeypat
     with working(app, concurrency=1):
         try:
             wait_for(lambda: direct.status().complete == 20 and direct.count("claimed") > 1)
-            monkeypatch.setattr(shift, "LONGEST_WAIT", 0.05)
+            monkeypatch.setattr(prefetch, "LONGEST_WAIT", 0.05)
             wait_for(lambda: direct.count("claimed") == 1)
         finally:
             release.set()

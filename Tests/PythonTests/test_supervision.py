@@ -90,7 +90,7 @@ def site(project, direct):
 
 @long
 def test_a_hung_thread_costs_its_process_but_not_the_jobs_beside_it(site):
-    site.start()
+    site.start("--grace", "1")
     cases = [
         ("hang.timed", lambda job: site.assert_trashed(job, "timeout of 1 s", "in hang", "ours.recv(1)")),
         ("hang", site.client.cancel),
@@ -266,7 +266,7 @@ def test_no_process_outlives_a_killed_supervisor(site):
 
 @long
 def test_the_oldest_of_too_many_draining_processes_is_killed(site):
-    site.start()
+    site.start("--grace", "1")
     jobs = []
     for count in range(1, 6):
         site.wait_for_log("is serving", count)

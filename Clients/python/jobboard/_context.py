@@ -104,6 +104,8 @@ class Context:
     _rules = DEFAULT
     #: The worker has given up on this run.
     _is_over = False
+    #: The task has ended its own claim, which is no reason to stop it.
+    _has_ended_job = False
     #: How many of its calls are waiting for other jobs.
     _waits = 0
 

@@ -13,6 +13,7 @@ from jobboard._core import silence, values
 from jobboard._core.forking import PerProcess
 from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
+from jobboard._core.running import running
 from jobboard._core.security import Credentials, Security, without_tokens
 from jobboard._core.shortcut import Shortcut
 from jobboard.errors import InvalidArgument
@@ -121,6 +122,9 @@ class Cluster:
     @contextmanager
     def ending(self, claims: Sequence[Claim | Job]) -> Iterator[list[Claim | Job]]:
         """Forgets the claims after the block, except those that it adds to the list. Heartbeats abandon any that survive."""
+        if (context := running.get()) is not None:
+            own = context.job.uuid, context.job.fence
+            context._has_ended_job |= any((claim.uuid, claim.fence) == own for claim in claims)
         with Ledger.registry.get():
             ledgers = list(self.ledgers.get())
         kept: list[Claim | Job] = []

@@ -31,12 +31,13 @@ _MOST_ENDINGS = 1024
 _MOST_BYTES = 1 << 20
 _CLAIM_IS_OVER = (ClaimLost, NotFound)
 _REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
+_PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 
 
 class Ending:
     """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
 
-    _has_dependencies = False
+    _has_dependencies = _has_keys = False
     #: Follow-ups of which some have a time limit, until the cluster's format is known.
     _to_limit: list[NewJob] | None = None
 
@@ -60,6 +61,10 @@ class Ending:
         # A missing dependency has the same code as a missing job. If it was the job, the next request shows that.
         return isinstance(error, _REFUSALS) or (self._has_dependencies and isinstance(error, NotFound))
 
+    def _may_pass_after(self, refusal: JobboardError) -> bool:
+        """A limit may free up, a dependency may be posted, a key's holder may end, and the cluster may be finalized."""
+        return isinstance(refusal, _PASSING_REFUSALS) or (self._has_keys and isinstance(refusal, Duplicate))
+
     def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
         """A repeated abandon or trash is refused. The claim is over either way."""
         return was_repeated and self._action != "consume" and isinstance(error, _CLAIM_IS_OVER)
@@ -80,7 +85,8 @@ class Consume(Ending):
             check_follow_up(claim, job)
             if job._time_limit_ms is not None:
                 self._to_limit = follow_ups
-        self._has_dependencies = any(job.fields.get("after") for job in follow_ups)
+            self._has_dependencies |= bool(job.fields.get("after"))
+            self._has_keys |= bool(job.fields.get("key"))
         encoded = {
             "result": None if result is None else values.encode(result, "the result", values.JSON_BYTES),
             "post": values.encode_array(job.encode() for job in follow_ups) if follow_ups else None,
@@ -100,17 +106,17 @@ class Trash(Ending):
 
 
 class _SharedConsume(Part):
-    def joined(self, items: list[bytes]) -> Request:
-        return Request("POST", "/v1/finish", {"who": (self.request.fields or {})["who"]}, {"jobs": values.encode_array(items)})
+    def __init__(self, request: Request, ending: Ending) -> None:
+        super().__init__(request, ending._item)
+        self.ending = ending
 
-    def split(self, answer: Any) -> list[Any]:
-        return list(answer["outcomes"])
-
-    def accept(self, answer: Any) -> None:
-        if "error" in answer:
-            self.request.was_repeated = answer["error"].get("outcome") != "not_applied"
-        else:
-            self.answer = answer
+    def _send_all(self, cluster: Cluster, parts: list[Any]) -> Call[None]:
+        for part in parts:
+            # It matters only if this sender is interrupted, and the part goes alone.
+            part.request.was_repeated = True
+        errors = yield from finish(cluster, [part.ending for part in parts])
+        for part in parts:
+            part.answer, part.error = True, errors.get(part.ending)
 
 
 def _end(cluster: Cluster, ending: Ending, *, may_share: bool = False) -> Call[Any]:
@@ -119,7 +125,7 @@ def _end(cluster: Cluster, ending: Ending, *, may_share: bool = False) -> Call[A
     with cluster.ending([ending.claim]) as kept:
         try:
             if may_share:
-                return (yield from _SharedConsume(request, ending._item).send(cluster, ending.who))
+                return (yield from _SharedConsume(request, ending).send(cluster, ending.who))
             return (yield from calls.send(cluster, request))
         except JobboardError as error:
             if ending._is_refused_by(error):

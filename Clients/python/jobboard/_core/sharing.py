@@ -42,10 +42,6 @@ class Part(Signal):
     def split(self, answer: Any) -> list[Any]:
         raise NotImplementedError
 
-    def accept(self, answer: Any) -> None:
-        """Takes its own piece of the shared answer."""
-        self.answer = answer
-
     def send(self, cluster: Cluster, kind: Hashable) -> Call[Any]:
         """Like `calls.send`. Only parts of the same class and `kind` are joined."""
         scope, caller = yield WHERE
@@ -116,7 +112,7 @@ class Part(Signal):
         try:
             answers = self.split((yield from calls.send(cluster, shared := self.joined([part.item for part in parts]))))
             for part, answer in zip(parts, answers, strict=True):
-                part.accept(answer)
+                part.answer = answer
             may_have_acted = shared.was_repeated
         except JobboardError as error:
             may_have_acted = error.outcome != "not_applied"

@@ -18,7 +18,7 @@ from jobboard._core import durations
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._worker import isolation, logs, processes
 from jobboard._worker.child import Supervision
-from jobboard._worker.lead import UNSET
+from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops
 from jobboard._worker.supervised_process import WorkerSettings

@@ -1,4 +1,4 @@
-"""Outcomes that the cluster refuses. None of them is a reason to do the work again."""
+"""Outcomes that the cluster refuses."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from jobboard._context import Context
 from jobboard._core import calls, values
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
-from jobboard.errors import JobboardError, QuotaExceeded, ReadOnly
+from jobboard._worker.logs import log
+from jobboard.errors import ClaimLost, JobboardError, NotFound
 
 UNSTORED = "the task has run, but its outcome can't be stored"
 
@@ -17,24 +18,40 @@ def timeout_text(seconds: float | None) -> str:
     return "TimeoutError: the task exceeded its timeout" + ("" if seconds is None else f" of {seconds:g} s")
 
 
-def instead(client: Client, ending: Consume, error: JobboardError) -> Ending:
-    """A refusal that passes with time is a failure, and the next attempt only reports the outcome again."""
-    if isinstance(error, QuotaExceeded | ReadOnly):
-        outcome = {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
-        try:
-            client.extend(ending.claim, checkpoint={STEPS: {}, OUTCOME: outcome})
-        except calls.TRANSIENT:
-            return ending
-        except JobboardError:
-            # It is too large, or the cluster has no checkpoints.
-            pass
-        else:
-            return Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
-    return Trash(ending.claim, f"the task has run, but the cluster refused the outcome: {error}")
+def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | None:
+    """What to report after an ending has failed for good."""
+    job, is_refused = ending.claim, ending._is_refused_by(error)
+    if isinstance(error, ClaimLost | NotFound) and not is_refused:
+        if isinstance(ending, Consume):
+            log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
+        return None
+    log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
+    if is_refused and isinstance(ending, Consume):
+        if ending._may_pass_after(error):
+            return _postponed(client, ending, error)
+        return Trash(job, f"the task has run, but the cluster refused the outcome: {error}")
+    if is_refused and (not isinstance(ending, Abandon) or ending._fields["delay_ms"] is not None):
+        return Abandon(job, failure=f"the cluster refused the outcome: {error}")
+    # Leave it to the heartbeats to abandon the job.
+    with client._cluster.ending([job]):
+        return None
+
+
+def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:
+    """A failure, after which the next attempt only reports the outcome again."""
+    outcome = {key: values.decode(value) for key, value in ending._encoded.items() if value is not None}
+    try:
+        client.extend(ending.claim, checkpoint={STEPS: {}, OUTCOME: outcome})
+    except calls.TRANSIENT:
+        return ending
+    except JobboardError:
+        # It is too large, or the cluster has no checkpoints. The task runs again, but skips its steps.
+        return Abandon(ending.claim, failure=f"the cluster refused the outcome: {error}")
+    return Abandon(ending.claim, failure=f"the cluster refused the outcome, which is kept for the next attempt: {error}")
 
 
 def kept(context: Context) -> Ending | None:
-    """The outcome that `instead` has stored in an earlier attempt."""
+    """The outcome that `_postponed` has stored in an earlier attempt."""
     if not isinstance(outcome := context._checkpoint.members.get(OUTCOME), dict):
         return None
     try:

@@ -11,6 +11,8 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from jobboard._core.endings import Abandon, Ending
+from jobboard._worker import stacks
+from jobboard._worker.actions import Sight, Work
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 
@@ -20,50 +22,42 @@ if TYPE_CHECKING:
 
 #: Seconds that a process for one run gets to start, before a supervisor holds the timeout against it.
 _START = 10
+#: Seconds from which a blocked event loop is logged.
+_LONG_BLOCK = 10
 
 
 class Runners:
-    """Runs up to `concurrency` handlers at a time, in the order of their claims. `done` is called with the lock held."""
+    """The caller holds the lock, except for `close`. `done` is called with the lock held."""
 
-    def __init__(
-        self, concurrency: int, lock: threading.Lock, done: Callable[[Run, Ending], None], supervision: Supervision | None
-    ) -> None:
-        self.concurrency, self._lock, self._done, self._supervision = concurrency, lock, done, supervision
-        self.waiting: deque[Run] = deque()
-        #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
-        self.running: dict[int, Run] = {}
-        #: Reported already, but their handlers have not returned.
-        self.stuck: set[Run] = set()
-        self._for_threads: deque[Run] = deque()
+    def __init__(self, lock: threading.Lock, done: Callable[[Work, Ending], None], supervision: Supervision | None) -> None:
+        self._lock, self._done, self._supervision = lock, done, supervision
+        self._for_threads: deque[Work] = deque()
         self._has_work = threading.Condition(lock)
-        #: Threads that run no handler.
-        self._spare = 0
+        #: Threads that run no handler, and those among them that are about to look for work anyway.
+        self._spare = self._awake = 0
+        self._forgotten: set[Work] = set()
         self.loop: Loop | None = None
         self._loop_lock, self._suspect_lock = threading.Lock(), threading.Lock()
-        self._is_closed = False
+        self._is_closed, self._warned = False, -math.inf
 
-    def start_waiting(self, awake: int = 0) -> None:
-        """The caller holds the lock. `awake`: threads that are about to look for work anyway."""
-        while self.waiting and len(self.running) < self.concurrency and not self._is_closed:
-            run = self.waiting.popleft()
-            self.running[id(run.job)] = run
-            if self._supervision is not None:
-                limit = run.rules.timeout
-                deadline = math.inf if limit is None else time.monotonic() + limit + (_START if run.is_alone else 0)
-                self._supervision.status.enter(id(run), run.job.fence or 0, deadline, not run.is_alone)
-            elif run.is_alone:
-                run.is_alone = False
-                if run.rules.isolated:
-                    _warn_of_isolation(run.job.name)
-            if run.is_async and not run.is_alone:
-                self._event_loop().start(functools.partial(self._handle, run))
-                continue
-            self._for_threads.append(run)
-            if len(self._for_threads) > self._spare:
-                self._spare += 1
-                threading.Thread(target=self._work, name="jobboard-task", daemon=True).start()
-            elif len(self._for_threads) > awake:
-                self._has_work.notify()
+    def start(self, work: Work) -> None:
+        run: Run = work.run
+        if self._supervision is not None:
+            deadline = time.monotonic() + work.timeout + (_START if run.is_alone else 0)
+            self._supervision.status.enter(id(run), run.job.fence or 0, deadline, not run.is_alone)
+        elif run.is_alone:
+            run.is_alone = False
+            if run.rules.isolated:
+                _warn_of_isolation(run.job.name)
+        if run.is_async and not run.is_alone:
+            self._event_loop().start(functools.partial(self._handle, work))
+            return
+        self._for_threads.append(work)
+        if len(self._for_threads) > self._spare:
+            self._spare += 1
+            threading.Thread(target=self._work, name="jobboard-task", daemon=True).start()
+        elif len(self._for_threads) > self._awake:
+            self._has_work.notify()
 
     def _work(self) -> None:
         while True:
@@ -72,12 +66,13 @@ class Runners:
                     if self._is_closed:
                         return
                     self._has_work.wait()
-                run = self._for_threads.popleft()
+                run = (work := self._for_threads.popleft()).run
                 self._spare -= 1
             ending = self._call_alone(run) if run.is_alone else run.call(self._event_loop)
             with self._lock:
-                self._spare += 1
-                self._finish(run, ending, awake=1)
+                self._spare, self._awake = self._spare + 1, 1
+                self._finish(work, ending)
+                self._awake = 0
 
     def _call_alone(self, run: Run) -> Ending:
         assert self._supervision is not None
@@ -85,7 +80,7 @@ class Runners:
             return ending
         # One suspect at a time, or the same jobs would crash together until all are trashed.
         while not self._suspect_lock.acquire(timeout=0.1):
-            if run.context.lost or self.stuck or run.job.max_run:
+            if run.context.lost or self._forgotten or run.job.max_run:
                 return Abandon(run.job, delay=1)
         try:
             with self._lock:
@@ -95,24 +90,34 @@ class Runners:
         finally:
             self._suspect_lock.release()
 
-    async def _handle(self, run: Run) -> None:
-        ending = await run.acall(self._event_loop())
+    async def _handle(self, work: Work) -> None:
+        ending = await work.run.acall(self._event_loop())
         with self._lock:
-            self._finish(run, ending, awake=0)
+            self._finish(work, ending)
 
-    def _finish(self, run: Run, ending: Ending, awake: int) -> None:
-        if self.running.pop(id(run.job), None) is None:
-            self.stuck.discard(run)
-            return
+    def _finish(self, work: Work, ending: Ending) -> None:
+        if self._supervision is not None and work not in self._forgotten:
+            self._supervision.status.remove(id(work.run))
+        self._forgotten.discard(work)
+        self._done(work, ending)
+
+    def forget(self, work: Work) -> None:
         if self._supervision is not None:
-            self._supervision.status.remove(id(run))
-        self._done(run, run.verdict or ending)
-        self.start_waiting(awake)
+            self._supervision.status.remove(id(work.run))
+            self._forgotten.add(work)
 
-    def give_up(self, run: Run, ending: Ending) -> None:
-        """Reports a run whose handler is still running. The caller holds the lock."""
-        self.stuck.add(run)
-        self._finish(run, ending, awake=0)
+    def sight(self, work: Work) -> Sight:
+        run: Run = work.run
+        holds_loop = self.loop is not None and self.loop.is_running(run.task)
+        return Sight(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0)
+
+    def blocked_for(self) -> float:
+        if self.loop is None:
+            return 0
+        if (blocked := self.loop.blocked_for()) > _LONG_BLOCK and time.monotonic() - self._warned > 60:
+            self._warned, stack = time.monotonic(), stacks.of_thread(self.loop.thread.ident)
+            log.warning("a coroutine has blocked the event loop for %d s, and all others wait:\n%s", blocked, stack.rstrip())
+        return blocked
 
     def _event_loop(self) -> Loop:
         if self.loop is None:
@@ -126,8 +131,6 @@ class Runners:
         with self._lock:
             self._is_closed = True
             self._has_work.notify_all()
-            for run in self.running.values():
-                run.context._is_over = True
         if self.loop is not None:
             self.loop.close()
 

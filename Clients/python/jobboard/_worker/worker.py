@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import dataclasses
 import math
 import time
 from collections.abc import Mapping
@@ -12,8 +13,9 @@ from jobboard._core.claims import Boards
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker import logs
-from jobboard._worker.lead import UNSET, Unset
-from jobboard._worker.shift import MOST_CLAIMS, Shift
+from jobboard._worker.core import MOST_CLAIMS, Settings
+from jobboard._worker.prefetch import UNSET, Unset
+from jobboard._worker.worker_loop import WorkerLoop
 from jobboard.errors import InvalidArgument
 
 if TYPE_CHECKING:
@@ -55,20 +57,19 @@ class Worker:
         self._boards = dict(boards) if isinstance(boards, Mapping) else dict.fromkeys(values.strings(boards), 1)
         if not 1 <= len(self._boards) <= MOST_BOARDS:
             raise InvalidArgument(f"a worker serves 1 to {MOST_BOARDS} boards, not {len(self._boards)}")
-        self._app, self._who, self._ttl = app, who, checked_ttl(ttl)
-        self._has_lead = isinstance(prefetch, Unset)
-        self._concurrency, self._prefetch = concurrency, int(prefetch)
-        self._grace = values.seconds(grace, "grace")
-        self._until_idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
-        #: By the monotonic clock: when running handlers are given up. None until `stop`.
-        self._deadline: float | None = None
+        self._app, self._who = app, who or None
+        ahead = None if isinstance(prefetch, Unset) else int(prefetch)
+        idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
+        self._settings = Settings(concurrency, ahead, checked_ttl(ttl), values.seconds(grace, "grace"), idle)
+        #: By the monotonic clock: when running handlers are given up.
+        self._deadline = math.inf
         self._has_run = False
         self._supervision: Supervision | None = None
 
     def stop(self, *, now: bool = False) -> None:
         """Makes `run` return once the running handlers have finished, or at once. Safe in a signal handler."""
-        deadline = time.monotonic() + (0 if now else self._grace)
-        self._deadline = min(deadline, self._deadline or math.inf)
+        deadline = time.monotonic() + (0 if now else self._settings.grace)
+        self._deadline = min(deadline, self._deadline)
 
     def run(self) -> None:
         """Works until it is stopped or idle. An unreachable cluster is retried forever, except with `until_idle`."""
@@ -77,4 +78,8 @@ class Worker:
         self._has_run = True
         logs.name_jobs()
         _integrations.start()
-        Shift(self, self._supervision).run()
+        settings, supervision = self._settings, self._supervision
+        if supervision is not None:
+            quota, is_replacement = supervision.lifetime.jobs, supervision.is_replacement
+            settings = dataclasses.replace(settings, is_supervised=True, quota=quota, is_replacement=is_replacement)
+        WorkerLoop(self._app, self._boards, self._who, settings, supervision, lambda: self._deadline).run()

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from jobboard._client import Session
 from jobboard._core.calls import DENIED, TRANSIENT, log
 from jobboard._core.endings import Consume, Ending
+from jobboard._core.outbox import Outbox
 from jobboard.celery._messages import Address
 from jobboard.celery._settings import Settings
 from jobboard.errors import JobboardError, SessionExpired
@@ -40,7 +41,7 @@ class Claims:
         self._changed = threading.Condition(lock)
         #: Each session's claims, including those that a request may bring.
         self._loads: dict[Session, int] = {}
-        #: They stay here until the cluster has answered.
+        self._outbox = Outbox("acknowledge messages", (*TRANSIENT, *DENIED))
         self._endings: dict[Ending, Held] = {}
         self._has_thread = self.is_closed = False
 
@@ -82,6 +83,7 @@ class Claims:
         with self._changed:
             if not self.is_closed:
                 self._endings[ending] = held
+                self._outbox.waiting.append(ending)
                 self._changed.notify_all()
 
     def flush(self) -> None:
@@ -107,32 +109,29 @@ class Claims:
                 if self.is_closed or not (self._endings or any(self._loads.values())):
                     sessions, self._loads, self._has_thread = self._loads, {}, False
                     break
-                batch = self._endings.copy()
+                batch = {ending: self._endings[ending] for ending in self._outbox.take()}
             if batch:
-                time.sleep(_PACE if self._send(batch) else 1)
+                self._send(batch)
+                time.sleep(self._outbox.pause or _PACE)
         for session in sessions:
             session.close()
 
-    def _send(self, batch: dict[Ending, Held]) -> bool:
-        """Returns whether all are settled."""
+    def _send(self, batch: dict[Ending, Held]) -> None:
         try:
             errors = self._settings.client.finish(batch)
         except Exception as error:
             log.exception("can't acknowledge messages")
             errors = dict.fromkeys(batch, JobboardError(str(error)))
-        again = {ending for ending, error in errors.items() if isinstance(error, (*TRANSIENT, *DENIED))}
-        for ending in again:
-            batch[ending].session._keep([batch[ending].job])
         with self._changed:
-            for ending in batch.keys() - again:
-                self._endings.pop(ending, None)
-                self.drop(batch[ending])
+            again = self._outbox.settle(errors)
+            for ending, held in batch.items():
+                if ending in again:
+                    held.session._keep([held.job])
+                elif self._endings.pop(ending, None) is not None:
+                    self.drop(held)
             self._changed.notify_all()
         for ending in errors.keys() - again:
             _report(ending, errors[ending])
-        if again:
-            log.warning("can't acknowledge messages yet (%d): %s", len(again), errors[next(iter(again))])
-        return not again
 
 
 def _report(ending: Ending, reason: object) -> None:

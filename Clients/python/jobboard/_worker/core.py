@@ -1,0 +1,341 @@
+"""A worker's decisions: what to claim, start, give back and report, and when it is done.
+
+Each public method takes an event and the time, and returns actions. Nothing here reads a clock, waits or locks.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import deque
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+
+from jobboard._core import calls
+from jobboard._core.endings import Abandon, Ending
+from jobboard._core.outbox import Outbox
+from jobboard._worker import watch
+from jobboard._worker.actions import Action, Claim, Forget, Gather, Nudge, Report, Retire, Sight, Start, Work
+from jobboard._worker.logs import log
+from jobboard._worker.prefetch import AdaptivePrefetch, Prefetch
+from jobboard._worker.solitude import Solitude
+from jobboard._worker.turns import Turn
+from jobboard.errors import CertificateError, JobboardError, SessionExpired
+from jobboard.models import Job
+
+#: Of one session.
+MOST_CLAIMS = 1000
+#: Seconds between ticks; that a report waits for running handlers, so that short tasks share one request; and that
+#: finished work gets even after the grace period, since it would run again.
+_TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2
+
+
+@dataclass(frozen=True)
+class Settings:
+    concurrency: int
+    #: None adapts it to the tasks.
+    prefetch: int | None
+    ttl: float
+    grace: float
+    until_idle: float | None
+    is_supervised: bool = False
+    #: How many jobs the process may claim in all.
+    quota: float = math.inf
+    #: An earlier process has reached the cluster, so an outage is no wrong setting.
+    is_replacement: bool = False
+
+
+class WorkerCore:
+    """A job has a slot from the request that may claim it until its ending is sent."""
+
+    def __init__(self, settings: Settings, now: float) -> None:
+        self._settings, self._quota, size = settings, settings.quota, settings.concurrency
+        # Jobs that are being reported and their replacements are in the session at the same time.
+        self.prefetch = (
+            AdaptivePrefetch(size, MOST_CLAIMS // 2 - size) if settings.prefetch is None else Prefetch(settings.prefetch)
+        )
+        self._most_replacements = MOST_CLAIMS - size - (settings.prefetch or 0)
+        self.solitude, self.outbox = Solitude(), Outbox("report jobs")
+        self._watch = watch.Watch(size, settings.grace, settings.is_supervised, now)
+        self.waiting: deque[Work] = deque()
+        #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
+        self.running: dict[int, Work] = {}
+        #: Reported already, but their handlers have not returned.
+        self.stuck: set[Work] = set()
+        #: By board and uuid: the run that keeps another of its job from starting.
+        self._current: dict[tuple[str, str], Work] = {}
+        self._claim: Claim | None = None
+        self._report: Report | None = None
+        #: The claim in flight was sent without any job, and none has been reported since: it sees all follow-ups.
+        self._is_idle = False
+        self._is_gathering = self._is_retired = self.is_over = False
+        self._has_started, self._failures = settings.is_replacement, 0
+        self._last_job = self._report_sent = self.next_tick = now
+        #: When running handlers are given up, and when the last of them was.
+        self.deadline = self._drained = math.inf
+        self.error: BaseException | None = None
+        self._actions: list[Action] = []
+
+    def tick(self, sights: Mapping[Work, Sight], blocked: float, turn: Turn, now: float) -> list[Action]:
+        """Due at `next_tick`. `turn` answers `wishes`; the others are for `Watch.look`."""
+        for action in self._watch.look(list(self.running.values()), sights, blocked, now):
+            if isinstance(action, Forget):
+                self._give_up(action.work)
+            else:
+                self._actions.append(action)
+        self.solitude.turn = turn
+        # What they wait for could never run.
+        if now > self.solitude.until or (self.running and all(sights[work].waits_for_jobs for work in self.running.values())):
+            self.solitude.excuse()
+        if late := [work for work in self.waiting if now >= self._due(work)]:
+            self.prefetch.overshot(now)
+            self._give_back(late)
+        self.next_tick = min(now + _TICK, self._due(self.waiting[0]) if self.waiting else math.inf)
+        return self._advance(now)
+
+    @property
+    def wishes(self) -> tuple[bool, bool]:
+        """Whether it wants to be alone, and whether it runs jobs or may start one."""
+        return self.solitude.suspect is not None, bool(self.running) or self.solitude.turn is Turn.SHARED
+
+    def stop(self, deadline: float) -> None:
+        """It takes effect with the next event."""
+        if self.running and self.deadline == math.inf:
+            log.info("stopping; waiting for running jobs: %d", len(self.running))
+        self.deadline = min(self.deadline, deadline)
+
+    def fail(self, error: BaseException, now: float) -> list[Action]:
+        """Stops with an error, unless it is stopping anyway."""
+        if self.deadline == math.inf:
+            self.error = error
+            self.stop(now + self._settings.grace)
+        return self._advance(now)
+
+    def claimed(self, works: list[Work], now: float) -> list[Action]:
+        if self._failures:
+            log.info("the cluster answers again")
+        self._claim, self._failures, self._has_started = None, 0, True
+        if self._is_idle and not works and self._settings.until_idle is not None:
+            self.stop(now + self._settings.grace)
+        # The claim has looked for the next suspect.
+        if self._is_empty and self.solitude.turn is Turn.ALONE and not (works and self.solitude.is_needed_by(works[0].job)):
+            self.solitude.end()
+        return self._take(works, now)
+
+    def claim_failed(self, error: JobboardError, is_registered: bool, now: float) -> list[Action]:
+        self._claim, self._has_started = None, self._has_started or is_registered
+        if not self._is_stopping:
+            if not _may_pass(error, self._has_started) or (self._is_idle and self._settings.until_idle is not None):
+                return self.fail(error, now)
+            log.warning("can't claim jobs, retrying: %s", error)
+            self._failures += 1
+        return self._advance(now)
+
+    def finished(self, work: Work, ending: Ending, began: float, now: float) -> list[Action]:
+        if work in self.stuck:
+            self.stuck.remove(work)
+        # What a coroutine does about being cancelled at the end is no outcome.
+        elif not self.is_over:
+            self._retract(work, work.verdict or ending)
+            began = min(began, now)
+            self.prefetch.ran(began - work.claimed, now - began)
+        return self._advance(now)
+
+    def lost(self, job: Job, now: float) -> list[Action]:
+        if (work := self.running.get(id(job))) is None or self.is_over or work.told_to_end <= now:
+            return []
+        log.warning("%s %s has lost its claim", job.name, job.uuid)
+        return [watch.end(work, None, now)]
+
+    def timed_out(self, work: Work, verdict: Abandon, now: float) -> list[Action]:
+        return [watch.end(work, verdict, now)]
+
+    def outgrown(self, now: float) -> list[Action]:
+        """The process uses too much memory."""
+        self._retire(is_stuck=False)
+        return self._advance(now)
+
+    def gathered(self, now: float) -> list[Action]:
+        self._is_gathering = False
+        if self.outbox.waiting and self._report is None and not self.is_over:
+            self._send(now)
+        return self._advance(now)
+
+    def reported(
+        self, errors: Mapping[Ending, JobboardError], instead: Iterable[Ending], works: list[Work], now: float
+    ) -> list[Action]:
+        """`instead`: what to report for endings that were refused."""
+        assert self._report is not None
+        self.prefetch.replaced(self._report.jobs, len(works), now - self._report_sent, now)
+        self._report = None
+        self.outbox.settle(errors)
+        self.outbox.waiting += instead
+        return self._take(works, now)
+
+    @property
+    def _is_stopping(self) -> bool:
+        return self._is_retired or self.deadline != math.inf
+
+    @property
+    def _is_empty(self) -> bool:
+        return not (self.running or self.waiting or self.outbox)
+
+    def _due(self, work: Work) -> float:
+        """When a job that is still waiting goes back to the board."""
+        if work.job is self.solitude.suspect:
+            return work.claimed + (1 if work.job.max_run else math.inf)
+        # It would lose its claim with a suspect.
+        return work.claimed + (self.prefetch.longest_wait(work.job) if self.solitude.turn is Turn.SHARED else 0)
+
+    def _take(self, works: list[Work], now: float) -> list[Action]:
+        self._quota -= len(works)
+        for work in works:
+            work.claimed = self._last_job = now
+        self.waiting += works
+        if self._is_retired:
+            self._give_back(works)
+        self._start(now)
+        if urgent := [work for work in works if work.is_urgent]:
+            self.prefetch.rest(now)
+            self._give_back(work for work in urgent if work in self.waiting and work.job is not self.solitude.suspect)
+        if self._quota <= 0:
+            self._retire(is_stuck=False)
+        if self.waiting and (due := self._due(self.waiting[0])) < self.next_tick:
+            self.next_tick = due
+            self._actions.append(Nudge.TICK)
+        return self._advance(now)
+
+    def _advance(self, now: float) -> list[Action]:
+        """Does whatever has become possible."""
+        if not self.is_over:
+            if self.waiting:
+                self._start(now)
+            if self.outbox.waiting and self._report is None:
+                if not (self.running or self.outbox.pause):
+                    self._send(now)
+                elif not self._is_gathering:
+                    self._is_gathering = True
+                    self._actions.append(Gather(self.outbox.pause or _GATHERING))
+            if self._is_stopping:
+                self._drain(now)
+            else:
+                self._claim_more(now)
+        actions, self._actions = self._actions, []
+        return actions
+
+    def _start(self, now: float) -> None:
+        waiting, solitude = self.waiting, self.solitude
+        if self.deadline != math.inf:
+            self._give_back(waiting)
+        while waiting and solitude.turn is Turn.SHARED and len(self.running) < self._settings.concurrency:
+            if solitude.is_needed_by(waiting[0].job):
+                solitude.begin(waiting[0].job, now)
+            else:
+                self._run(waiting.popleft(), now)
+        if waiting and not self.running and solitude.is_needed_by(job := waiting[0].job):
+            if job is not solitude.suspect:
+                solitude.begin(job, now)
+            if solitude.turn is Turn.ALONE and len(waiting) == 1 and not self.outbox:
+                solitude.begin(job, now)
+                self._run(waiting.popleft(), now)
+
+    def _run(self, work: Work, now: float) -> None:
+        job = work.job
+        # A task that has kept the GIL has also delayed the tick.
+        if job.max_run and now >= self._due(work):
+            self.prefetch.overshot(now)
+            self.outbox.waiting.append(Abandon(job))
+        elif self._current.setdefault((job.board, job.uuid), work) is not work:
+            # The run that has lost the earlier claim is still cleaning up.
+            self.outbox.waiting.append(Abandon(job, delay=1))
+        else:
+            self.running[id(job)] = work
+            self._actions.append(Start(work))
+
+    def _give_back(self, works: Iterable[Work]) -> None:
+        for work in list(works):
+            self.waiting.remove(work)
+            self.outbox.waiting.append(Abandon(work.job))
+
+    def _retract(self, work: Work, ending: Ending) -> None:
+        del self.running[id(work.job)]
+        self._let_run_again(work)
+        self.outbox.waiting.append(ending)
+
+    def _let_run_again(self, work: Work) -> None:
+        if self._current.get(key := (work.job.board, work.job.uuid)) is work:
+            del self._current[key]
+
+    def _give_up(self, work: Work) -> None:
+        job = work.job
+        if self._settings.is_supervised:
+            log.warning("%s %s does not return; replacing its process", job.name, job.uuid)
+            self._retire(is_stuck=True)
+        elif work.verdict is not None and len(self.stuck) < self._settings.concurrency:
+            log.warning("%s %s keeps running in its thread; only the worker's command can end it", job.name, job.uuid)
+        else:
+            if self._current.get((job.board, job.uuid)) is work:
+                log.warning("%s %s keeps its slot until it returns; only the worker's command can end it", job.name, job.uuid)
+            return self._let_run_again(work)
+        self.stuck.add(work)
+        self._retract(work, work.verdict or Abandon(job))
+        return self._actions.append(Forget(work))
+
+    def _retire(self, *, is_stuck: bool) -> None:
+        """Another process takes over, and this one has as long as its runs need."""
+        if is_stuck:
+            self._give_back(self.waiting)
+        if is_stuck or not self._is_stopping:
+            self._is_retired = True
+            self._actions.append(Retire(is_stuck))
+
+    def _room(self, extra: int) -> int:
+        if self._is_stopping or self.solitude.turn is not Turn.SHARED:
+            return 0
+        taken = len(self.running) + len(self.waiting) + len(self.outbox.waiting)
+        reserved = (self._claim.jobs if self._claim else 0) + (self._report.jobs if self._report else 0)
+        return int(max(min(self._settings.concurrency + extra - taken, self._quota) - reserved, 0))
+
+    def _send(self, now: float) -> None:
+        endings = self.outbox.take()
+        self._report = Report(endings, min(self._room(self.prefetch.extra(now, is_replacing=True)), self._most_replacements))
+        self._report_sent, self._is_gathering, self._is_idle = now, False, False
+        self._actions.append(self._report)
+
+    def _claim_more(self, now: float) -> None:
+        if self.solitude.turn is Turn.ALONE and self._is_empty:
+            # Suspects come in a row, so it keeps the turn for the next job. A claim that waits shows that there is none.
+            if self._claim is None:
+                self._ask(Claim(1, 0, self._failures), is_idle=False)
+            elif self._claim.wait:
+                self.solitude.end()
+        elif self._claim is None and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
+            wait = self._settings.until_idle
+            if wait is not None and not self._is_empty:
+                # The idle time can only start with the next claim, so a wait beside running jobs grows with their age.
+                wait = min(max((now - self._last_job) / 2, 0.02), 1)
+            self._ask(Claim(count, calls.WAIT_SLICE if wait is None else wait, self._failures), self._is_empty)
+
+    def _ask(self, claim: Claim, is_idle: bool) -> None:
+        self._claim, self._is_idle = claim, is_idle
+        self._actions.append(claim)
+
+    def _drain(self, now: float) -> None:
+        if (self.running or self.waiting) and now < self.deadline:
+            return
+        if self._drained == math.inf:
+            self._drained = now
+            if self.running:
+                log.warning("stopping; abandoning running jobs: %d", len(self.running))
+        least = self._drained + _LAST_REPORTS
+        if not self.outbox or now >= (least + self._settings.ttl if self.deadline == math.inf else max(least, self.deadline)):
+            self.is_over = True
+            self._actions.append(Nudge.TICK)
+
+
+def _may_pass(error: JobboardError, has_started: bool) -> bool:
+    """A certificate may be renewed, and a proxy may answer anything for a while. At the start, both mean a wrong setting."""
+    if isinstance(error, calls.DENIED):
+        return False
+    if isinstance(error, CertificateError):
+        return has_started
+    return isinstance(error, (*calls.TRANSIENT, SessionExpired)) or (has_started and error.outcome == "unknown")

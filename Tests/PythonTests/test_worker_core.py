@@ -1,0 +1,49 @@
+"""The worker's decisions, with seeded events in virtual time."""
+
+import logging
+from collections import Counter
+
+import pytest
+from jobboard._worker import core, solitude, watch
+from simulated_worker import World
+
+
+@pytest.fixture(autouse=True)
+def brisk(monkeypatch):
+    monkeypatch.setattr(solitude, "_FIRST_LIMIT", 3)
+    logging.disable()
+    yield
+    logging.disable(logging.NOTSET)
+
+
+def simulate(seeds):
+    seen = Counter()
+    for seed in seeds:
+        try:
+            seen += World(seed).run()
+        except AssertionError as error:
+            raise AssertionError(f"seed {seed}: {error}") from error
+    return seen
+
+
+@pytest.mark.parametrize("seeds", [300, pytest.param(100_000, marks=[pytest.mark.long, pytest.mark.proof])])
+def test_no_job_runs_twice_no_claim_leaks_and_no_innocent_job_is_blamed(seeds):
+    seen = simulate(range(seeds))
+    print(dict(seen))
+    assert all(seen[each] for each in ("Consume", "Crashed", "TimeOut", "Forget", "Retire", "lost", "alone", "delayed"))
+
+
+@pytest.mark.parametrize(
+    ("owner", "name", "mistake", "symptom"),
+    [
+        (core.WorkerCore, "_give_back", lambda self, _: self.waiting.clear(), "a claim is leaked"),
+        (core.WorkerCore, "_let_run_again", lambda self, _: self._current.clear(), "a job has two runs"),
+        (watch, "_BLOCKED", 100, "an innocent job is blamed"),
+        (watch.Watch, "_end_of_patience", lambda self, work, *_: work.told_to_end + 1, "no time to clean up"),
+        (solitude.Solitude, "is_needed_by", lambda *_: False, "a suspect runs beside other jobs"),
+    ],
+)
+def test_the_simulation_finds_a_mistake(monkeypatch, owner, name, mistake, symptom):
+    monkeypatch.setattr(owner, name, mistake)
+    with pytest.raises(AssertionError, match=symptom):
+        simulate(range(2000))
