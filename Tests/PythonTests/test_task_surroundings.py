@@ -8,7 +8,6 @@ from pathlib import Path
 
 import jobboard
 import pytest
-import urllib3
 from jobboard._nodes import PATIENCE, wait_for
 from support import HOUR, working
 
@@ -136,9 +135,8 @@ def test_what_a_task_says_is_seen_at_once(project, direct, level, is_shown):
     worker.wait(PATIENCE)
 
 
-def test_the_core_needs_only_urllib3(project, direct):
-    for package in jobboard, urllib3:
-        (project.folder / package.__name__).symlink_to(Path(package.__file__).parent)
+def test_the_core_needs_only_the_standard_library(project, direct):
+    (project.folder / "jobboard").symlink_to(Path(jobboard.__file__).parent)
     project.write(
         "user.py",
         """\

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import os
-import ssl
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Items, Step, Stream, T
-from jobboard._core.security import tls_context, tls_reason
+from jobboard._core.security import tls_context
 
 try:
     import aiohttp
@@ -124,10 +122,7 @@ class AsyncTransport:
                 return Reply.of(reply.status, await reply.read(), reply.headers)
         except aiohttp.ClientConnectorError as error:
             cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
-            if isinstance(cause, ssl.SSLError):
-                return NoReply(tls_reason(cause), may_repeat, isinstance(cause, ssl.SSLCertVerificationError))
-            reason = os.strerror(cause.errno).lower() if isinstance(cause, ConnectionError) and cause.errno else str(cause)
-            return NoReply(reason, was_sent=may_repeat)
+            return NoReply.of(cause, was_sent=may_repeat)
         except asyncio.TimeoutError as error:
             return NoReply("timed out", was_sent=not isinstance(error, aiohttp.ConnectionTimeoutError))
         except (aiohttp.ClientError, OSError):

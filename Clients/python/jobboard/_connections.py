@@ -1,39 +1,30 @@
-"""HTTP/1.1 on connections that urllib3 opens. Its own way of sending and reading costs more than all the rest of a call."""
+"""The blocking client's HTTP/1.1. A library's way of sending and reading costs more than all the rest of a call."""
 
 from __future__ import annotations
 
-import os
 import re
+import select
 import socket
 import ssl
 import time
 import weakref
 from contextlib import suppress
-from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
-import urllib3
 from jobboard._core.attempts import Attempt, NoReply, Reply
-from jobboard._core.security import tls_context, tls_reason
-from urllib3 import exceptions
-
-# The module that defines CertificateError has moved within 1.26, but this one has always imported it.
-from urllib3.connection import CertificateError, HTTPConnection, HTTPSConnection  # type: ignore[attr-defined]
-from urllib3.util import parse_url, wait_for_read
+from jobboard._core.security import tls_context
 
 #: Idle connections that are kept per node. More can be in use.
 _MOST_IDLE = 256
-#: urllib3 1.26 hides IP addresses from `ssl`. It checks the host itself if the context doesn't.
-_CONTEXT_CHECKS_HOST = not urllib3.__version__.startswith("1.")  # type: ignore[attr-defined]
 _MOST_HEAD_BYTES, _MOST_BYTES = 64 << 10, 256 << 20
 #: Bytes per second. An answer may outlast its timeout only while it arrives faster.
 _SLOWEST = 16 << 10
 
 _UNSAFE = re.compile(r'[^!"$-~]')
-_STATUS = re.compile(r"HTTP/1\.([01]) ([1-9][0-9][0-9])\s")
+_STATUS = re.compile(r"HTTP/1\.([01])[ \t]+([1-9][0-9][0-9])\s")
 _NAMES = "content-length|transfer-encoding|connection|date|jobboard-(?:cluster|node|leader)"
 _FIELDS = re.compile(rf"\n({_NAMES}):[ \t]*((?:[^\r\n]*[^ \t\r\n])?)", re.ASCII | re.IGNORECASE)
-_CHUNK = re.compile(r"([0-9a-fA-F]{1,16})[ \t]*[;\r\n]")
+_CHUNK = re.compile(r"([0-9a-fA-F]{1,16})[ \t]*(?:;|\r?\n)")
 _END_OF_HEAD, _END_OF_LINE = re.compile(rb"\n\r?\n"), re.compile(rb"\n")
 
 
@@ -89,7 +80,8 @@ class _Reader:
                 self._through(_END_OF_HEAD)
                 return bytes(body)
             body += self._take(size)
-            if self._through(_END_OF_LINE).strip():
+            # A chunk that lacks a byte has taken the carriage return for it.
+            if (end := self._through(_END_OF_LINE)) != "\r\n" and (end != "\n" or body.endswith(b"\r")):
                 break
         raise _NotHTTP("the answer has an invalid chunk")
 
@@ -126,11 +118,13 @@ class Connections:
     """Those to one node, for any number of threads. `authorities`: the ones that they trust."""
 
     def __init__(self, node: str, authorities: str | None) -> None:
-        url = parse_url(node)
-        self.authorities, self._is_secure, self._prefix = authorities, url.scheme == "https", url.path or ""
-        usual_port = 443 if self._is_secure else 80
-        self._host, self._port = (url.host or "").strip("[]"), usual_port if url.port is None else url.port
-        host = f"[{self._host.partition('%')[0]}]" if ":" in self._host else self._host.rstrip(".")
+        url = urlsplit(node)
+        self.authorities, self._is_secure = authorities, url.scheme == "https"
+        self._prefix, usual_port = quote(url.path, safe="/%!$&'()*+,;=:@"), 443 if self._is_secure else 80
+        self._host, self._port = (url.hostname or "").replace("%25", "%", 1), usual_port if url.port is None else url.port
+        # An IPv6 zone and a final dot are only for the resolver.
+        self._name = self._host.partition("%")[0].rstrip(".")
+        host = f"[{self._name}]" if ":" in self._name else self._name
         port = "" if self._port == usual_port else f":{self._port}"
         self._common = f"HTTP/1.1\r\nHost: {host}{port}\r\nUser-Agent: jobboard-python\r\nAccept-Encoding: identity\r\n"
         self._idle: list[socket.socket] = []
@@ -146,8 +140,8 @@ class Connections:
         message = self._message(step)
         try:
             connection = self._reuse() or self._connect(step.connect_timeout)
-        except (exceptions.HTTPError, OSError, CertificateError) as error:
-            return _no_reply(error, was_sent=False)
+        except (OSError, UnicodeError) as error:
+            return NoReply.of(error, was_sent=False)
         is_kept = False
         try:
             if connection.gettimeout() != step.timeout:
@@ -162,7 +156,7 @@ class Connections:
             is_kept = is_whole and stays_open and not self._is_closed and len(self._idle) < _MOST_IDLE
             return reply
         except OSError as error:
-            return _no_reply(error, was_sent=True)
+            return NoReply.of(error, was_sent=True)
         finally:
             if is_kept:
                 self._idle.append(connection)
@@ -189,21 +183,24 @@ class Connections:
         return None
 
     def _connect(self, timeout: float) -> socket.socket:
-        opener: Any
-        if self._is_secure:
-            context = tls_context(self.authorities, _CONTEXT_CHECKS_HOST)
-            opener = HTTPSConnection(self._host, self._port, timeout=timeout, ssl_context=context)
-            if not _CONTEXT_CHECKS_HOST:
-                opener.set_cert(cert_reqs="CERT_REQUIRED")
-        else:
-            opener = HTTPConnection(self._host, self._port, timeout=timeout)
+        connection = socket.create_connection((self._host, self._port), timeout)
         try:
-            opener.connect()
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            if self._is_secure:
+                return tls_context(self.authorities).wrap_socket(connection, server_hostname=self._name)
+            return connection
         except BaseException:
-            opener.close()
+            connection.close()
             raise
-        connection: socket.socket = opener.sock
-        return connection
+
+
+def wait_for_read(connection: socket.socket, seconds: float) -> bool:
+    # Eventlet and Windows have no `poll`. Elsewhere, `select` fails for descriptors above 1023.
+    if not hasattr(select, "poll"):
+        return bool(select.select([connection], [], [], seconds)[0])
+    poller = select.poll()
+    poller.register(connection, select.POLLIN)
+    return bool(poller.poll(1000 * seconds))
 
 
 def _pop(idle: list[socket.socket]) -> socket.socket | None:
@@ -217,21 +214,3 @@ def _close_all(idle: list[socket.socket]) -> None:
     while connection := _pop(idle):
         with suppress(OSError):
             connection.close()
-
-
-def _no_reply(error: BaseException, was_sent: bool) -> NoReply:
-    """The innermost error says it best."""
-    cause: Any = error
-    while isinstance(cause, exceptions.HTTPError) and (inner := cause.__cause__ or cause.__context__) is not None:
-        cause = inner
-    return NoReply(_reason(cause), was_sent, isinstance(cause, ssl.SSLCertVerificationError | CertificateError))
-
-
-def _reason(cause: BaseException) -> str:
-    if isinstance(cause, ssl.SSLError):
-        return tls_reason(cause)
-    if isinstance(cause, TimeoutError | exceptions.TimeoutError):
-        return "timed out"
-    if isinstance(cause, ConnectionError) and cause.errno:
-        return os.strerror(cause.errno).lower()
-    return str(cause)

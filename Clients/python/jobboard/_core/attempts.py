@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import os
+import ssl
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
-from jobboard._core.security import Security
+from jobboard._core.security import Security, tls_reason
 
 
 @dataclass
@@ -47,6 +49,14 @@ class NoReply:
     #: False if the request certainly didn't reach the node.
     was_sent: bool
     is_bad_certificate: bool = False
+
+    @staticmethod
+    def of(error: BaseException, was_sent: bool) -> NoReply:
+        if isinstance(error, ssl.SSLError):
+            return NoReply(tls_reason(error), was_sent, isinstance(error, ssl.SSLCertVerificationError))
+        if isinstance(error, ConnectionError) and error.errno:
+            return NoReply(os.strerror(error.errno).lower(), was_sent)
+        return NoReply("timed out" if isinstance(error, TimeoutError) else str(error), was_sent)
 
 
 class Signal:

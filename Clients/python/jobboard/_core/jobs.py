@@ -6,7 +6,6 @@ import time
 from collections.abc import Iterable
 from contextlib import nullcontext
 from datetime import datetime, timedelta, timezone
-from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, TypedDict
 from uuid import UUID
 
@@ -116,6 +115,9 @@ def expires_in(cluster: Cluster, job: JobRef) -> Call[float | None]:
         return next((each["ttl_ms"] / 1000 for each in sessions if each["session"] == found.session), None)
     now = datetime.now(timezone.utc)
     if request.date:
+        # It is slow to import.
+        from email.utils import parsedate_to_datetime
+
         # The lease is by the cluster's clock. The header gives that to the second.
         date = parsedate_to_datetime(request.date)
         now = min(max(now, date), date + timedelta(seconds=1))

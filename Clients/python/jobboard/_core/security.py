@@ -114,12 +114,12 @@ class Security:
 
 
 @functools.lru_cache(maxsize=16)
-def tls_context(authorities: str | None, checks_host: bool = True) -> ssl.SSLContext:
+def tls_context(authorities: str | None) -> ssl.SSLContext:
     if authorities == "":
         # The default context would trust the system's instead.
         raise ValueError("no authorities")
     context = ssl.create_default_context(cadata=authorities)
-    context.check_hostname = checks_host
+    context.set_alpn_protocols(["http/1.1"])
     return context
 
 
