@@ -157,9 +157,7 @@ def test_a_task_s_board_and_hooks_hold_on_every_path(path, job_board):
 
 def test_mistakes_with_options_are_reported(direct, caplog):
     app = jobboard.App()
-    here, there = app.task(name="here")(lambda: None), app.task(name="there", board="mail")(lambda: None)
-    with pytest.raises(errors.InvalidArgument, match="one post is atomic on one board"):
-        app.client.post_many([here.job(), there.job()])
+    here = app.task(name="here")(lambda: None)
     for option in jobboard.TaskOptions.__annotations__.keys() - jobboard.JobOptions.__annotations__.keys():
         with pytest.raises(TypeError, match=f"{option} holds for all jobs of a task"):
             here.using(**{option: 1})

@@ -59,6 +59,10 @@ DIFFERENCES = [
         "events now survive a restore, so a watch from one of them continues instead of ending with compacted",
     ),
     Difference(
+        "0.3.0", "PythonTests/test_task_options.py::test_mistakes_with_options_are_reported", "DID NOT RAISE", ALLOWED,
+        "post_many takes the tasks of two boards again, as in 0.2.0",
+    ),
+    Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
     ),

@@ -3,15 +3,14 @@
 from typing import TYPE_CHECKING, Any
 
 from jobboard import errors, models
-from jobboard._app import App
+from jobboard._app import App, Task
 from jobboard._client import Client, Session
 from jobboard._context import Context, Reject, Retry, current
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.flow import ScheduleOptions
-from jobboard._core.posts import JobOptions, NewJob
+from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._handle import JobHandle
 from jobboard._rules import Backoff, TaskOptions
-from jobboard._task import Post, Task
 from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
 from jobboard.models import Book, Claim, Event, Job, Rate

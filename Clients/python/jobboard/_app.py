@@ -3,26 +3,28 @@
 from __future__ import annotations
 
 import contextlib
+import copy
+import functools
 import inspect
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Coroutine, Iterable
 from contextlib import AbstractAsyncContextManager, AbstractContextManager
-from typing import TYPE_CHECKING, Any, ClassVar, ParamSpec, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Any, ClassVar, Generic, ParamSpec, TypeVar, cast, overload
 from uuid import UUID
 
 from jobboard import _convert, _integrations
 from jobboard._client import Client
-from jobboard._context import Context, Reject
+from jobboard._context import Context, Postable, Reject, arguments, in_thread
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
+from jobboard._core.posts import Post as Post
 from jobboard._core.running import running
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._definitions import is_same_task
 from jobboard._handle import JobHandle
-from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions
-from jobboard._task import Post, Task
+from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job, Schedule
 
@@ -32,6 +34,7 @@ if TYPE_CHECKING:
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
+_T = TypeVar("_T")
 Middleware = Callable[[Context], AbstractContextManager[Any] | AbstractAsyncContextManager[Any]]
 _M = TypeVar("_M", bound=Middleware)
 _H = TypeVar("_H", bound=Callable[[Post], object])
@@ -185,9 +188,7 @@ class App:
 
     async def ahandle(self, uuid: str | UUID, *, board: str | None = None) -> JobHandle[Any]:
         """`handle` for coroutines."""
-        import asyncio
-
-        return await asyncio.to_thread(self.handle, uuid, board=board)
+        return await in_thread(self.handle, uuid, board=board)
 
     def handler(self, job: Job) -> Callable[[], Any] | None:
         """What to call for a job, or None if its name is unknown."""
@@ -195,7 +196,18 @@ class App:
             return None
         if not isinstance(job.details, dict | None):
             raise Reject(f"the details of {job.name} must be a JSON object, not {type(job.details).__name__}")
-        return task._bound(job.details or {})
+        function, converter, details = task.function, task._converter, job.details or {}
+        if converter is None:
+            return functools.partial(function, **details)
+
+        def call() -> Any:
+            # Validators are the user's code too, so the conversion is part of the call.
+            return function(**arguments(job, converter, [], details)[1])
+
+        async def acall() -> Any:
+            return await call()
+
+        return acall if inspect.iscoroutinefunction(function) else call
 
     def _rules_for(self, job: Job) -> Rules:
         return DEFAULT if (task := self.tasks.get(job.name)) is None else task._rules
@@ -204,9 +216,13 @@ class App:
         return self._middleware
 
     def _plain_result(self, job: Job, result: Any) -> Any:
-        """What to store for a handler's return value, if its rules say `convert`."""
-        converter = self.tasks[job.name]._converter
-        return result if converter is None else converter.result.dump_loosely(result)
+        """What to store for a handler's return value, if its rules say `convert`. A Django task's handler has converted it."""
+        task = self.tasks.get(job.name)
+        return result if task is None or task._converter is None else task._converter.result.dump_loosely(result)
+
+    def _typed_result(self, job: Job) -> Any:
+        task = self.tasks.get(job.name)
+        return job.result if task is None or task._converter is None else task._converter.result.load(job.result)
 
     def _new_job(self, name: str, board: str | None, details: dict[str, Any], options: JobOptions, rules: Rules) -> NewJob:
         """Every job of a task is made here, however it is posted."""
@@ -231,15 +247,110 @@ class App:
         job._time_limit_ms = values.milliseconds(rules.max_run, "timeout")
         return job
 
-    def _set_schedule(self, client: Client, name: str | None, job: NewJob, options: ScheduleOptions) -> Schedule:
+
+class Task(Generic[_P, _R]):
+    """A function that can be posted. Its job has its name, and the arguments as details."""
+
+    def __init__(self, app: App, function: Callable[_P, _R], name: str | None, rules: Rules = DEFAULT) -> None:
+        if not callable(function):
+            raise TypeError(f"a task must be a function; to name it, write @app.task(name={function!r})")
+        functools.update_wrapper(self, function, updated=())
+        self.app, self.function = app, function
+        self.board: str | None = None
+        self.name: str = function.__name__ if name is None else name
+        self.origin = f"{function.__module__}.{getattr(function, '__qualname__', self.name)}"
+        self._options: JobOptions = {}
+        self._rules = rules
+        self._converter = _convert.Converter(function) if rules.convert else None
+        #: Gets an entry when another function takes the name. The variants of `using` share it.
+        self._replaced: list[str] = []
+        self._signature = inspect.signature(function)
+        self._rest: str | None = None
+        for parameter in self._signature.parameters.values():
+            if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
+                raise TypeError(f"the parameter {parameter} of {self.name} can't be passed by keyword, as a job's details are")
+            if parameter.kind == parameter.VAR_KEYWORD:
+                self._rest = parameter.name
+
+    def __call__(self, /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
+        return self.function(*args, **kwargs)
+
+    @property
+    def client(self) -> Client:
+        """The app's client, for the task's board."""
+        return self.app._client_for(self.board)
+
+    def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
+        """The same task with another board or other `JobOptions` for its jobs."""
+        other = copy.copy(self)
+        other.board = self.board if board is None else board_name(board)
+        other._options = self._options | checked(self.name, options)
+        return other
+
+    def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob:
+        """The job that `post` would post, for `Client.post_many`. It carries the span that is current at this call."""
+        if self._replaced:
+            raise InvalidArgument(self._replaced[0])
+        try:
+            # This reports a misspelled argument as unexpected, rather than the intended one as missing.
+            self._signature.bind_partial(*args, **kwargs)
+            details = self._signature.bind(*args, **kwargs).arguments
+            if self._rest is not None:
+                details.update(details.pop(self._rest, {}))
+            plain = details if self._converter is None else self._converter.dump((), details)[1]
+        except (InvalidArgument, TypeError) as error:
+            raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
+        return self.app._new_job(self.name, self.board, plain, self._options, self._rules)
+
+    @overload
+    def post(self: Task[_P, Coroutine[Any, Any, _T]], /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_T]: ...
+
+    @overload
+    def post(self, /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_R]: ...
+
+    def post(self, /, *args: Any, **kwargs: Any) -> JobHandle[Any]:
+        """Posts a job that calls the function with these arguments."""
+        return JobHandle(self.app, self.client.post_many([self.job(*args, **kwargs)])[0])
+
+    @overload
+    async def apost(self: Task[_P, Coroutine[Any, Any, _T]], /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_T]: ...
+
+    @overload
+    async def apost(self, /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_R]: ...
+
+    async def apost(self, /, *args: Any, **kwargs: Any) -> JobHandle[Any]:
+        """`post` for coroutines."""
+        client = self.app._async_connection().using(board=self.client.board)
+        return JobHandle(self.app, (await client.post_many([self.job(*args, **kwargs)]))[0])
+
+    def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
+        """As in `task.schedule(every=60).set(arguments)`. It takes `ScheduleOptions`; the name defaults to the task's.
+
+        Its jobs get the task's job options. A delay or dependencies are refused, and `uuid` and `traceparent` are ignored.
+        """
+        return TaskSchedule(self.app, self, name, options)
+
+    def __repr__(self) -> str:
+        return f"<Task {self.name}>"
+
+
+class TaskSchedule(Generic[_P]):
+    """A step of its own, so that the options of a schedule can't clash with the task's parameters."""
+
+    def __init__(self, app: App, task: Postable[_P], name: str | None, options: ScheduleOptions) -> None:
+        self._app, self._task, self._name, self._options = app, task, name, options
+
+    def set(self, /, *args: _P.args, **kwargs: _P.kwargs) -> Schedule:
+        """Creates or replaces the schedule, whose jobs call the function with these arguments."""
+        client, job, name = self._task.client, self._task.job(*args, **kwargs), self._name
         if job.fields.get("traceparent") == _current_trace():
             # The runs are not part of the trace of the caller.
             job.fields.pop("traceparent", None)
         if name is None:
-            name, content = job.fields["name"], (job.encode(), options)
-            if self._unnamed_schedules.setdefault((client.board, name), content) != content:
+            name, content = job.fields["name"], (job.encode(), self._options)
+            if self._app._unnamed_schedules.setdefault((client.board, name), content) != content:
                 log.warning("the schedule %r replaces one that this process has set; to keep both, give each a name", name)
-        return client.set_schedule(name, job, **options)
+        return client.set_schedule(name, job, **self._options)
 
 
 def _current_trace() -> str | None:

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import sys
 import threading
 from typing import Any
 
 from jobboard._client import Client
 from jobboard._core import values
+from jobboard._rules import warn_once
 from jobboard.models import Job
 
 #: An object with the first key is an envelope. Any other checkpoint is the task's value alone.
 STEPS, VALUE, OUTCOME = "$steps", "$checkpoint", "$outcome"
+#: By a step's name, like `STEPS`: the error that it has kept, and that it has run although its result is missing.
+ERRORS, UNSTORED = "$errors", "$unstored"
 
 
 def _is_envelope(stored: Any) -> bool:
@@ -22,23 +26,36 @@ class Checkpoint:
         self._job, self._client = job, client
         is_opened = _is_envelope(job.checkpoint) and isinstance(job.checkpoint[STEPS], dict)
         self.members: dict[str, Any] = job.checkpoint if is_opened else {STEPS: {}, VALUE: job.checkpoint}
+        self._claimed = self.members
         # Each write replaces the whole checkpoint.
         self._lock = threading.Lock()
 
-    def save_value(self, value: Any) -> None:
-        with self._lock:
-            self._save(self.members | {VALUE: value})
+    def _with(self, section: str, name: str | None, value: Any) -> dict[str, Any]:
+        return self.members | {section: value if name is None else self.members.get(section, {}) | {name: value}}
 
-    def save_step(self, name: str, result: Any) -> None:
-        with self._lock:
-            self._save(self.members | {STEPS: self.members[STEPS] | {name: result}})
+    def is_unstored(self, name: str) -> bool:
+        """Whether an earlier run has done the step, but couldn't store its result. A full checkpoint can't even say so."""
+        if self.members is self._claimed and len(values.encode(self._with(UNSTORED, name, 1))) > values.CHECKPOINT_BYTES:
+            return True
+        return name in self._claimed.get(UNSTORED, ())
 
-    def _save(self, members: dict[str, Any]) -> None:
-        stored = {key: value for key, value in members.items() if value is not None}
-        if stored.keys() == {STEPS, VALUE} and not stored[STEPS] and not _is_envelope(stored[VALUE]):
-            stored = stored[VALUE]
-        self._client.extend(self._job, checkpoint=stored)
-        self.members = members
+    def save(self, section: str, name: str | None, value: Any) -> None:
+        """`name`: a step's, or None for the whole section."""
+        with self._lock:
+            members = self._with(section, name, value)
+            stored = {key: each for key, each in members.items() if each is not None}
+            is_bare = stored.keys() == {STEPS, VALUE} and not stored[STEPS] and not _is_envelope(stored[VALUE])
+            self._client.extend(self._job, checkpoint=stored[VALUE] if is_bare else stored)
+            self.members = members
+        if _is_in_transaction():
+            advice = "if that rolls back, a retry skips the lost work; put atomic() inside the step"
+            warn_once(f"{self._job.name} {self._job.uuid} has stored a step or checkpoint inside a transaction; {advice}")
+
+
+def _is_in_transaction() -> bool:
+    """Storing on commit would be no better: after a rollback, it would repeat what a step has done outside the database."""
+    is_set_up = "django.db" in sys.modules and sys.modules["django.conf"].settings.configured
+    return is_set_up and any(each.in_atomic_block for each in sys.modules["django.db"].connections.all())
 
 
 def copied(value: Any, what: str) -> Any:

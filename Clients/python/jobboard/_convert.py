@@ -6,19 +6,27 @@ import dataclasses
 import functools
 import importlib.util
 import inspect
+import itertools
 import math
 import sys
 import types
 import typing
-from collections.abc import Callable, Collection, Iterable, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from enum import Enum
 from typing import TYPE_CHECKING, Any
 
 from jobboard._core import values
-from jobboard._core.calls import log
-from jobboard.errors import InvalidArgument
+from jobboard._rules import warn_once
+from jobboard.errors import InvalidArgument, JobboardError
 
 if TYPE_CHECKING:
     from pydantic import TypeAdapter
+
+Arguments = tuple[list[Any], dict[str, Any]]
+#: In an error's `details`: the value has a name, a member or a tag that this code doesn't know.
+UNKNOWN = "is_unknown"
+_UNKNOWN = {"enum", "literal_error", "union_tag_invalid", "extra_forbidden", "unexpected_keyword_argument"}
 
 
 def require_pydantic() -> None:
@@ -42,8 +50,11 @@ class Type:
         self._what, self._is_missing = what, kind is inspect.Parameter.empty
         kind = Any if self._is_missing else kind
         try:
-            make = _cached_adapter if _is_hashable(kind) else _cached_adapter.__wrapped__
-            self._adapter = make(kind, repr(kind))
+            try:
+                self._adapter = _cached_adapter(kind, repr(kind))
+            except TypeError:
+                # Perhaps it only can't be hashed.
+                self._adapter = _cached_adapter.__wrapped__(kind, "")
         except (TypeError, NameError, RuntimeError) as error:
             raise InvalidArgument(f"{what} can't be converted: {str(error).partition('. ')[0]}") from None
 
@@ -55,27 +66,47 @@ class Type:
             except InvalidArgument as error:
                 raise InvalidArgument(f"{error}; annotate its parameter to have it converted") from None
             return value
-        # Making a dataclass checks nothing, and the poster can do more about a misfit than the worker.
-        _refuse_changes(value, self.load(plain := self._plain(value)), self._what)
-        return plain
+        return self._compared(*self._plain(value))
 
-    def _plain(self, value: Any) -> Any:
+    def _dumped(self, value: Any, **options: Any) -> Any:
+        return self._adapter.dump_python(value, round_trip=True, by_alias=False, warnings=False, **options)
+
+    def _plain(self, value: Any) -> tuple[Any, Any]:
+        """The validated value, and its JSON."""
         try:
             value = self._adapter.validate_python(value, by_name=True)
-            dump = functools.partial(self._adapter.dump_python, value, round_trip=True, by_alias=False, warnings=False)
-            plain, exact = dump(mode="json"), dump()
+            plain, exact = self._dumped(value, mode="json"), self._dumped(value)
         except ValueError as error:
             raise self._misfit(error) from None
         _refuse_losses(exact, plain, self._what)
+        return value, plain
+
+    def _compared(self, value: Any, plain: Any, omits_unset: bool = True) -> Any:
+        """Reads it back, since making a dataclass checks nothing, and the writer can do more about a misfit than the reader."""
+        pairs = list(_pairs(value, arrived := self.load(plain), self._what))
+        changes = list(filter(None, itertools.starmap(_change, pairs)))
+        if changes and omits_unset:
+            for old, new, _ in pairs:
+                for name in filter(functools.partial(_can_omit, old), _fields(old)):
+                    new.model_fields_set.discard(name)
+            # The omitted fields may be what tells the members of a union apart.
+            with suppress(InvalidArgument):
+                if _are_equal(self.load(lean := self._dumped(arrived, mode="json", exclude_unset=True)), arrived) is not False:
+                    return self._compared(value, lean, omits_unset=False)
+        if changes:
+            # The last is the innermost.
+            warn_once(f"in {self._what}, {changes[-1]}")
         return plain
 
-    def dump_loosely(self, value: Any) -> Any:
+    def dump_loosely(self, value: Any, omits_unset: bool = False) -> Any:
         """For the results of work that is done: a wrong annotation must not lose them."""
+        plain = None
         try:
-            return self._plain(value)
-        except InvalidArgument as error:
-            plain = Type(Any, self._what)._plain(value)
-            log.warning("%s; it is stored as it is", error)
+            valid, plain = self._plain(value)
+            return plain if self._is_missing else self._compared(valid, plain, omits_unset)
+        except Exception as error:
+            plain = Type(Any, self._what)._plain(value)[1] if plain is None else plain
+            warn_once(f"{error}; it is stored as it is")
             return plain
 
     def load(self, plain: Any) -> Any:
@@ -92,7 +123,8 @@ class Type:
             return InvalidArgument(f"{self._what} can't be converted: {error}")
         # Without the values, which may be secret.
         problems = [f"{'.'.join(map(str, [self._what, *each['loc']]))}: {each['msg']}" for each in error.errors()]
-        return InvalidArgument("; ".join(problems[:5]) + (f"; and {len(problems) - 5} more" if len(problems) > 5 else ""))
+        text = "; ".join(problems[:5]) + (f"; and {len(problems) - 5} more" if len(problems) > 5 else "")
+        return InvalidArgument(text, details={UNKNOWN: any(each["type"] in _UNKNOWN for each in error.errors())})
 
 
 def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
@@ -109,32 +141,57 @@ def _refuse_losses(exact: Any, plain: Any, path: str) -> None:
         raise InvalidArgument(f"{path} is a secret, which would arrive as asterisks; pass its value or a reference")
 
 
-def _refuse_changes(sent: Any, arrived: Any, path: str) -> None:
-    """JSON has no type tags, so a subclass, a twin in a union and a date under `Any` would arrive as something else."""
+def _fields(value: Any) -> Mapping[str, Any]:
+    """Those of a pydantic model."""
+    return getattr(type(value), "model_fields", {})
+
+
+def _pairs(sent: Any, arrived: Any, path: str) -> Iterator[tuple[Any, Any, str]]:
+    """A value and all its parts, each beside what it has become."""
+    yield sent, arrived, path
     parts: Iterable[tuple[object, Any, Any]] = ()
-    has_fields = dataclasses.is_dataclass(sent) or hasattr(type(sent), "model_fields")
+    if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
+        parts = ((key, value, arrived[key]) for key, value in sent.items() if key in arrived)
+    elif isinstance(sent, list | tuple) and isinstance(arrived, list | tuple):
+        parts = zip(itertools.count(), sent, arrived, strict=False)
+    elif type(arrived) is type(sent):
+        names = [each.name for each in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else _fields(sent)
+        parts = ((name, getattr(sent, name, None), getattr(arrived, name, None)) for name in names)
+    for key, old, new in parts:
+        yield from _pairs(old, new, f"{path}.{key}")
+
+
+def _are_equal(first: Any, second: Any) -> bool | None:
+    """None if there is no telling, as with arrays."""
+    with suppress(Exception):
+        return bool(first == second)
+    return None
+
+
+def _can_omit(model: Any, name: str) -> bool:
+    """Whether it is unset, and the reader would fill it in alike: not a union's tag, or a field from a factory such as uuid4."""
+    field = _fields(model)[name]
+    is_tag = typing.get_origin(field.annotation) is typing.Literal and len(typing.get_args(field.annotation)) == 1
+    is_fixed = name not in model.model_fields_set and not is_tag and field.default_factory in (None, list, dict, set)
+    return is_fixed and bool(_are_equal(getattr(model, name, None), field.get_default(call_default_factory=True)))
+
+
+def _change(sent: Any, arrived: Any, path: str) -> str | None:
+    """What JSON has altered, without the parts. Another type is an error: a subclass, a twin in a union, a date under `Any`."""
+    kind, is_text = type(sent).__name__, isinstance(arrived, str) and not isinstance(sent, str | bytes)
+    if type(arrived) is not type(sent) and (_fields(sent) or dataclasses.is_dataclass(sent) or is_text):
+        kinds = f"of type {kind}, but would arrive as {type(arrived).__name__}"
+        raise InvalidArgument(f"{path} is {kinds}; annotate its exact type, or give a union a discriminator")
     if isinstance(sent, Mapping) and isinstance(arrived, Mapping):
         if any(isinstance(new, str) and not isinstance(old, str) for old, new in zip(sent, arrived, strict=False)):
             raise InvalidArgument(f"{path} has keys that would arrive as text; annotate their type")
-        parts = ((key, value, arrived[key]) for key, value in sent.items() if key in arrived)
-    elif isinstance(sent, list | tuple) and isinstance(arrived, list | tuple):
-        parts = ((index, *pair) for index, pair in enumerate(zip(sent, arrived, strict=False)))
-    elif has_fields and type(arrived) is type(sent):
-        names = [each.name for each in dataclasses.fields(sent)] if dataclasses.is_dataclass(sent) else type(sent).model_fields
-        parts = ((name, getattr(sent, name, None), getattr(arrived, name, None)) for name in names)
-    elif has_fields or (isinstance(arrived, str) and not isinstance(sent, str | bytes)):
-        kinds = f"of type {type(sent).__name__}, but would arrive as {type(arrived).__name__}"
-        raise InvalidArgument(f"{path} is {kinds}; annotate its exact type, or give a union a discriminator")
-    for key, old, new in parts:
-        _refuse_changes(old, new, f"{path}.{key}")
-
-
-def _is_hashable(kind: Any) -> bool:
-    try:
-        hash(kind)
-    except TypeError:
-        return False
-    return True
+    elif _fields(sent) and (names := arrived.model_fields_set - sent.model_fields_set):
+        return f"unset fields of {kind} arrive as set: {', '.join(sorted(names))}"
+    elif hasattr(getattr(sent, "tzinfo", None), "key") and getattr(arrived, "tzinfo", None) != sent.tzinfo:
+        return "a time zone arrives as a fixed offset"
+    # An iterator differs from any other.
+    is_changed = _are_equal(sent, arrived) is False and not isinstance(sent, Iterator)
+    return f"a value of type {kind} arrives changed" if is_changed or (isinstance(sent, Enum) and sent is not arrived) else None
 
 
 def annotated(function: Callable[..., Any], annotation: Any, what: str) -> Type:
@@ -163,45 +220,51 @@ def result_of(function: Callable[..., Any], what: str) -> Type:
 class Converter:
     """For one task. Annotations are resolved at their first use, when the names in them are defined."""
 
-    def __init__(self, function: Callable[..., Any]) -> None:
+    def __init__(self, function: Callable[..., Any], takes_context: bool = False) -> None:
         require_pydantic()
         self._function = function
-        self._parameters = inspect.signature(function).parameters
+        self.signature = inspect.Signature(list(inspect.signature(function).parameters.values())[takes_context:])
 
     @functools.cached_property
     def result(self) -> Type:
         return result_of(self._function, "the result")
 
     @functools.cached_property
-    def _types(self) -> dict[str | None, Type]:
-        """None stands for the parameter that takes all other keywords."""
-        return {
-            None if each.kind == each.VAR_KEYWORD else name: annotated(self._function, each.annotation, name)
-            for name, each in self._parameters.items()
-        }
-
-    def _type(self, name: str) -> Type:
-        if (found := self._types.get(name) or self._types.get(None)) is None:
-            raise InvalidArgument(f"{name}: there is no such parameter")
+    def _types(self) -> dict[object, Type]:
+        """By position and by name. `int` stands for all other positions, and `str` for all other names."""
+        found: dict[object, Type] = {}
+        for index, (name, each) in enumerate(self.signature.parameters.items()):
+            # In the order of the kinds, which is that of a signature.
+            keys = ((index,), (index, name), (int,), (name,), (str,))[each.kind]
+            found |= dict.fromkeys(keys, annotated(self._function, each.annotation, name))
         return found
+
+    def _apply(self, change: Callable[[Type, Any], Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
+        def changed(key: int | str, value: Any) -> Any:
+            if (kind := self._types.get(key) or self._types.get(type(key))) is None:
+                raise InvalidArgument(f"{key}: there is no such parameter", details={UNKNOWN: True})
+            return change(kind, value)
+
+        return [changed(*each) for each in enumerate(args)], {name: changed(name, value) for name, value in kwargs.items()}
 
     def check(self) -> None:
         """Raises an error for an annotation that can't be used."""
         _ = self._types, self.result
 
-    def dump(self, arguments: Mapping[str, Any]) -> dict[str, Any]:
+    def dump(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
         self.check()
-        return {name: self._type(name).dump(value) for name, value in arguments.items()}
+        return self._apply(Type.dump, args, kwargs)
 
-    def load(self, details: Mapping[str, Any]) -> dict[str, Any]:
-        arguments = {name: self._type(name).load(value) for name, value in details.items()}
-        for name, each in self._parameters.items():
-            if each.default is each.empty and each.kind != each.VAR_KEYWORD and name not in details:
+    def load(self, args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
+        arguments = self._apply(Type.load, args, kwargs)
+        given = self.signature.bind_partial(*args, **kwargs).arguments if args else kwargs
+        for name, each in self.signature.parameters.items():
+            if each.default is each.empty and each.kind not in (each.VAR_POSITIONAL, each.VAR_KEYWORD) and name not in given:
                 raise InvalidArgument(f"{name}: Field required")
         return arguments
 
 
-def advised(error: InvalidArgument) -> InvalidArgument:
+def advised(error: JobboardError) -> JobboardError:
     """For a value of a task without `convert`."""
     if isinstance(error.__context__, TypeError):
         return InvalidArgument(f"{error}; for dates, Decimals, dataclasses and models, set convert=True on the task or the app")

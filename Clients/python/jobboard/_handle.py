@@ -2,15 +2,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Generic
+from typing import TYPE_CHECKING, Any, Generic, Protocol
 
+from jobboard._client import Client
 from jobboard._core.jobs import Handle
 from jobboard._core.values import Duration
 from jobboard.errors import Forgotten, JobCancelled, JobFailed, NotFound
 from jobboard.models import Job
 
 if TYPE_CHECKING:
-    from jobboard._app import App
+    from jobboard._async_client import AsyncClient
     from typing_extensions import TypeVar
 
     # With a default, a bare JobHandle remains a valid annotation.
@@ -21,13 +22,17 @@ else:
     _R = TypeVar("_R", covariant=True)
 
 
+class _App(Protocol):
+    def _connection(self) -> Client: ...
+    def _async_connection(self) -> AsyncClient: ...
+    def _typed_result(self, job: Job) -> Any: ...
+
+
 class JobHandle(Handle, Generic[_R]):
     """A posted job. `job` is its state when it was last read."""
 
-    def __init__(self, app: App, job: Job) -> None:
-        self.job = job
-        self.uuid = job.uuid
-        self._app = app
+    def __init__(self, app: _App, job: Job) -> None:
+        self.job, self.uuid, self._app = job, job.uuid, app
         # Without the role read, the answer to a repeated post hides the result.
         self._has_result = job.result is not None and not job.duplicate
 
@@ -71,8 +76,7 @@ class JobHandle(Handle, Generic[_R]):
         job = self.job
         if job.state == "COMPLETE":
             self._has_result = True
-            task = self._app.tasks.get(job.name)
-            result: _R = job.result if task is None or task._converter is None else task._converter.result.load(job.result)
+            result: _R = self._app._typed_result(job)
             return result
         if job.state == "TRASHED" and job.last_failure == "cancelled":
             raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})

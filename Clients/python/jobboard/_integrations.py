@@ -6,35 +6,22 @@ import logging
 import sys
 import threading
 import time
-from collections.abc import Iterator
-from contextlib import AbstractContextManager, ExitStack, contextmanager
-from typing import TYPE_CHECKING, Protocol
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import ExitStack, contextmanager
+from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:
+    from jobboard._opentelemetry import RunSpan
+    from jobboard._sentry import RunScope
     from jobboard.models import Job
 
+    #: What one library knows about one run.
+    _Observer = RunSpan | RunScope
+
+_T = TypeVar("_T")
 _TRACING, _SENTRY = "opentelemetry.trace", "sentry_sdk"
 #: Seconds for `flush`. After two without a pulse, the supervisor takes the process for unresponsive.
 _FLUSH = 1.5
-
-
-class _Observer(Protocol):
-    """What one library knows about one run."""
-
-    def __init__(self, job: Job, elapsed: float) -> None: ...
-
-    def current(self) -> AbstractContextManager[object]: ...
-
-    def raised(self, error: BaseException) -> None: ...
-
-    def aborted(self, kind: str, message: str, stack: str) -> None: ...
-
-    def end(self) -> None: ...
-
-    @staticmethod
-    def flush(seconds: float) -> None: ...
-
-
 #: The runs of this process, by the `id` of their job. A run's list is emptied when its failure is reported.
 _runs: dict[int, list[_Observer]] = {}
 
@@ -46,6 +33,12 @@ def _guarded() -> Iterator[None]:
         yield
     except Exception:
         logging.getLogger("jobboard").warning("can't report to OpenTelemetry or Sentry", exc_info=True)
+
+
+def _each(items: Iterable[_T], call: Callable[[_T], object]) -> None:
+    for item in list(items):
+        with _guarded():
+            call(item)
 
 
 def _has_sentry() -> bool:
@@ -95,32 +88,16 @@ def is_active() -> bool:
 @contextmanager
 def observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
     """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
-    observers = []
-    for kind in _in_use():
-        with _guarded():
-            observers.append(kind(job, elapsed))
+    observers: list[_Observer] = []
+    _each(_in_use(), lambda kind: observers.append(kind(job, elapsed)))
     waiting = _runs[id(job)] = observers.copy()
     try:
-        with _current(observers):
+        with ExitStack() as stack:
+            _each(observers, lambda each: stack.enter_context(each.current()))
             yield waiting
     finally:
         _runs.pop(id(job), None)
-        _end(observers)
-
-
-@contextmanager
-def _current(observers: list[_Observer]) -> Iterator[None]:
-    with ExitStack() as stack:
-        for observer in observers:
-            with _guarded():
-                stack.enter_context(observer.current())
-        yield
-
-
-def _end(observers: list[_Observer]) -> None:
-    for observer in observers:
-        with _guarded():
-            observer.end()
+        _each(observers, lambda each: each.end())
 
 
 @contextmanager
@@ -136,9 +113,7 @@ def _failing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
 def record_failure(job: Job, error: BaseException) -> None:
     """Call it before logging the failure."""
     with _failing(job) as observers:
-        for observer in observers:
-            with _guarded():
-                observer.raised(error)
+        _each(observers, lambda each: each.raised(error))
 
 
 @contextmanager
@@ -146,26 +121,22 @@ def reporting(job: Job, cause: str, elapsed: float = 0) -> Iterator[None]:
     """Encloses the log record of a timeout or a crash, which another thread or process than the task's writes."""
     stack, _, last = cause.rstrip().rpartition("\n")
     message = last.removeprefix("TimeoutError: ")
-    with _failing(job, elapsed) as observers, _current(observers):
-        for observer in observers:
-            with _guarded():
-                observer.aborted("Crash" if message == last else "TimeoutError", message, stack)
+    with _failing(job, elapsed) as observers, ExitStack() as scopes:
+        _each(observers, lambda each: scopes.enter_context(each.current()))
+        _each(observers, lambda each: each.aborted("Crash" if message == last else "TimeoutError", message, stack))
         yield
         # The handler may never return.
-        _end(observers)
+        _each(observers, lambda each: each.end())
 
 
 def flush() -> None:
     """The process is about to be killed."""
     for observers in list(_runs.values()):
-        _end(observers.copy())
-
-    def send(kind: type[_Observer]) -> None:
-        with _guarded():
-            kind.flush(_FLUSH)
-
+        _each(observers, lambda each: each.end())
     # In threads, since exporters may ignore the time limit.
-    threads = [threading.Thread(target=send, args=(kind,), name="jobboard-flush", daemon=True) for kind in _in_use()]
+    threads = [
+        threading.Thread(target=_guarded()(kind.flush), args=(_FLUSH,), name="jobboard-flush", daemon=True) for kind in _in_use()
+    ]
     deadline = time.monotonic() + _FLUSH
     for thread in threads:
         thread.start()

@@ -5,13 +5,10 @@ from __future__ import annotations
 import functools
 import time
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING
 
+from jobboard.models import Job
 from opentelemetry import trace
 from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
-
-if TYPE_CHECKING:
-    from jobboard.models import Job
 
 #: A job's field has this format, whichever propagators the program has chosen.
 _W3C = TraceContextTextMapPropagator()

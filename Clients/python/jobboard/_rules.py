@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import functools
 import math
 import random
 from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import Any, TypedDict
+from typing import Any, TypedDict, cast
 
 from jobboard._core import values
-from jobboard._core.posts import JobOptions
+from jobboard._core.calls import log
+from jobboard._core.posts import JobOptions, option_fields
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 
@@ -61,9 +64,9 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     `convert`: convert the arguments and the result by their annotations, with pydantic. Default: the app's.
 
     With `convert`, the names in annotations must exist at the top level of the task's module at run time, and a parameter
-    without an annotation takes only JSON values. A post refuses an argument that would arrive changed, such as a subclass,
-    a `SecretStr`, or `bytes` that are not UTF-8. Models are written with their field names, and read with those or their
-    aliases. A result that doesn't match its annotation is stored with a warning; `handle.result()` then raises
+    without an annotation takes only JSON values. A post refuses a subclass, a `SecretStr`, or `bytes` that are not UTF-8,
+    and warns of other changes. Models are written with their field names, and read with those or their aliases.
+    A result that doesn't match its annotation is stored with a warning; `handle.result()` then raises
     `InvalidArgument`, and `handle.job.result` has the JSON.
     """
 
@@ -85,8 +88,8 @@ class Rules:
             raise InvalidArgument("timeout must be above 0 and finite; omit it for no limit")
         if backoff is not None and not isinstance(backoff, Backoff):
             backoff = (values.milliseconds(backoff, "backoff") or 0) / 1000
-        retried = None if retry_on is None else _classes(retry_on, "retry_on")
-        rejected = () if reject_on is None else _classes(reject_on, "reject_on")
+        retried = None if retry_on is None else classes(retry_on, "retry_on")
+        rejected = () if reject_on is None else classes(reject_on, "reject_on")
         return Rules(timeout, bool(isolated), backoff, retried, rejected, convert if converts is None else bool(converts))
 
     @property
@@ -111,11 +114,22 @@ _FINAL = "_jobboard_is_final"
 
 def final(error: Exception) -> Exception:
     """Marks an error that another run would only repeat. If the task lets it pass, its job is trashed."""
+    # A broad `except` in the task would hide it, and the work that it has prevented.
+    log.warning("this error trashes the job, unless the task catches it: %s", error)
     setattr(error, _FINAL, True)
     return error
 
 
-def _classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
+@contextmanager
+def without_retry(kinds: type[Exception] | tuple[type[Exception], ...] = Exception) -> Iterator[None]:
+    try:
+        yield
+    except kinds as error:
+        final(error)
+        raise
+
+
+def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:
     classes = tuple(values.one_or_many(given))
     if not all(isinstance(each, type) and issubclass(each, BaseException) for each in classes):
         raise InvalidArgument(f"{what} must be an exception class or a list of them; got {given!r}")
@@ -132,3 +146,22 @@ def with_members(error: BaseException) -> Iterator[BaseException]:
     if is_group(error):
         for member in getattr(error, "exceptions", ()):
             yield from with_members(member)
+
+
+def checked(name: str, options: JobOptions) -> JobOptions:
+    """Job options that can be kept, and used for many jobs."""
+    for option in options:
+        if option in RunOptions.__annotations__:
+            advice = "; max_run limits a single job" if option == "timeout" else ""
+            raise TypeError(f"{option} holds for all jobs of a task, so set it where {name} is defined{advice}")
+    fields = option_fields(options)
+    if "lease_ms" in fields:
+        warn_once(f"{name}: lease has no effect on Python workers; timeout limits a run, and --ttl how long a dead one holds it")
+    # These may have come from an iterator.
+    options.update(cast(JobOptions, {option: fields[option] for option in ("tags", "after") if option in fields}))
+    return options
+
+
+@functools.lru_cache(maxsize=1024)
+def warn_once(text: str) -> None:
+    log.warning("%s", text)

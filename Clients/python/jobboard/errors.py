@@ -149,3 +149,9 @@ class JobFailed(JobboardError):
 
 class JobCancelled(JobFailed):
     """The job whose result was awaited was cancelled."""
+
+
+class StepFailed(JobboardError):
+    """A step has raised one of its `keep_on`, in this run or an earlier one. `details` has that error's `type` and `message`."""
+
+    _jobboard_is_final = True

@@ -33,7 +33,7 @@ _PATIENCE = 60
 def find_program() -> str | None:
     """The server: JOBBOARD_PROGRAM, the package jobboard-server, or `jobboard` on the path."""
     if program := os.environ.get("JOBBOARD_PROGRAM"):
-        return os.path.abspath(shutil.which(program) or program)
+        return find_executable(program)
     try:
         import jobboard_server
     except ImportError:
@@ -109,11 +109,9 @@ class LocalCluster:
 
     @staticmethod
     def _knows(client: Client) -> bool:
-        try:
-            client._transport.run(calls.caller(client._cluster))
-        except Unauthorized:
-            return False
-        return True
+        with suppress(Unauthorized):
+            return client._transport.run(calls.caller(client._cluster)) is not None
+        return False
 
     def start(self) -> None:
         """Starts the nodes that aren't running, and waits until all can serve clients."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from contextlib import suppress
 from datetime import tzinfo
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
@@ -12,7 +13,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.posts import NewJob, deliver
 from jobboard._core.values import Duration
-from jobboard.errors import InvalidArgument
+from jobboard.errors import Forbidden, InvalidArgument, NotFound
 from jobboard.models import Group, GroupPolicy, Job, Rate, Schedule, ScheduleTimes
 
 if TYPE_CHECKING:
@@ -117,6 +118,12 @@ def schedule(cluster: Cluster, name: str) -> Call[Schedule]:
     return Schedule.from_json((yield from calls.get(cluster, _path(cluster, name))))
 
 
+def _has_schedule(cluster: Cluster, name: str, job: NewJob) -> Call[bool]:
+    with suppress(NotFound, Forbidden):
+        return bool((yield from calls.get(cluster, _path(cluster, name)))["job"]["name"] == job.fields["name"])
+    return False
+
+
 def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[ScheduleOptions]) -> Call[Schedule]:
     """Creates or replaces a schedule that posts `job`. Setting the same one again changes nothing.
 
@@ -126,6 +133,12 @@ def set_schedule(cluster: Cluster, name: str, job: NewJob, **options: Unpack[Sch
         raise InvalidArgument("set_schedule takes a NewJob; for a task, use task.job(...)")
     for option in sorted(job.fields.keys() & {"uuid", "traceparent"}):
         calls.log.warning("%s: %s has no effect on a schedule, since each run is a new job", job.fields["name"], option)
+
+    if job._board not in (None, cluster.board) and (yield from _has_schedule(cluster, name, job)):
+        # It is from before the task got its board, or from 0.2.0, which ignored that board here.
+        calls.log.warning("the schedule %r belongs on its task's board %s; delete it on %s", name, job._board, cluster.board)
+        if not (yield from _has_schedule(cluster.using(job._board), name, job)):
+            job = job._with(_board=None)
 
     def send(target: Cluster, jobs: list[NewJob]) -> Call[Any]:
         request = Request("POST", f"{_path(target, name)}/set", _fields(options), {"job": jobs[0].encode()}, key=calls.new_key())

@@ -2,10 +2,11 @@ from __future__ import annotations
 
 import copy
 import dataclasses
-from collections.abc import Callable, Iterable, Mapping
+import functools
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
-from uuid import UUID
+from uuid import UUID, uuid5
 
 from jobboard import _integrations
 from jobboard._core import formats, values
@@ -14,7 +15,7 @@ from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
 from jobboard._core.sharing import Part
 from jobboard._core.values import Duration
-from jobboard.errors import InvalidArgument
+from jobboard.errors import InvalidArgument, JobboardError
 from jobboard.models import Book, Job
 
 if TYPE_CHECKING:
@@ -125,22 +126,26 @@ class NewJob:
     def encode(self, uuid: str | None = None) -> bytes:
         return values.encode_object({"uuid": uuid, **self.fields}, {"details": self._details})
 
-    def _limited(self, has_time_limits: bool) -> NewJob:
-        if self._time_limit_ms is None or not has_time_limits:
-            return self
-        other = copy.copy(self)
-        other.fields = {"max_run_ms": self._time_limit_ms, **self.fields}
+    def _with(self, **attributes: Any) -> NewJob:
+        vars(other := copy.copy(self)).update(attributes)
         return other
 
-    def _traced(self, traceparent: str | None) -> NewJob:
-        if self.fields.get("traceparent") == traceparent:
-            return self
-        other = copy.copy(self)
-        other.fields = self.fields | {"traceparent": traceparent}
-        return other
+    def _limited(self, has_time_limits: bool) -> NewJob:
+        is_limited = self._time_limit_ms is not None and has_time_limits
+        return self._with(fields={"max_run_ms": self._time_limit_ms, **self.fields}) if is_limited else self
 
     def __repr__(self) -> str:
         return f"<NewJob {self.fields['name']}>"
+
+
+@dataclasses.dataclass
+class Post:
+    """A task's job that is about to be posted. A hook can change its `details` and `options`."""
+
+    name: str
+    board: str
+    details: dict[str, Any]
+    options: JobOptions
 
 
 def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
@@ -151,10 +156,8 @@ def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
 
 
 def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[NewJob]], Call[T]]) -> Call[T]:
-    """Applies what the jobs' tasks ask for beyond their fields: their board and their time limit."""
-    if len(boards := {job._board or cluster.board for job in jobs}) > 1:
-        raise InvalidArgument(f"one post is atomic on one board, but these jobs belong on {' and '.join(sorted(boards))}")
-    target = cluster if cluster.board in boards else cluster.using(boards.pop())
+    """For jobs of one board, applies what their tasks ask for beyond their fields: that board and their time limit."""
+    target = cluster if jobs[0]._board in (None, cluster.board) else cluster.using(jobs[0]._board)
     if all(job._time_limit_ms is None for job in jobs):
         return send(target, jobs)
     return formats.with_time_limits(target, lambda has_them: send(target, [job._limited(has_them) for job in jobs]))
@@ -174,7 +177,8 @@ def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[Job
 def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str | None = None) -> Call[list[Job]]:
     """Posts up to 4,096 jobs, or 4 MiB, atomically. A repeated call with the same `idempotency_key` has no effect.
 
-    To make a job wait for an earlier one of the same call, give that one a `uuid`.
+    To make a job wait for an earlier one of the same call, give that one a `uuid`. The jobs of tasks with different boards are
+    posted board by board, and only each board's are atomic.
 
     A post whose `on_conflict` is "replace" or "extend_delay" gets an idempotency key automatically, as do claims with a lease
     or of a specific job, and maintenance calls. A cluster sustains about 1,100 such requests per second. A post with a `key`
@@ -182,9 +186,19 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     answer posts a new job if the job that held the key has finished meanwhile.
     """
     jobs = _with_traces(new_jobs(jobs, "post_many"))
-    if not jobs:
-        return []
-    return (yield from deliver(cluster, jobs, lambda target, ready: _post(target, ready, idempotency_key)))
+    boards = [job._board or cluster.board for job in jobs]
+    posted: dict[str, Iterator[Job]] = {}
+    for board in dict.fromkeys(boards):
+        # A key stands for one request in the whole cluster.
+        key = str(uuid5(UUID(int=0), f"{board} {idempotency_key}")) if posted and idempotency_key else idempotency_key
+        part = [job for job, its in zip(jobs, boards, strict=True) if its == board]
+        try:
+            posted[board] = iter((yield from deliver(cluster, part, functools.partial(_post, idempotency_key=key))))
+        except JobboardError as error:
+            if posted:
+                error.outcome, error.args = "unknown", (f"{error}; the jobs for {' and '.join(posted)} were posted",)
+            raise
+    return [next(posted[board]) for board in boards]
 
 
 def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
@@ -193,7 +207,8 @@ def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
     by_uuid: dict[str, str | None] = {}
     for job in jobs:
         trace = job.fields.get("traceparent", current if job._joins_trace else None)
-        traced.append(job._traced(by_uuid.setdefault(job.fields["uuid"], trace) if "uuid" in job.fields else trace))
+        trace = by_uuid.setdefault(job.fields["uuid"], trace) if "uuid" in job.fields else trace
+        traced.append(job if job.fields.get("traceparent") == trace else job._with(fields=job.fields | {"traceparent": trace}))
     return traced
 
 

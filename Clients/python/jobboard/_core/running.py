@@ -1,10 +1,5 @@
-from __future__ import annotations
-
 from contextvars import ContextVar
-from typing import TYPE_CHECKING
+from typing import Any
 
-if TYPE_CHECKING:
-    from jobboard._context import Context
-
-#: The context of the job that this thread or coroutine is running.
-running: ContextVar[Context | None] = ContextVar("jobboard", default=None)
+#: The `Context` of the job that this thread or coroutine is running. That class belongs to a higher layer.
+running: ContextVar[Any] = ContextVar("jobboard", default=None)

@@ -11,7 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
-from jobboard._context import Context
+from jobboard._context import Context, running_step
 from jobboard._core.running import running
 
 _T = TypeVar("_T")
@@ -22,12 +22,15 @@ class _Executor(concurrent.futures.ThreadPoolExecutor):
 
     def __init__(self) -> None:
         super().__init__(thread_name_prefix="asyncio")
-        self.pending: dict[concurrent.futures.Future[Any], Context | None] = {}
+        self.pending: dict[concurrent.futures.Future[Any], object] = {}
 
     def submit(self, function: Callable[..., _T], /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[_T]:
         future = super().submit(function, *args, **kwargs)
         self.pending[future] = running.get()
         future.add_done_callback(self.pending.pop)
+        if (step := running_step.get()) is not None:
+            step.threads.add(future)
+            future.add_done_callback(step.threads.discard)
         return future
 
 

@@ -8,12 +8,13 @@ import math
 import time
 import traceback
 from collections.abc import Awaitable, Callable
-from contextlib import AsyncExitStack, ExitStack, suppress
+from contextlib import AsyncExitStack, ExitStack, nullcontext, suppress
+from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import Context, Failure, Reject, Retry
+from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
@@ -27,8 +28,14 @@ if TYPE_CHECKING:
 
     from jobboard._worker.loop import Loop
 
-#: Seconds until a job with an unknown name is offered again, perhaps to a newer worker.
-UNKNOWN_DELAY = 10
+
+def cause_of(raised: BaseException, wrappers: object = None) -> tuple[BaseException, TracebackType | None]:
+    """What to record for a failure, and its frames without the worker's and those with the globals `wrappers`."""
+    cause = raised.__cause__ or raised.__context__ or raised if isinstance(raised, Retry) else raised
+    frames = cause.__traceback__
+    while frames is not None and (stacks.is_ours(frames.tb_frame) or frames.tb_frame.f_globals is wrappers):
+        frames = frames.tb_next
+    return cause, frames
 
 
 def _asynchronous(manager: Any) -> Any:
@@ -95,6 +102,8 @@ class Run:
                 ending = self._consumed(result)
             return self._succeeded(ending)
         except BaseException as error:
+            for pause in self.context._ending_steps():
+                time.sleep(pause)
             return self._raised(error)
 
     async def acall(self, loop: Loop) -> Ending:
@@ -103,9 +112,7 @@ class Run:
             return self._skipped()
         running.set(self.context)
         self.began = time.monotonic()
-        with ExitStack() as stack:
-            if _integrations.is_active():
-                stack.enter_context(_integrations.observing(self.job))
+        with _integrations.observing(self.job) if _integrations.is_active() else nullcontext():
             try:
                 return self._succeeded(await self._cancellably(self._acall(self._handler), loop))
             except BaseException as error:
@@ -131,6 +138,12 @@ class Run:
             if self.context.lost:
                 self.cancel()
             return await awaitable
+        except BaseException:
+            for pause in self.context._ending_steps():
+                # The steps are cancelled instead, since the claim has ended.
+                with suppress(asyncio.CancelledError):
+                    await asyncio.sleep(pause)
+            raise
         finally:
             self.task = None
             if self.context.lost:
@@ -178,7 +191,7 @@ class Run:
         try:
             return Consume(self.job, self._app._plain_result(self.job, result) if self.rules.convert else result, post=follow_ups)
         except (InvalidArgument, TooLarge) as error:
-            cause = _convert.advised(error) if isinstance(error, InvalidArgument) and not self.rules.convert else error
+            cause = error if self.rules.convert else _convert.advised(error)
             raise final(type(error)(f"{outcomes.UNSTORED}: {cause}")) from None
         except Exception as error:
             # From the user's serializer.
@@ -237,7 +250,7 @@ class Run:
             return Trash(job, reason or None)
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error
         retry = raised if isinstance(raised, Retry) else None
-        cause = raised if retry is None else retry.__cause__ or retry.__context__ or retry
+        cause, frames = cause_of(raised)
         # An outage is not the task's fault, and the claim may have survived it.
         is_cut_off = isinstance(raised, (ClaimLost, *TRANSIENT)) and self.context.lost
         is_rejected = retry is None and not is_cut_off and self.rules.rejects(raised)
@@ -245,9 +258,6 @@ class Run:
         if isinstance(error, Failure):
             text = str(error)
         else:
-            frames = cause.__traceback__
-            while frames is not None and stacks.is_ours(frames.tb_frame):
-                frames = frames.tb_next
             text = "".join(traceback.format_exception(type(cause), cause, frames))
             fate = "goes to the trash without a retry" if is_rejected else self._fate()
             log.error("%s %s failed and %s", job.name, job.uuid, fate, exc_info=(type(cause), cause, frames))

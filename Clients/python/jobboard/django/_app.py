@@ -5,8 +5,9 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Callable, Iterable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
+from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task
 from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
@@ -19,11 +20,8 @@ from jobboard._core.security import Credentials
 from jobboard._definitions import is_same_task
 from jobboard._rules import DEFAULT, Rules
 from jobboard.django import _attempt, records
-from jobboard.django._task import job_options, options_of, rules_of
+from jobboard.django._arguments import job_options, options_of, rules_of
 from jobboard.models import Job
-
-if TYPE_CHECKING:
-    from jobboard.django.backend import JobboardBackend
 
 #: Django makes a backend for each thread, request and run. Those with one alias share what is registered with them.
 _registries: dict[str, App] = {}
@@ -38,7 +36,7 @@ def _client(urls: tuple[str, ...] | None, timeout: float, credentials: Credentia
 class DjangoApp(App):
     _unknown_advice = " in INSTALLED_APPS or the package of the settings"
 
-    def __init__(self, backend: JobboardBackend) -> None:
+    def __init__(self, backend: BaseTaskBackend) -> None:
         options = backend.options
         super().__init__(tls_ca=options.get("TLS_CA"), token=options.get("TOKEN"), token_file=options.get("TOKEN_FILE"))
         self._backend = backend
@@ -65,18 +63,12 @@ class DjangoApp(App):
         return DEFAULT if (task := records.find_task(job.name)) is None else rules_of(task, self._backend)
 
     def _middleware_for(self, job: Job) -> list[Middleware]:
-        if (task := records.find_task(job.name)) is None:
-            return self._middleware
-
         def outermost(context: Context) -> Any:
-            attempt = _attempt.Attempt(self._backend, task, context)
+            task: Any = records.find_task(job.name)
+            attempt = _attempt.Attempt(self._backend, self.client, task, context)
             return attempt.aaround() if inspect.iscoroutinefunction(task.func) else attempt.around()
 
         return [outermost, *self._middleware]
-
-    def _plain_result(self, job: Job, result: Any) -> Any:
-        """The handler has converted it."""
-        return result
 
     def _job_of(self, task: Task[..., Any], args: Iterable[Any], kwargs: dict[str, Any]) -> NewJob:
         backend = self._backend

@@ -7,22 +7,21 @@ import traceback
 from collections.abc import AsyncIterator, Awaitable, Iterator
 from contextlib import asynccontextmanager, contextmanager
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from asgiref.sync import ThreadSensitiveContext, sync_to_async
 from django.db import close_old_connections, connections, reset_queries
+from django.tasks.backends.base import BaseTaskBackend
 from django.tasks.base import Task, TaskContext, TaskError, TaskResultStatus
 from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
-from jobboard._context import Context, Failure, Reject, Retry
-from jobboard._rules import final
-from jobboard._worker import stacks
+from jobboard._client import Client
+from jobboard._context import Context, Failure, Retry, arguments
+from jobboard._rules import without_retry
 from jobboard._worker.logs import log
+from jobboard._worker.run import cause_of
 from jobboard.django import _arguments, records
 from jobboard.errors import JobboardError
-
-if TYPE_CHECKING:
-    from jobboard.django.backend import JobboardBackend
 
 _current: ContextVar[Attempt] = ContextVar("jobboard_django_attempt")
 
@@ -30,8 +29,8 @@ _current: ContextVar[Attempt] = ContextVar("jobboard_django_attempt")
 class Attempt:
     """`around` and `aaround` are the outermost middleware, so that the user's sees the task's own exceptions."""
 
-    def __init__(self, backend: JobboardBackend, task: Task[..., Any], context: Context) -> None:
-        self._backend, self._task, self._context, self._job = backend, task, context, context.job
+    def __init__(self, backend: BaseTaskBackend, client: Client, task: Task[..., Any], context: Context) -> None:
+        self._backend, self._client, self._task, self._context, self._job = backend, client, task, context, context.job
         self._plain_value: Any = None
 
     @contextmanager
@@ -42,7 +41,7 @@ class Attempt:
         try:
             self._prepare()
             try:
-                self._start()
+                task_started.send(type(self._backend), task_result=self._result)
                 yield
             except BaseException as error:
                 self._fail(error)
@@ -57,7 +56,7 @@ class Attempt:
         async with _own_thread():
             await sync_to_async(self._prepare)()
             try:
-                await sync_to_async(self._start)()
+                await sync_to_async(task_started.send)(type(self._backend), task_result=self._result)
                 yield
             except BaseException as error:
                 # A cancelled coroutine has nothing to report, and a closed one can't await.
@@ -68,29 +67,24 @@ class Attempt:
 
     def _prepare(self) -> None:
         try:
-            events = self._backend._events(self._job)
+            events = records.events_of(self._client, self._job)
         except JobboardError:
             # The task's only attempt must not be spent on reading its history.
             events = [self._job]
         self._result = records.task_result(self._task, self._backend.alias, self._job, events)
 
-    def _start(self) -> None:
-        task_started.send(type(self._backend), task_result=self._result)
-
-    def arguments(self) -> _arguments.Arguments:
+    def arguments(self) -> tuple[list[Any], dict[str, Any]]:
         # It rejects details that have no meaning.
         records._record(self._job.details)
-        args, kwargs = _arguments.load(self._result.task, self._result.args, self._result.kwargs)
+        args, kwargs = self._result.args, self._result.kwargs
+        if (converter := _arguments.converter_of(self._result.task)) is not None:
+            args, kwargs = arguments(self._job, converter, args, kwargs)
         return [TaskContext(task_result=self._result), *args] if self._task.takes_context else args, kwargs
 
     def stored(self, value: Any) -> dict[str, Any]:
-        try:
+        with without_retry():
             self._plain_value = _arguments.dump_result(self._result.task, value)
             return records._result_record(self._job, self._plain_value)
-        except Exception as error:
-            # The work is done.
-            final(error)
-            raise
 
     def _succeed(self) -> None:
         if not self._context.lost:
@@ -99,18 +93,14 @@ class Attempt:
 
     def _fail(self, raised: BaseException) -> None:
         """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
-        retry, job = raised if isinstance(raised, Retry) else None, self._job
-        if isinstance(raised, KeyboardInterrupt) or (retry is not None and not retry.failure) or self._context.lost:
+        if isinstance(raised, KeyboardInterrupt) or (isinstance(raised, Retry) and not raised.failure) or self._context.lost:
             return
-        cause = raised if retry is None else retry.__cause__ or retry.__context__ or retry
-        frames = cause.__traceback__
-        while frames is not None and (stacks.is_ours(frames.tb_frame) or frames.tb_frame.f_globals is globals()):
-            frames = frames.tb_next
+        job, (cause, frames) = self._job, cause_of(raised, globals())
         error = TaskError(
             exception_class_path=f"{type(cause).__module__}.{type(cause).__qualname__}",
             traceback="".join(traceback.format_exception(type(cause), cause, frames)),
         )
-        is_rejected = retry is None and (isinstance(raised, Reject) or self._context._rules.rejects(raised))
+        is_rejected = not isinstance(raised, Retry) and self._context._rules.rejects(raised)
         if is_rejected or 0 < (job.max_failures or 0) <= job.failures + 1:
             self._result.errors.append(error)
             self._finish(TaskResultStatus.FAILED)

@@ -10,16 +10,16 @@ from typing import TYPE_CHECKING, Any, Concatenate, Generic, Literal, ParamSpec,
 
 from django.tasks import base
 from django.tasks.exceptions import InvalidTask
+from jobboard._app import TaskSchedule
+from jobboard._client import Client
 from jobboard._core import values
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob
-from jobboard._rules import Rules, RunOptions
-from jobboard._task import TaskSchedule, checked
+from jobboard._rules import Rules, RunOptions, checked
+from jobboard.django._app import DjangoApp
+from jobboard.django._arguments import job_options
 
 if TYPE_CHECKING:
-    from django.tasks.backends.base import BaseTaskBackend
-    from jobboard._client import Client
-    from jobboard.django._app import DjangoApp
     from typing_extensions import Unpack
 
 _P = ParamSpec("_P")
@@ -42,6 +42,7 @@ class JobboardTask(_Base[_P, _R]):
 
     #: Those that were given, by name.
     options: Mapping[str, Any] = field(hash=False)
+    _has_options = True
 
     def __init__(self, *, func: Callable[..., _R], options: Mapping[str, Any] | None = None, **given: Any) -> None:
         djangos = {each.name: given.pop(each.name) for each in dataclasses.fields(base.Task) if each.name in given}
@@ -82,7 +83,7 @@ class JobboardTask(_Base[_P, _R]):
 
     def schedule(self, name: str | None = None, **options: Unpack[ScheduleOptions]) -> TaskSchedule[_P]:
         """As in `task.schedule(every=60).set(arguments)`. The schedule's name defaults to the task's `module_path`."""
-        return TaskSchedule(self, name, options)
+        return TaskSchedule(self.app, self, name, options)
 
 
 def _checked(function: Callable[..., Any], given: dict[str, Any], is_definition: bool) -> dict[str, Any]:
@@ -103,28 +104,6 @@ def _checked(function: Callable[..., Any], given: dict[str, Any], is_definition:
     if "tags" in checked(getattr(function, "__name__", "the task"), for_job):
         options["tags"] = for_job["tags"]
     return options
-
-
-def job_options(options: Mapping[str, Any]) -> JobOptions:
-    found = {name: value for name, value in options.items() if name in JobOptions.__annotations__}
-    if found.get("after") is not None:
-        found["after"] = [each.id if isinstance(each, base.TaskResult) else each for each in found["after"]]
-    return cast(JobOptions, found)
-
-
-def options_of(task: base.Task[..., Any]) -> Mapping[str, Any]:
-    """A task that was defined for another backend has none."""
-    return task.options if isinstance(task, JobboardTask) else {}
-
-
-def setting(task: base.Task[..., Any], backend: BaseTaskBackend, name: Literal["convert", "on_commit"]) -> Any:
-    """An option whose default is in the backend's OPTIONS."""
-    own = options_of(task).get(name)
-    return backend.options.get(name.upper(), False) if own is None else own
-
-
-def rules_of(task: base.Task[..., Any], backend: BaseTaskBackend) -> Rules:
-    return Rules.take(dict(options_of(task)), bool(setting(task, backend, "convert")))
 
 
 @overload

@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any, ParamSpec, TypeVar, cast
 from uuid import uuid4
@@ -15,9 +15,10 @@ from django.tasks.signals import task_enqueued
 from jobboard._core import calls, values
 from jobboard.django import records
 from jobboard.django._app import DjangoApp
-from jobboard.django._task import JobboardTask, options_of, setting
+from jobboard.django._arguments import options_of, setting
+from jobboard.django._task import JobboardTask
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
-from jobboard.models import Event, Job
+from jobboard.models import Job
 
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
@@ -96,7 +97,7 @@ class JobboardBackend(BaseTaskBackend):
             raise TaskResultDoesNotExist(result_id) from None
         if (task := records.find_task(job.name)) is None:
             raise TaskResultDoesNotExist(f"{result_id} is a job named {job.name!r}, which is not a task of this project")
-        return records.task_result(task, self.alias, job, self._events(job))
+        return records.task_result(task, self.alias, job, records.events_of(self.app.client, job))
 
     def _find(self, result_id: str) -> Job:
         client = self.app.client
@@ -107,14 +108,3 @@ class JobboardBackend(BaseTaskBackend):
             with suppress(NotFound):
                 return client.using(board=board).get(result_id)
         raise NotFound(result_id)
-
-    def _events(self, job: Job) -> Sequence[Event | Job]:
-        if job.claims == 0:
-            return []
-        if job.claims == 1 and job.state == "CLAIMED":
-            return [job]
-        try:
-            return self.app.client.history(job).events
-        except NotFound:
-            # A job on disk can outlast its events.
-            return []

@@ -14,11 +14,12 @@ from django.conf import settings
 from django.tasks.base import Task, TaskError, TaskResult, TaskResultStatus
 from django.tasks.exceptions import InvalidTask
 from django.utils import timezone
+from jobboard._client import Client
 from jobboard._context import Reject
 from jobboard._core import values
 from jobboard._worker.outcomes import timeout_text
 from jobboard.django import _arguments
-from jobboard.errors import InvalidArgument
+from jobboard.errors import InvalidArgument, NotFound
 from jobboard.models import Event, Job
 
 _STATUS = {
@@ -114,6 +115,18 @@ def _errors(job: Job, events: Sequence[Event]) -> list[TaskError]:
 
 def _time(time: datetime | None) -> datetime | None:
     return time if settings.USE_TZ or time is None else timezone.make_naive(time)
+
+
+def events_of(client: Client, job: Job) -> Sequence[Event | Job]:
+    if job.claims == 0:
+        return []
+    if job.claims == 1 and job.state == "CLAIMED":
+        return [job]
+    try:
+        return client.history(job).events
+    except NotFound:
+        # A job on disk can outlast its events.
+        return []
 
 
 def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[Event | Job]) -> TaskResult[..., Any]:

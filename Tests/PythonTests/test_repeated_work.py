@@ -1,0 +1,217 @@
+"""What a retry or a restore does with steps that were open, have raised, or could not be stored."""
+
+import asyncio
+import re
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import jobboard
+import pytest
+from jobboard import _context, current, errors
+from jobboard._nodes import PATIENCE, wait_for
+
+
+@pytest.fixture
+def app(direct):
+    direct.configure(first_backoff=0)
+    return jobboard.App()
+
+
+class Slow:
+    """Work that ends only once the run has failed."""
+
+    def __init__(self):
+        self.events, self.started = [], threading.Event()
+
+    def work(self, run):
+        self.events.append("start")
+        self.started.set()
+        wait_for(lambda: run._has_failed or run.lost or run.job.failures)
+        self.events.append("end")
+
+    def fail(self, run):
+        self.events.append("retry") if run.job.failures else None
+        assert self.started.wait(PATIENCE)
+        if not run.job.failures:
+            raise OSError
+
+
+@pytest.mark.parametrize("how", ["gather", "hidden coroutine", "threads"])
+def test_a_failed_run_waits_for_its_open_steps_and_starts_no_others(app, job_board, how):
+    slow, later = Slow(), []
+
+    def nested(run):
+        slow.work(run)
+        run.step("inner", int)
+
+    def branch(run):
+        run.step("slow", lambda: nested(run))
+        run.step("later", lambda: later.append(run.job.failures))
+
+    async def abranch(run):
+        await run.astep("slow", lambda: asyncio.to_thread(nested, run))
+        await run.astep("later", lambda: later.append(run.job.failures))
+
+    async def gather():
+        await asyncio.gather(abranch(run := current()), run.astep("fail", lambda: asyncio.to_thread(slow.fail, run)))
+
+    def threads():
+        other = pool.submit(branch, run := current())
+        slow.fail(run)
+        other.result()
+
+    handle = app.task(name="t")({"gather": gather, "hidden coroutine": lambda: gather(), "threads": threads}[how]).post()
+    with ThreadPoolExecutor() as pool:
+        job_board.run_until_idle(app)
+    handle.result(0)
+    assert (slow.events, later, handle.job.failures) == (["start", "end", "retry"], [1], 1)
+
+
+def test_the_thread_of_a_cancelled_step_ends_before_the_retry(app, job_board):
+    events, started, retried = [], threading.Event(), threading.Event()
+
+    def work():
+        started.set()
+        events.append("overlap" if retried.wait(0.5) else "end")
+
+    @app.task
+    async def impatient():
+        if current().job.failures:
+            return retried.set()
+        step = asyncio.ensure_future(current().astep("slow", lambda: asyncio.to_thread(work)))
+        await asyncio.to_thread(started.wait, PATIENCE)
+        await asyncio.wait_for(step, 0)
+
+    impatient.post()
+    job_board.run_until_idle(app)
+    assert wait_for(lambda: events) == ["end"] and retried.is_set()
+
+
+@pytest.mark.parametrize("limit", ["grace", "timeout"])
+def test_a_step_that_never_ends_is_cancelled_and_can_clean_up(app, job_board, monkeypatch, limit):
+    monkeypatch.setattr(_context, "_STEP_GRACE", 0 if limit == "grace" else PATIENCE)
+    events = []
+
+    async def endless(started):
+        try:
+            started.set()
+            await asyncio.Event().wait()
+        finally:
+            await asyncio.sleep(0.1)
+            events.append("cleaned")
+
+    @app.task(timeout=1 if limit == "timeout" else None)
+    async def pipeline():
+        if current().job.failures:
+            return events.append("retry")
+        started = asyncio.Event()
+        events.append(asyncio.ensure_future(current().astep("consume", lambda: endless(started))))
+        await started.wait()
+        raise OSError
+
+    pipeline.post()
+    job_board.run_until_idle(app)
+    assert events[1:] == ["cleaned", "retry"]
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_step_that_keeps_its_error_sends_each_run_the_same_way(app, job_board, is_async, caplog):
+    raised, ways = [OSError(), KeyError("declined")], []
+
+    def card():
+        raise raised.pop(0)
+
+    @app.task
+    def pay(catches):
+        run = current()
+        try:
+            step = (run.astep if is_async else run.step)("card", card, keep_on=LookupError)
+            asyncio.run(step) if is_async else None
+        except errors.StepFailed as error:
+            if not catches:
+                raise
+            ways.append((error.details, type(error.__cause__)))
+        if len(ways) == 1:
+            raise OSError
+
+    handle = pay.post(True)
+    job_board.run_until_idle(app)
+    details = {"type": "KeyError", "message": "'declined'"}
+    assert (handle.result(0), handle.job.failures, ways) == (None, 2, [(details, KeyError), (details, type(None))])
+    assert "trashes the job" not in caplog.text
+    raised.append(KeyError("again"))
+    handle = pay.post(False)
+    job_board.run_until_idle(app)
+    with pytest.raises(jobboard.JobFailed, match="the step 'card' has raised KeyError: 'again'"):
+        handle.result(0)
+    assert handle.job.claims == 1
+
+
+def test_final_errors_that_a_task_swallows_are_logged(app, job_board, caplog):
+    elsewhere = app.task(name="elsewhere", board="other")(lambda: None)
+
+    @app.task
+    def careless():
+        run = current()
+        for attempt in [lambda: run.step("item", int)] * 2 + [lambda: run.step("set", set), lambda: run.post(elsewhere)]:
+            with ThreadPoolExecutor() as pool:
+                pool.submit(attempt)
+
+    handle = careless.post()
+    job_board.run_until_idle(app)
+    handle.result(0)
+    warnings = [record.message for record in caplog.records if record.levelname == "WARNING"]
+    for warning, text in zip(warnings, ["'item' is used twice", "'set' has run, but", "must be on the board"], strict=True):
+        assert "unless the task catches it" in warning and text in warning
+
+
+@pytest.mark.parametrize(("room", "result"), [(1000, "x" * 2000), (0, None), (1000, {1})], ids=["large", "full", "not JSON"])
+def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(app, job_board, direct, room, result):
+    calls, names = [], ["last"]
+
+    @app.task
+    def fill():
+        current().step("first", lambda: "x" * (65536 - len('{"$steps":{"first":""}}') - room))
+        current().step(names[-1], lambda: calls.append(1) or (result if len(names) == 1 else None))
+
+    handle = fill.post()
+    for text in "has run, but", "was not started", "was not started":
+        job_board.run_until_idle(app)
+        with pytest.raises(jobboard.JobFailed, match=f"'last' {text}"):
+            handle.result(0)
+        direct.restore(handle.uuid)
+    assert calls == [1]
+    if room:
+        names.append("renamed")
+        job_board.run_until_idle(app)
+        assert (handle.result(0), calls) == (None, [1, 1])
+
+
+def test_progress_that_a_rollback_would_outlive_is_warned_of(project, job_board):
+    pytest.importorskip("django")
+    project.write(
+        "script.py",
+        """
+        import jobboard
+        from django.conf import settings
+        from django.db import transaction
+
+        app = jobboard.App()
+        step = lambda function=int: jobboard.current().step("a", function)
+        unconfigured = app.task(name="unconfigured")(lambda: step()).post()
+        jobboard.Worker(app, until_idle=0).run()
+        databases = {name: {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"} for name in ("default", "other")}
+        settings.configure(DATABASES=databases)
+        tasks = {
+            "around": transaction.atomic("other")(lambda: step()),
+            "checkpoint": transaction.atomic(lambda: jobboard.current().save_checkpoint(1)),
+            "within": lambda: step(transaction.atomic(lambda: 1)),
+        }
+        handles = [app.task(name=name)(function).post() for name, function in tasks.items()]
+        jobboard.Worker(app, until_idle=0).run()
+        assert [handle.result(0) for handle in (unconfigured, *handles)] == [0, 0, None, 1]
+        """,
+    )
+    status, output = project.run("script.py")
+    warned = {name for name in ("unconfigured", "around", "checkpoint", "within") if re.search(rf"{name} \S+ has stored", output)}
+    assert (status, warned) == (0, {"around", "checkpoint"}), output

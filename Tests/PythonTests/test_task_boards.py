@@ -1,0 +1,59 @@
+"""Tasks whose board is not that of the client or job that posts them."""
+
+from uuid import uuid4
+
+import jobboard
+import pytest
+from jobboard import errors
+
+
+@pytest.fixture
+def tasks(job_board):
+    app = jobboard.App("shop")
+    assert app.client.board == job_board.name
+    return app.task(name="here")(lambda n=0: n), app.task(name="there", board="gpu")(lambda n=0: n)
+
+
+def test_one_call_posts_to_several_boards_and_can_be_repeated(tasks):
+    here, there = tasks
+    order, key = [there, here, there], str(uuid4())
+    first, again = (here.client.post_many([task.job(n) for n, task in enumerate(order)], idempotency_key=key) for _ in "12")
+    assert [(job.board, job.details["n"]) for job in first] == [(task.client.board, n) for n, task in enumerate(order)]
+    assert [job.uuid for job in again] == [job.uuid for job in first]
+    assert (here.client.count(), there.client.count()) == (1, 2)
+
+
+def test_a_refusal_on_a_later_board_says_what_was_posted(tasks):
+    here, there = tasks
+    with pytest.raises(errors.NotFound, match=f"the jobs for {here.client.board} were posted") as raised:
+        here.client.post_many([here.job(), there.job(), there.using(after=uuid4()).job()])
+    assert (raised.value.outcome, here.client.count(), there.client.count()) == ("unknown", 1, 0)
+
+
+def test_a_schedule_that_is_on_the_client_s_board_already_is_not_doubled(tasks, caplog):
+    here, there = tasks
+
+    def deploy(number):
+        caplog.clear()
+        here.client.set_schedule("nightly", there.job(number), cron="0 0 1 1 *")
+        return [[each.job["details"]["n"] for each in task.client.schedules()] for task in tasks], "delete it on" in caplog.text
+
+    # As 0.2.0 has set it.
+    here.client.set_schedule("nightly", jobboard.NewJob("there", {"n": 0}), cron="0 0 1 1 *")
+    assert deploy(1) == ([[1], []], True)
+    there.schedule("nightly", cron="0 0 1 1 *").set(0)
+    assert deploy(2) == ([[1], [2]], True)
+    here.client.delete_schedule("nightly")
+    assert deploy(3) == ([[], [3]], False)
+    here.schedule("nightly", cron="0 0 1 1 *").set(0)
+    assert deploy(4) == ([[0], [4]], False)
+
+
+def test_a_follow_up_that_misses_the_app_s_board_is_warned_of(tasks, job_board, caplog):
+    here, there = tasks
+    parent = here.app.task(name="parent")(lambda: jobboard.current().post(here))
+    for task, is_warned in (parent, False), (parent.using(board="gpu"), True):
+        task.post()
+        job_board.run_until_idle(here.app)
+        assert (f"as a follow-up, here runs on the board {task.client.board}" in caplog.text) == is_warned
+    assert there.client.count("complete") == 2
