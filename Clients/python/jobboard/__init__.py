@@ -1,32 +1,36 @@
 """Client, tasks and worker for jobboard, a replicated job board."""
 
+from importlib import import_module
 from typing import TYPE_CHECKING, Any
 
 from jobboard import errors, models
-from jobboard._app import App, Task
 from jobboard._client import Client, Session
-from jobboard._context import Context, Reject, Retry, current
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
-from jobboard._handle import JobHandle
-from jobboard._rules import Backoff, TaskOptions
-from jobboard._worker.worker import Worker
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
 from jobboard.models import Book, Claim, Event, Job, Rate
 
 if TYPE_CHECKING:
+    from jobboard._app import App, Task
     from jobboard._async_client import AsyncClient as AsyncClient
     from jobboard._async_client import AsyncSession as AsyncSession
+    from jobboard._context import Context, Reject, Retry, current
+    from jobboard._handle import JobHandle
+    from jobboard._rules import Backoff, TaskOptions
+    from jobboard._worker.worker import Worker
 else:
 
     def __getattr__(name: str) -> Any:
-        # aiohttp is optional, and slow to import.
-        if name in ("AsyncClient", "AsyncSession"):
-            from jobboard import _async_client
-
-            return getattr(_async_client, name)
+        # aiohttp is optional, and a program that only needs the client should start quickly.
+        tasks = ("_rules", "_context", "_handle", "_app", "_worker.worker") if name in __all__ else ()
+        for module in ("_async_client",) if name in ("AsyncClient", "AsyncSession") else tasks:
+            if name in (names := vars(import_module(f"jobboard.{module}"))):
+                return globals().setdefault(name, names[name])
         raise AttributeError(f"module 'jobboard' has no attribute {name!r}")
+
+    def __dir__() -> list[str]:
+        return sorted({*globals(), *__all__})
 
 
 __version__ = "0.4.0"
