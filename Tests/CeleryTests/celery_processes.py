@@ -19,14 +19,15 @@ IS_OLD = celery.VERSION < (5, 7)
 
 
 class Process:
-    def __init__(self, folder, arguments, settings):
+    def __init__(self, folder, arguments, settings, **variables):
+        """Without settings, it has no app."""
         self._log = folder / f"{uuid4().hex}.log"
         path = os.pathsep.join(filter(None, [str(Path(__file__).parent), os.environ.get("PYTHONPATH")]))
-        variables = {"PYTHONPATH": path, "SHOP_SETTINGS": json.dumps(settings), "C_FORCE_ROOT": "1"}
+        variables |= {"PYTHONPATH": path, "SHOP_SETTINGS": json.dumps(settings), "C_FORCE_ROOT": "1"}
         if sys.dont_write_bytecode:
             # Compiling Celery again would be most of each start.
             variables |= {"PYTHONDONTWRITEBYTECODE": "", "PYTHONPYCACHEPREFIX": str(folder.parent / "bytecode")}
-        command = [sys.executable, "-m", "celery", "-A", "celery_worker_app", *arguments]
+        command = [sys.executable, "-m", "celery", *(["-A", "celery_worker_app"] if settings else []), *arguments]
         with open(self._log, "w") as log:
             streams = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log}
             environment = inherited_environment() | variables

@@ -44,6 +44,11 @@ def make_app(settings):
             raise self.retry(countdown=0.1)
         return run
 
+    @app.task(name="later", bind=True, shared=False)
+    def later(self, key):
+        note(self, key)
+        raise self.retry(countdown=3600)
+
     return app
 
 

@@ -5,6 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from importlib.util import find_spec
 
+import celery
 import pytest
 from celery.exceptions import TaskRevokedError
 from celery_processes import IS_OLD, Shop
@@ -53,7 +54,8 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
             wait_for(lambda: has_event("worker-online"))
             task = shop.send("mark")
             assert task.get(PATIENCE)["fence"] > 0
-            wait_for(lambda: has_event("task-succeeded"))
+            # An old Celery drops the events that a thread adds while it sends others.
+            wait_for(lambda: has_event("task-received" if IS_OLD and pool == "threads" else "task-succeeded"))
     wait_for(lambda: shop.app.control.ping(limit=1) == [{"one@shop": {"ok": "pong"}}])
 
     due = time.time() + 0.3
@@ -72,6 +74,11 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
     worker.wait_for_log("Warm shutdown")
     shop.let_go(running)
     worker.exits_cleanly()
+    is_unsafe = celery.VERSION < (5, 5) and pool in ("gevent", "eventlet")
+    assert ("before Celery 5.5" in worker.log) == is_unsafe
+    if is_unsafe:
+        assert shop.job(running).state == "UNCLAIMED"
+        return
     assert shop.job(running).state == "COMPLETE"
     # A green pool has already been given the next task.
     outcomes = [(shop.job(task).state, len(shop.runs(task))) for task in prefetched]
@@ -139,7 +146,8 @@ def test_a_task_stays_revoked_after_a_rolling_deployment(cluster, tmp_path):
     with Shop(cluster, tmp_path) as shop:
         old = shop.worker(pool="solo", name="old@shop").ready()
         task = shop.send("mark", countdown=3600)
-        ask(shop, "revoke", task_id=task.id)
+        # With a destination, the job is not cancelled.
+        assert shop.app.control.revoke(task.id, destination=["old@shop"], reply=True, timeout=PATIENCE)
         # A starting worker waits only a second for the others' answers.
         while "mingle: all alone" in (new := shop.worker(pool="solo", name="new@shop", mingle=True).ready()).log:
             new.kill()

@@ -63,6 +63,10 @@ DIFFERENCES = [
         "post_many takes the tasks of two boards again, as in 0.2.0",
     ),
     Difference(
+        "0.3.0", "CeleryTests/test_celery_workers.py::test_a_task_stays_revoked", "too many values to unpack", ALLOWED,
+        "revoke now cancels a delayed task's job, so there is none left to make due",
+    ),
+    Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
     ),

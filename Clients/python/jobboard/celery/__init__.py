@@ -41,6 +41,11 @@ else:
             from jobboard.celery._scheduler import Scheduler
 
             return Scheduler
+        if name == "_command":
+            # `celery` loads its plugins before it reads a URL, which is all that this one is for.
+            from click import Command
+
+            return Command("jobboard", callback=lambda: print(__doc__), hidden=True)
         raise AttributeError(f"module 'jobboard.celery' has no attribute {name!r}")
 
 

@@ -3,13 +3,22 @@
 from __future__ import annotations
 
 import sys
+import warnings
 from typing import Any
 
 
-def allow_mingle() -> None:
-    """A new worker learns the revoked tasks from the others only on the transports that Celery lists."""
+def adapt() -> None:
+    """Adds the transport to the lists of those on which new workers learn revoked tasks, and Flower reads queue lengths."""
     if step := getattr(sys.modules.get("celery.worker.consumer.mingle"), "Mingle", None):
         step.compatible_transports.add("jobboard")
+    if "flower.utils.broker" in sys.modules:
+        from jobboard.celery import _flower  # noqa: F401
+    if _has_pool("gevent", before=(5, 5)) or _has_pool("eventlet", before=(5, 5)):
+        warnings.warn("before Celery 5.5, tasks with acks_late that end during this pool's shutdown run again", stacklevel=1)
+
+
+def _has_pool(name: str, before: tuple[int, int]) -> bool:
+    return f"celery.concurrency.{name}" in sys.modules and before > sys.modules["celery"].VERSION
 
 
 def running_tags() -> set[str]:
@@ -26,8 +35,14 @@ def running_tags() -> set[str]:
 
 def surviving_tags() -> set[str]:
     """Those of `running_tags` that it will acknowledge after a reconnection. Before 5.7, the prefork pool forgets its tasks."""
-    forgets = "celery.concurrency.asynpool" in sys.modules and sys.modules["celery"].VERSION < (5, 7)
-    return set() if forgets else running_tags()
+    return set() if _has_pool("asynpool", before=(5, 7)) else running_tags()
+
+
+def remember_revoked(task_id: str) -> bool:
+    """Returns whether this is a worker, which then discards the task."""
+    if is_worker():
+        sys.modules["celery.worker.state"].revoked.add(task_id)
+    return is_worker()
 
 
 def is_worker() -> bool:

@@ -5,10 +5,11 @@ from __future__ import annotations
 import json
 import time
 from collections.abc import Callable, Collection, Mapping
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any
 
+from amqp.protocol import queue_declare_ok_t
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
@@ -16,6 +17,7 @@ from jobboard.celery import _celery
 from jobboard.celery._claims import Held
 from jobboard.celery._intake import Consumer, Intake, tag_of
 from jobboard.celery._messages import Outgoing, incoming
+from jobboard.celery._revoking import cancel_revoked
 from jobboard.errors import Forbidden, InvalidArgument, NotFound
 from jobboard.models import Job
 from kombu.exceptions import ConnectionError as Disconnected
@@ -26,12 +28,6 @@ if TYPE_CHECKING:
 
 #: Among a message's properties, from the first attempt to publish it until one succeeds.
 _UUID = "jobboard_uuid"
-
-
-class Declared(NamedTuple):
-    queue: str
-    message_count: int
-    consumer_count: int = 0
 
 
 class Channel(StdChannel):
@@ -65,16 +61,14 @@ class Channel(StdChannel):
     def prepare_queue_arguments(self, arguments: Mapping[str, Any], **options: Any) -> Any:
         return to_rabbitmq_queue_arguments(arguments, **options)
 
-    def queue_declare(self, queue: str = "", passive: bool = False, **options: Any) -> Declared:
+    def queue_declare(self, queue: str = "", passive: bool = False, **options: Any) -> Any:
         queue = queue or f"amq.gen-{values.new_uuid()}"
-        if passive:
-            return Declared(queue, self._size(queue))
         is_temporary = bool(options.get("auto_delete") or options.get("exclusive"))
         # A temporary queue is declared again for each message, and a producer may lack the role read.
-        if self._routes.declare_queue(queue, is_temporary, options.get("arguments") or {}):
-            with suppress(Forbidden):
-                return Declared(queue, self._size(queue))
-        return Declared(queue, 0)
+        if passive or self._routes.declare_queue(queue, is_temporary, options.get("arguments") or {}):
+            with nullcontext() if passive else suppress(Forbidden):
+                return queue_declare_ok_t(queue, self._size(queue), 0)
+        return queue_declare_ok_t(queue, 0, 0)
 
     def _size(self, queue: str) -> int:
         address = self._routes.address(queue)
@@ -133,7 +127,8 @@ class Channel(StdChannel):
         properties = message["properties"]
         uuid = properties.pop(_UUID, None) or values.new_uuid()
         try:
-            self._routes.publish(Outgoing(message, exchange or "", routing_key or ""), uuid, mandatory)
+            self._routes.publish(outgoing := Outgoing(message, exchange or "", routing_key or ""), uuid, mandatory)
+            cancel_revoked(outgoing, self._routes, self._link.settings)
         except Exception:
             properties[_UUID] = uuid
             raise

@@ -15,14 +15,15 @@ from typing import Any
 from jobboard._core import values
 from jobboard._core.posts import NewJob
 from jobboard.celery import _celery
-from jobboard.celery._settings import Settings, job_name
+from jobboard.celery._settings import Settings, digest, job_name
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge
 from jobboard.models import Job
-from kombu.exceptions import EncodeError
+from kombu.exceptions import DecodeError, EncodeError
 from kombu.message import Message
+from kombu.serialization import loads
 from kombu.utils import json as kombu_json
 
-GROUP, FENCE = "jobboard_group", "jobboard_fence"
+GROUP, FENCE, REVOKED = "jobboard_group", "jobboard_fence", "jobboard_revoked"
 #: Before compression. It keeps a small job from unpacking to gigabytes.
 _MOST_BYTES = 64 << 20
 _PACKED = "kombu_zlib"
@@ -79,10 +80,19 @@ class Outgoing:
     def __str__(self) -> str:
         return "a message" if self.task is None else f"the task {self.task}"
 
+    def command(self) -> Mapping[str, Any]:
+        """Its content if it is a command for workers, and otherwise nothing."""
+        if not self.routing_key and self.exchange.endswith(".pidbox"):
+            # This process has made it, so even a pickle is safe.
+            with suppress(DecodeError, TypeError, ValueError):
+                return dict(loads(self.body, self._content["content-type"], self._content["content-encoding"], force=True))
+        return {}
+
     def job(self, uuid: str, address: Address, settings: Settings) -> NewJob:
         options: dict[str, Any] = {"priority": settings.level(self.properties.get("priority")), "expires_after": address.lifetime}
         if self._fields is not None:
-            options["tags"] = [tag] if _TAG.fullmatch(tag := f"id:{self._fields.get('id')}") else None
+            tag = tag_for(self._fields["id"])
+            options["tags"] = [tag] if tag.startswith("id:") or self._fields.get("eta") else None
         elif (expiration := self.properties.get("expiration")) is not None:
             # Not for tasks, since only a worker marks an expired one as revoked.
             options["expires_after"] = max(int(expiration), 1) / 1000
@@ -115,6 +125,11 @@ class Outgoing:
     def _too_large(self, size: str, limit: int) -> TooLarge:
         advice = "store large values elsewhere and pass a reference"
         return TooLarge(f"{self} has {size}, but the limit is {limit}; {advice}", details={"limit": limit})
+
+
+def tag_for(task_id: Any) -> str:
+    """Only delayed tasks get the second kind, by which `revoke` finds them."""
+    return tag if _TAG.fullmatch(tag := f"id:{task_id}") else f"id-hash:{digest(tag)}"
 
 
 def group_name(group: Any) -> str | None:
@@ -152,10 +167,10 @@ def _first_time(fields: Mapping[str, Any]) -> datetime | None:
 def incoming(job: Job, queue: str, tag: str, channel: Any, settings: Settings) -> Message:
     """Raises `InvalidArgument` if the job is neither a message nor a call of a task."""
     try:
-        envelope = _envelope(job, queue, settings)
+        envelope = envelope_of(job, queue, settings)
         body, headers, properties = envelope["body"], dict(envelope["headers"]), dict(envelope["properties"])
-        if envelope.get("body_encoding") == "base64":
-            body = base64.b64decode(body)
+        if headers.pop(REVOKED, None) and _celery.remember_revoked(str(headers["id"])):
+            headers["expires"] = None
         route = {**properties.pop("delivery_info"), "redelivered": job.claims > 1}
         if _task_fields(headers, body) is not None:
             # Headers become attributes of the task's request, and Celery copies them to a retry.
@@ -170,12 +185,12 @@ def incoming(job: Job, queue: str, tag: str, channel: Any, settings: Settings) -
     return Message(body, tag, content_type, encoding, route, properties, headers, postencode="utf-8", channel=channel)
 
 
-def _envelope(job: Job, queue: str, settings: Settings) -> Any:
+def envelope_of(job: Job, queue: str, settings: Settings) -> Any:
     details = {} if job.details is None else job.details
-    if isinstance(details, dict) and "content-type" in details:
-        return details
     if isinstance(details, dict) and _PACKED in details:
-        return kombu_json.loads(zlib.decompressobj().decompress(base64.b64decode(details[_PACKED]), _MOST_BYTES))
+        details = kombu_json.loads(zlib.decompressobj().decompress(base64.b64decode(details[_PACKED]), _MOST_BYTES))
+    if isinstance(details, dict) and "content-type" in details:
+        return details | ({"body": base64.b64decode(details["body"])} if details.get("body_encoding") == "base64" else {})
     is_bare = isinstance(details, dict) and _BARE_KEYS.issuperset(details)
     if not is_bare or not isinstance(details.get("args", []), list) or not isinstance(details.get("kwargs", {}), dict):
         raise InvalidArgument('the details of a Celery task must be like {"args": [1], "kwargs": {"name": 2}}')

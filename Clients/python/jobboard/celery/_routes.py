@@ -137,7 +137,7 @@ class Routes:
         try:
             self._post_copies(message, uuid, is_mandatory)
         except (ReadOnly, Paused, QuotaExceeded, TooLarge) as error:
-            if message.exchange.endswith(".pidbox") and str(message.body).startswith('{"method": "hello"'):
+            if message.command().get("method") == "hello":
                 # It would keep the worker from starting.
                 log.warning("can't exchange revoked tasks with the other workers: %s", error)
             elif isinstance(error, TooLarge):

@@ -13,7 +13,8 @@ from jobboard.celery._link import Link
 from jobboard.celery._routes import EXCHANGE_TYPES
 from jobboard.celery._settings import SCHEME, Settings
 from jobboard.errors import Forbidden, SessionExpired
-from kombu.transport import base
+from kombu.connection import Connection
+from kombu.transport import TRANSPORT_ALIASES, base
 
 
 class Transport(base.Transport):
@@ -40,7 +41,7 @@ class Transport(base.Transport):
         self.client: Any = client
         # Our client chooses among all the URLs, and kombu can't parse one with several hosts.
         client.cycle = None
-        _celery.allow_mingle()
+        _celery.adapt()
 
     def driver_version(self) -> str:
         return jobboard.__version__
@@ -66,9 +67,6 @@ class Transport(base.Transport):
     def create_channel(self, connection: Link) -> Channel:
         return Channel(connection)
 
-    def close_channel(self, channel: Channel) -> None:
-        channel.close()
-
     def drain_events(self, connection: Link, timeout: float | None = None, **_: Any) -> None:
         connection.drain(timeout)
 
@@ -77,3 +75,15 @@ class Transport(base.Transport):
 
     def unregister_from_event_loop(self, connection: Link, loop: Any) -> None:
         connection.detach()
+
+
+def _init_params(self: Any, **params: Any) -> None:
+    """kombu prefers `broker_transport` to the URL's scheme, and has no hook that sees both. Another broker's URL must win."""
+    scheme, is_url, _ = str(params["hostname"]).partition("://")
+    if is_url and scheme != "jobboard" and scheme in TRANSPORT_ALIASES and "jobboard" in str(params["transport"]):
+        params = self._initial_params = Connection(**params | {"transport": None})._initial_params
+    _kombus_init_params(self, **params)
+
+
+_kombus_init_params: Any = Connection._init_params
+Connection._init_params = _init_params  # type: ignore[method-assign, assignment]
