@@ -114,6 +114,24 @@ def test_a_step_that_never_ends_is_cancelled_and_can_clean_up(app, job_board, mo
     assert events[1:] == ["cleaned", "retry"]
 
 
+def test_a_step_in_an_event_loop_that_has_stopped_is_not_waited_for(app, job_board):
+    loop = asyncio.new_event_loop()
+
+    @app.task(max_failures=1)
+    def own_loop():
+        steps = current().astep("endless", asyncio.Event().wait), current().astep("fail", lambda: 1 / 0)
+        loop.run_until_complete(asyncio.gather(*map(loop.create_task, steps)))
+
+    handle = own_loop.post()
+    job_board.run_until_idle(app)
+    with pytest.raises(jobboard.JobFailed, match="ZeroDivisionError"):
+        handle.result(0)
+    (endless,) = asyncio.all_tasks(loop)
+    endless.cancel()
+    loop.run_until_complete(asyncio.wait([endless]))
+    loop.close()
+
+
 @pytest.mark.parametrize("is_async", [False, True])
 def test_a_step_that_keeps_its_error_sends_each_run_the_same_way(app, job_board, is_async, caplog):
     raised, ways = [OSError(), KeyError("declined")], []

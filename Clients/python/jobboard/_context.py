@@ -88,7 +88,7 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
         return converter.load(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         problem = f"the details don't fit {job.name}: {error}"
-        # A task's post has checked the values by its own version of the code, and always sets `max_failures`.
+        # A task's post has checked the values by its own version of the code, and by default sets `max_failures`.
         if job.max_failures is not None or getattr(error, "details", {}).get(_convert.UNKNOWN):
             _leave_to_another(job, problem)
         raise Reject(problem) from error
@@ -252,7 +252,7 @@ class Context:
     def _ending_steps(self) -> Iterator[float]:
         """After a failure, yields pauses until the open steps have ended. The next run would do them a second time."""
         self._has_failed, end = True, time.monotonic() + _STEP_GRACE
-        while steps := [step for step in list(self._steps.values()) if step.is_running or (step.has_failed and step.threads)]:
+        while steps := [step for step in list(self._steps.values()) if step.is_open]:
             for step in steps if self.lost or time.monotonic() > end else ():
                 step.cancel()
             yield 0.02
@@ -282,7 +282,7 @@ class Context:
 class _Step:
     """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
 
-    is_running, has_failed = True, False
+    has_failed = _has_ended = _is_cancelled = False
     task: Any = None
     #: The error of `keep_on` that it has raised.
     kept: BaseException | None = None
@@ -294,7 +294,7 @@ class _Step:
         with without_retry():
             if not isinstance(name, str) or not name or not callable(function):
                 raise InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))')
-            self.keep_on, what = classes(keep_on, "keep_on"), f"the result of the step {name!r}"
+            self.keep_on, what = classes(keep_on or (), "keep_on"), f"the result of the step {name!r}"
             self._type = None if returns is None else _convert.Type(returns, what)
             if returns is None and context._rules.convert:
                 self._type = _convert.result_of(function, what)
@@ -309,7 +309,14 @@ class _Step:
 
     def __exit__(self, *_: object) -> None:
         running_step.reset(self._outer)
-        self.has_failed, self.is_running, self.task = not self.is_recorded, False, None
+        self.has_failed, self._has_ended = not self.is_recorded, True
+
+    @property
+    def is_open(self) -> bool:
+        if self._has_ended:
+            return self.has_failed and bool(self.threads)
+        # A task that runs its own event loop may have stopped it.
+        return self.task is None or bool(self.task.get_loop().is_running())
 
     @property
     def is_recorded(self) -> bool:
@@ -318,9 +325,9 @@ class _Step:
 
     def cancel(self) -> None:
         """From any thread, and only once so that it can clean up."""
-        task, self.task = self.task, None
-        if task is not None and not getattr(task, "cancelling", bool)():
-            task.get_loop().call_soon_threadsafe(task.cancel)
+        if self.task and not (self._has_ended or self._is_cancelled or getattr(self.task, "cancelling", bool)()):
+            self._is_cancelled = True
+            self.task.get_loop().call_soon_threadsafe(self.task.cancel)
 
     def prepare(self) -> None:
         context, client = self._context, self._context._client

@@ -32,7 +32,7 @@ class JobOptions(TypedDict, total=False):
     `expires_after`: how long after the post an unfinished job goes to the trash.
     `lease`: how long a claim lasts unless it is extended. It has no effect on a worker's session. Default: 30 s.
     `max_run`: how long a claim may last before the cluster ends it as a failure.
-    `max_failures`: the job is trashed after this many failures; 0 for no limit. Default: 20 for a task, otherwise no limit.
+    `max_failures`: the job is trashed after this many failures; None for no limit. Default: 20 for a task, otherwise no limit.
     `max_lost_claims`: the job is trashed after this many expired leases or sessions; 0 for no limit. Default: 16.
     `tags`: up to 8 labels, for filters.
     `key`: prevents duplicates, since only one job can hold a key at a time.
