@@ -7,7 +7,7 @@ from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import closing, suppress
 
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
-from jobboard._core.calls import Background, Call, Items, Step, Stream, T
+from jobboard._core.calls import Background, Call, Step, Stream, T
 from jobboard._core.security import tls_context
 
 try:
@@ -51,18 +51,9 @@ class AsyncTransport:
                 return result
 
     async def iterate(self, stream: Stream[T]) -> AsyncIterator[T]:
-        reply = None
-        with closing(stream):
-            while True:
-                try:
-                    step = stream.send(reply)
-                except StopIteration:
-                    return
-                if isinstance(step, Items):
-                    for item in step.items:
-                        yield item
-                else:
-                    reply = await self._perform(step)
+        for call in stream:
+            for item in await self.run(call):
+                yield item
 
     async def close(self) -> None:
         if entry := self._open.pop(asyncio.get_running_loop(), None):

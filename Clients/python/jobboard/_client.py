@@ -2,46 +2,17 @@
 
 from __future__ import annotations
 
-import copy
 import threading
-from collections.abc import Callable, Iterable, Iterator
-from typing import Any, Concatenate, ParamSpec, TypeVar
+from collections.abc import Callable, Iterable
 
-from jobboard._core import boards as _boards
-from jobboard._core import claims as _claims
-from jobboard._core import endings as _endings
-from jobboard._core import flow as _flow
-from jobboard._core import jobs as _jobs
-from jobboard._core import posts as _posts
-from jobboard._core import sessions as _sessions
-from jobboard._core.calls import Call, Stream
-from jobboard._core.cluster import Cluster
-from jobboard._core.forking import PerProcess
-from jobboard._core.methods import describes
-from jobboard._core.security import Credentials, File
+from jobboard._core import sessions
+from jobboard._core.methods import BaseClient, BaseSession, Blocking
 from jobboard._core.values import Duration
 from jobboard._transport import Transport
-from jobboard.models import Claim, Job
-
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
+from jobboard.models import Job
 
 
-def _method(call: Callable[Concatenate[Cluster, _P], Call[_T]]) -> Callable[Concatenate[Client, _P], _T]:
-    def method(self: Client, /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
-        return self._transport.run(call(self._cluster, *args, **kwargs))
-
-    return describes(call, method)
-
-
-def _iterator(stream: Callable[Concatenate[Cluster, _P], Stream[_T]]) -> Callable[Concatenate[Client, _P], Iterator[_T]]:
-    def method(self: Client, /, *args: _P.args, **kwargs: _P.kwargs) -> Iterator[_T]:
-        return self._transport.iterate(stream(self._cluster, *args, **kwargs))
-
-    return describes(stream, method)
-
-
-class Client:
+class Client(BaseClient, Blocking):
     """A client of one cluster, for any number of threads and for forked children.
 
     A forked child gets its own connections and sessions, and never touches its parent's claims.
@@ -64,148 +35,37 @@ class Client:
     `token_file`: a file with the token; instead of `token`. Default: JOBBOARD_TOKEN_FILE.
     """
 
-    def __init__(
-        self,
-        urls: str | Iterable[str] | None = None,
-        board: str | None = None,
-        *,
-        timeout: Duration = 10,
-        tls_ca: File | None = None,
-        token: str | None = None,
-        token_file: File | None = None,
-    ) -> None:
-        self._cluster = Cluster(urls, board, timeout, Credentials(tls_ca, token, token_file))
-        self._transport = Transport()
-
-    @property
-    def urls(self) -> tuple[str, ...]:
-        return self._cluster.nodes.urls
-
-    @property
-    def board(self) -> str:
-        return self._cluster.board
-
-    def using(self, *, board: str | None = None, timeout: Duration | None = None) -> Client:
-        """A client for another board or with another timeout, which shares this one's connections."""
-        other = copy.copy(self)
-        other._cluster = self._cluster.using(board, timeout)
-        return other
+    _new_transport = Transport
+    _transport: Transport
 
     def session(self, who: str | None = None, *, ttl: Duration = 30, on_lost: Callable[[Job], object] | None = None) -> Session:
         """A session, which keeps its claims with heartbeats. `on_lost` is called from any thread and must not block."""
-        return Session(self, who, _sessions.checked_ttl(ttl), on_lost)
+        return Session(self, who, sessions.checked_ttl(ttl), on_lost)
 
     def close(self) -> None:
         """Closes idle connections. A later call opens new ones."""
         self._transport.close()
 
-    def __enter__(self) -> Client:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    def __repr__(self) -> str:
-        return f"Client({','.join(self.urls)!r}, {self.board!r})"
-
-    post = _method(_posts.post)
-    post_many = _method(_posts.post_many)
-
-    get = _method(_jobs.get)
-    stored = _method(_jobs.stored)
-    wait = _method(_jobs.wait)
-    owner = _method(_jobs.owner)
-    expires_in = _method(_jobs.expires_in)
-    page = _method(_jobs.page)
-    jobs = _iterator(_jobs.jobs)
-    parents = _iterator(_jobs.parents)
-    dependants = _iterator(_jobs.dependants)
-    count = _method(_jobs.count)
-    history = _method(_jobs.history)
-    explain = _method(_jobs.explain)
-    change = _method(_jobs.change)
-    cancel = _method(_jobs.cancel)
-    restore = _method(_jobs.restore)
-    purge = _method(_jobs.purge)
-    release = _method(_jobs.release)
-
-    claim = _method(_claims.claim)
-    claim_next = _method(_claims.claim_next)
-    extend = _method(_claims.extend)
-    explain_claim = _method(_claims.explain_claim)
-
-    consume = _method(_endings.consume)
-    _consume_in_company = _method(_endings.consume_in_company)
-    abandon = _method(_endings.abandon)
-    trash = _method(_endings.trash)
-    finish = _method(_endings.finish)
-
-    status = _method(_boards.status)
-    pause = _method(_boards.pause)
-    resume = _method(_boards.resume)
-    configure = _method(_boards.configure)
-    boards = _iterator(_boards.boards)
-    sessions = _iterator(_boards.sessions)
-    entities = _iterator(_boards.entities)
-    start_bulk = _method(_boards.start_bulk)
-    preview_bulk = _method(_boards.preview_bulk)
-    bulk = _method(_boards.bulk)
-    bulk_operations = _method(_boards.bulk_operations)
-    cancel_bulk = _method(_boards.cancel_bulk)
-    events = _method(_boards.events)
-    watch = _iterator(_boards.watch)
-
-    groups = _iterator(_flow.groups)
-    group_policies = _method(_flow.group_policies)
-    set_group = _method(_flow.set_group)
-    delete_group = _method(_flow.delete_group)
-    schedules = _iterator(_flow.schedules)
-    schedule = _method(_flow.schedule)
-    set_schedule = _method(_flow.set_schedule)
-    pause_schedule = _method(_flow.pause_schedule)
-    resume_schedule = _method(_flow.resume_schedule)
-    run_schedule = _method(_flow.run_schedule)
-    delete_schedule = _method(_flow.delete_schedule)
-    schedule_times = _method(_flow.schedule_times)
-
-
-def _session_method(
-    call: Callable[Concatenate[_sessions.SessionState, _P], Call[_T]],
-) -> Callable[Concatenate[Session, _P], _T]:
-    def method(self: Session, /, *args: _P.args, **kwargs: _P.kwargs) -> _T:
-        keeper = self._keeper.get()
-        keeper.start()
-        return keeper.transport.run(call(keeper.state, *args, **kwargs))
-
-    return describes(call, method)
-
 
 class _Keeper:
     """Sends a session's heartbeats from a thread."""
 
-    def __init__(self, state: _sessions.SessionState, transport: Transport) -> None:
-        self.state, self.transport = state, transport
-        self.closed = threading.Event()
-        self._started = threading.Lock()
+    def __init__(self, state: sessions.SessionState) -> None:
+        self.state, self.closed, self._started = state, threading.Event(), threading.Lock()
 
-    def start(self) -> None:
+    def start(self, transport: Transport) -> None:
         if self._started.acquire(blocking=False):
-            arguments: tuple[Any, ...] = (_sessions.keep(self.state), self.closed.wait)
-            threading.Thread(target=self.transport.run, args=arguments, name="jobboard-heartbeat", daemon=True).start()
+            arguments = sessions.keep(self.state), self.closed.wait
+            threading.Thread(target=transport.run, args=arguments, name="jobboard-heartbeat", daemon=True).start()
 
 
-class Session:
+class Session(BaseSession, Blocking):
     """Owns claims without leases. They last until they are ended, the session is closed, or it is silent for its `ttl`.
 
     It is opened by its first call, and again after it has expired. A forked child gets a new one without claims.
     """
 
-    def __init__(self, client: Client, who: str | None, ttl: float, on_lost: Callable[[Job], object] | None) -> None:
-        self._keeper = PerProcess(lambda: _Keeper(_sessions.SessionState(client._cluster, who, ttl, on_lost), client._transport))
-
-    def holds(self, claim: Claim | Job) -> bool:
-        """Whether the claim still lasts, as of the last heartbeat. It makes no request."""
-        return self._keeper.get().state.holds(claim)
+    _new_keeper = _Keeper
 
     def _keep(self, jobs: Iterable[Job]) -> None:
         """For claims whose ending is tried again. Heartbeats would abandon them, as they do after any that failed."""
@@ -216,18 +76,6 @@ class Session:
         """Abandons all claims, which doesn't count as a failure, and ends waiting calls."""
         keeper = self._keeper.get()
         try:
-            keeper.transport.run(_sessions.close(keeper.state))
+            self._transport.run(sessions.close(keeper.state))
         finally:
             keeper.closed.set()
-
-    def __enter__(self) -> Session:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
-
-    claim = _session_method(_sessions.claim)
-    claim_next = _session_method(_sessions.claim_next)
-    finish = _session_method(_sessions.finish)
-    register = _session_method(_sessions.register)
-    _check_claims = _session_method(_sessions.check_claims)

@@ -10,7 +10,7 @@ from contextlib import closing, suppress
 
 from jobboard._connections import Connections
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
-from jobboard._core.calls import Background, Call, Items, Step, Stream, T
+from jobboard._core.calls import Background, Call, Step, Stream, T
 from jobboard._core.forking import PerProcess
 
 
@@ -29,17 +29,8 @@ class Transport:
                 return result
 
     def iterate(self, stream: Stream[T]) -> Iterator[T]:
-        reply = None
-        with closing(stream):
-            while True:
-                try:
-                    step = stream.send(reply)
-                except StopIteration:
-                    return
-                if isinstance(step, Items):
-                    yield from step.items
-                else:
-                    reply = self._perform(step, None)
+        for call in stream:
+            yield from self.run(call)
 
     def close(self) -> None:
         pools = self._pools.get()

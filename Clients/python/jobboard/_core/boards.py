@@ -2,31 +2,23 @@
 
 from __future__ import annotations
 
+import math
 import time
-from collections.abc import Iterable
-from typing import TYPE_CHECKING, Any, Literal, TypedDict, TypeVar
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID
 
 from jobboard._core import calls, jobs, values
-from jobboard._core.calls import Call, Items, Request, Stream
+from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster, default_name
+from jobboard._core.jobs import pages
 from jobboard._core.values import Duration
-from jobboard.models import Board, BulkOperation, BulkPreview, Entity, Event, EventPage, Model, SessionSummary
+from jobboard.models import Board, BulkOperation, BulkPreview, Entity, Event, EventPage, SessionSummary
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
-_M = TypeVar("_M", bound=Model)
 BulkAction = Literal["restore", "retry", "trash", "cancel", "purge", "set"]
-
-
-def pages(cluster: Cluster, parent: str, name: str, model: type[_M], **query: Any) -> Stream[_M]:
-    cursor = None
-    while True:
-        answer: Any = yield from calls.get(cluster, f"{parent}/{name}", limit=1000, cursor=cursor, **query)
-        yield Items([model.from_json(item) for item in answer[name]])
-        if (cursor := answer["cursor"]) is None:
-            return
 
 
 def boards(cluster: Cluster) -> Stream[Board]:
@@ -164,22 +156,23 @@ class EventQuery(TypedDict, total=False):
     any_board: bool
 
 
+def _event_reader(cluster: Cluster, end: float, query: EventQuery, limit: int = 1000) -> Callable[[Any], Call[Any]]:
+    fields: dict[str, Any] = {"limit": limit, **query, "kinds": values.words(query.get("kinds"))}
+    path = f"{'/v1' if fields.pop('any_board', False) else cluster.path}/events"
+    if "job" in query:
+        fields["job"] = values.uuid_text(query["job"])
+    # Get a cursor before waiting, so that a retry misses nothing.
+    return lambda at: calls.send(cluster, Request("GET", path, fields | {"from": at}, wait_until=None if at is None else end))
+
+
 def events(
     cluster: Cluster, start: int | str | None = None, *, wait: Duration | None = 0, limit: int = 1000, **query: Unpack[EventQuery]
 ) -> Call[EventPage]:
     """One page of `watch`. Waits for the first event for up to `wait`; None waits forever."""
-    end = calls.deadline(wait)
-    fields: dict[str, Any] = {**query, "from": start, "limit": limit, "kinds": values.words(query.get("kinds"))}
-    path = f"{'/v1' if fields.pop('any_board', False) else cluster.path}/events"
-    if "job" in query:
-        fields["job"] = values.uuid_text(query["job"])
-    while True:
-        # Get a cursor before waiting, so that a retry misses nothing.
-        until = None if fields["from"] is None else end
-        page = EventPage.from_json((yield from calls.send(cluster, Request("GET", path, fields, wait_until=until))))
-        if page.events or time.monotonic() >= end:
-            return page
-        fields["from"] = page.cursor
+    read = _event_reader(cluster, end := calls.deadline(wait), query, limit)
+    while not (page := EventPage.from_json((yield from read(start)))).events and time.monotonic() < end:
+        start = page.cursor
+    return page
 
 
 def watch(cluster: Cluster, start: int | str | None = None, **query: Unpack[EventQuery]) -> Stream[Event]:
@@ -188,8 +181,4 @@ def watch(cluster: Cluster, start: int | str | None = None, **query: Unpack[Even
     `start` is the first position wanted, 0 for the oldest, or the cursor of the last event seen. By default, the events
     begin when the iteration does.
     """
-    query["kinds"] = values.strings(query.get("kinds") or ())
-    while True:
-        page = yield from events(cluster, start, wait=None, **query)
-        yield Items(page.events)
-        start = page.cursor
+    yield from jobs.follow(_event_reader(cluster, math.inf, query), "events", Event, start)

@@ -7,9 +7,9 @@ import math
 import os
 import random
 import time
-from collections.abc import Callable, Generator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 from urllib.parse import urlencode
 
 from jobboard._core import history, silence, values
@@ -56,16 +56,10 @@ class Background:
     call: Call[None]
 
 
-@dataclass
-class Items(Generic[T]):
-    """Part of an iterator's result."""
-
-    items: Sequence[T]
-
-
 Step = Attempt | Pause | Background | Wait | Where
 Call = Generator[Step, Any, T]
-Stream = Generator[Step | Items[T], Any, None]
+#: An iterator's result, with a call for each page. The next one is taken once that has ended.
+Stream = Iterator[Call[list[T]]]
 
 
 @dataclass

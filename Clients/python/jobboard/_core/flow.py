@@ -8,9 +8,9 @@ from datetime import tzinfo
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
 from jobboard._core import calls, values
-from jobboard._core.boards import pages
 from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
+from jobboard._core.jobs import pages
 from jobboard._core.posts import NewJob, deliver
 from jobboard._core.values import Duration
 from jobboard.errors import Forbidden, InvalidArgument, NotFound

@@ -3,21 +3,23 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import nullcontext
 from datetime import datetime, timedelta, timezone
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any, TypedDict, TypeVar
 from uuid import UUID
 
 from jobboard._core import calls, formats, values
-from jobboard._core.calls import Call, Items, Request, Stream
+from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.running import running
 from jobboard._core.values import Duration
-from jobboard.models import Claim, Explanation, History, Job, JobPage
+from jobboard.models import Claim, Explanation, History, Job, JobPage, Model
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+_M = TypeVar("_M", bound=Model)
 
 
 class Handle:
@@ -124,37 +126,46 @@ def expires_in(cluster: Cluster, job: JobRef) -> Call[float | None]:
     return max((found.lease_until - now).total_seconds(), 0)
 
 
+def follow(read: Callable[[Any], Call[Any]], name: str, model: type[_M], cursor: Any = None) -> Stream[_M]:
+    """The items under `name` in the answers that `read` gives for each cursor."""
+
+    def call() -> Call[list[_M]]:
+        nonlocal cursor
+        answer = yield from read(cursor)
+        cursor = answer["cursor"]
+        return [model.from_json(item) for item in answer[name]]
+
+    yield call()
+    while cursor is not None:
+        yield call()
+
+
+def pages(cluster: Cluster, parent: str, name: str, model: type[_M], /, **query: Any) -> Stream[_M]:
+    return follow(lambda cursor: calls.get(cluster, f"{parent}/{name}", cursor=cursor, **{"limit": 1000} | query), name, model)
+
+
+def _query_fields(filter: str | None, query: JobQuery) -> dict[str, Any]:
+    fields: dict[str, Any] = {**query, "state": values.words(query.get("state")), "priority": values.words(query.get("priority"))}
+    fields["older_than_ms"] = values.milliseconds(fields.pop("older_than", None), "older_than")
+    # Nodes before 0.4.0 refuse `stored`, even if it is false.
+    return fields | {"filter": filter or None, "stored": fields.get("stored") or None}
+
+
 def page(
     cluster: Cluster, filter: str | None = None, *, limit: int = 1000, cursor: str | None = None, **query: Unpack[JobQuery]
 ) -> Call[JobPage]:
     """One page of `jobs`. It can be short or empty even if more follow."""
-    fields: dict[str, Any] = {**query, "state": values.words(query.get("state")), "priority": values.words(query.get("priority"))}
-    fields["older_than_ms"] = values.milliseconds(fields.pop("older_than", None), "older_than")
-    # Nodes before 0.4.0 refuse the parameter, even if it is false.
-    fields["stored"] = fields.get("stored") or None
-    answer = yield from calls.get(cluster, f"{cluster.path}/jobs", filter=filter or None, limit=limit, cursor=cursor, **fields)
+    answer = yield from calls.get(cluster, f"{cluster.path}/jobs", limit=limit, cursor=cursor, **_query_fields(filter, query))
     return JobPage.from_json(answer)
 
 
 def jobs(cluster: Cluster, filter: str | None = None, **query: Unpack[JobQuery]) -> Stream[Job]:
     """The board's jobs, by priority and then posting order. `filter` is like "name^=re failures>=3"."""
-    # An iterator would be used up by the first page.
-    query["state"], query["priority"] = values.words(query.get("state")) or [], values.words(query.get("priority")) or []
-    cursor = None
-    while True:
-        found: JobPage = yield from page(cluster, filter, cursor=cursor, **query)
-        yield Items(found.jobs)
-        if (cursor := found.cursor) is None:
-            return
+    yield from pages(cluster, cluster.path, "jobs", Job, **_query_fields(filter, query))
 
 
 def _related(cluster: Cluster, route: str) -> Stream[Job]:
-    cursor = None
-    while True:
-        answer: Any = yield from formats.send_new(cluster, Request("GET", route, {"limit": 1000, "cursor": cursor}))
-        yield Items([Job.from_json(job) for job in answer["jobs"]])
-        if (cursor := answer["cursor"]) is None:
-            return
+    return follow(lambda cursor: formats.send_new(cluster, Request("GET", route, {"limit": 1000, "cursor": cursor})), "jobs", Job)
 
 
 def parents(cluster: Cluster, job: JobRef) -> Stream[Job]:
