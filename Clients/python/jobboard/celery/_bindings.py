@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import asdict, astuple, dataclass
 from typing import Any
@@ -13,7 +13,6 @@ from jobboard._core.calls import log
 from jobboard.celery._messages import Address
 from jobboard.celery._settings import Settings, digest, job_name
 from jobboard.errors import Duplicate, Forbidden, NotClaimed, NotFound, Paused, ReadOnly
-from jobboard.models import Job
 
 #: Seconds for which an exchange's bindings are reused. A new consumer waits as long, so that it misses nothing.
 FRESHNESS = 0.1
@@ -111,18 +110,13 @@ class Bindings:
 
     def remove(self, *, exchange: str | None = None, queue: str | None = None, key: str | None = None) -> None:
         """Removes the stored bindings that have all the given values."""
-        for job in self._stored(exchange):
+        client, start = self._settings.client, self._settings.bindings_board("")
+        boards = [self._board(exchange).board] if exchange else [each.board for each in client.boards()]
+        for job in (job for board in boards if board.startswith(start) for job in client.using(board=board).jobs()):
             binding = _parsed(job.details)
             if binding is not None and queue in (None, binding.queue) and key in (None, binding.key):
                 # Another process may be doing the same.
                 with suppress(NotClaimed, NotFound):
-                    self._settings.client.trash(job, "unbound")
-                    self._settings.client.purge(job)
+                    client.trash(job, "unbound")
+                    client.purge(job)
         self._tables.clear()
-
-    def _stored(self, exchange: str | None) -> Iterator[Job]:
-        client, start = self._settings.client, self._settings.bindings_board("")
-        boards = [self._board(exchange).board] if exchange else [each.board for each in client.boards()]
-        for board in boards:
-            if board.startswith(start):
-                yield from client.using(board=board).jobs()

@@ -141,7 +141,8 @@ class Channel(StdChannel):
     ) -> str:
         self._check_open()
         self._routes.announce(queue)
-        self._routes.wait_until_known()
+        if (rest := self._routes.bindings.known_at - time.monotonic()) > 0:
+            time.sleep(rest)
         tag = consumer_tag or values.new_uuid()
         self.intake.add(tag, Consumer(queue, self._routes.address(queue), bool(no_ack), callback))
         return tag

@@ -64,11 +64,15 @@ class Intake:
         with self._link.lock:
             self._consumers = {key: each for key, each in self._consumers.copy().items() if tag not in (None, key)}
             self._reset()
-            for waiting in self._waiting.values():
-                earlier = list(waiting)
-                waiting.clear()
-                for held, address in earlier:
-                    self._accept(held, address)
+            for held, address in self._take_waiting():
+                self._accept(held, address)
+
+    def _take_waiting(self) -> list[tuple[Held, Address]]:
+        taken = []
+        for waiting in self._waiting.values():
+            while waiting:
+                taken.append(waiting.popleft())
+        return taken
 
     def _reset(self) -> None:
         by_address: dict[Address, list[Consumer]] = {}
@@ -156,7 +160,10 @@ class Intake:
         with self._link.lock:
             while source in (self._wanted or ()):
                 if self._link.is_deserted:
-                    self._suspend()
+                    # Until the connection is drained again.
+                    self._wanted = None
+                    for held, _ in self._take_waiting():
+                        self._link.claims.end(held, Abandon(held.job))
                     break
                 limit = MOST_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
                 if (room := limit - len(self._waiting[no_ack])) > 0:
@@ -164,14 +171,6 @@ class Intake:
                 self._has_room.wait(WAIT_SLICE)
             self._claiming.discard(source)
             return 0
-
-    def _suspend(self) -> None:
-        """Until the connection is drained again."""
-        self._wanted = None
-        for waiting in self._waiting.values():
-            while waiting:
-                held, _ = waiting.popleft()
-                self._link.claims.end(held, Abandon(held.job))
 
     def _notice_losses(self, claimed: list[Held]) -> None:
         """A job that was released can come back before a heartbeat reports it, and then both copies would run."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import Any, ClassVar
@@ -170,10 +169,6 @@ class Routes:
             command = f"jobboard board set --board {address.board} --keep-trashed-for 1m"
             log.warning("expired control messages and events stay in the trash unless an admin runs '%s'", command)
         self._checked.add(key)
-
-    def wait_until_known(self) -> None:
-        if (rest := self.bindings.known_at - time.monotonic()) > 0:
-            time.sleep(rest)
 
 
 def _post(board: Client, jobs: list[Any]) -> None:

@@ -59,7 +59,7 @@ class Transport(base.Transport):
         return Link(self.client, settings)
 
     def verify_connection(self, connection: Link) -> bool:
-        return connection.is_open
+        return not connection.is_closed and not connection.is_inherited
 
     def close_connection(self, connection: Link) -> None:
         connection.close()
