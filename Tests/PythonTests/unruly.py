@@ -12,6 +12,7 @@ import subprocess
 import time
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
+from os import kill
 from pathlib import Path
 
 import jobboard
@@ -187,6 +188,62 @@ def spawn():
     with ThreadPoolExecutor(1) as pool:
         begin()
         pool.submit(time.sleep, 3600)
+
+
+@task
+def leave_programs():
+    start_programs()
+    if not (fork := os.fork()):
+        time.sleep(3600)
+    return fork
+
+
+@task
+def signal_itself(how, gate):
+    {
+        "kill": lambda: kill(os.getpid(), signal.SIGTERM),
+        "raise": lambda: signal.raise_signal(signal.SIGTERM),
+        "interrupt": lambda: kill(os.getpid(), signal.SIGINT),
+    }[how]()
+    return work(gate)
+
+
+@task
+def tidy(gate=None):
+    """It and its program both clean up."""
+    program = subprocess.Popen(["sh", "-c", "trap 'touch trapped; exit' TERM; echo; sleep 3600 & wait"], stdout=subprocess.PIPE)
+    try:
+        program.stdout.readline()
+        return work(gate) if gate else hang()
+    finally:
+        note(f"cleaned:{jobboard.current().lost}")
+
+
+@task
+def poll():
+    """Notices late that its claim has ended."""
+    begin()
+    while not jobboard.current().lost:
+        time.sleep(0.02)
+    time.sleep(1.5)
+    note("cleaned")
+
+
+@task
+def resume(checkpoint=None, gate=None):
+    run = jobboard.current()
+    if run.job.claims == 1:
+        run.progress({"row": 7})
+        if checkpoint == "step":
+            run.step("first", lambda: 1)
+        elif checkpoint:
+            run.save_checkpoint(checkpoint)
+    return work(gate) | {"checkpoint": run.job.checkpoint if checkpoint != "step" else run.step("first", lambda: 2)}
+
+
+@task
+def read_descriptor(number):
+    return os.pread(number, 100, 0).decode()
 
 
 @task

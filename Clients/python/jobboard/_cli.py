@@ -14,7 +14,7 @@ import jobboard
 from jobboard._app import App
 from jobboard._core.security import without_tokens
 from jobboard._worker import command, logs
-from jobboard._worker.supervisor import INVALID, exit_code
+from jobboard._worker.pool import INVALID
 from jobboard.errors import InvalidArgument, JobboardError
 
 
@@ -85,6 +85,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return command.work(load, set_up_logs, options, [sys.executable, *again] if is_supervised else None)
     except JobboardError as error:
         print(f"jobboard-worker: {without_tokens(str(error))}", file=sys.stderr)
-        return exit_code(error)
+        return command.exit_code(error)
     except KeyboardInterrupt:
         return 130

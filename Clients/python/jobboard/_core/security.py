@@ -88,7 +88,8 @@ class Security:
     def credentials(self) -> Credentials:
         """For another process, whatever its folder and environment."""
         ca_file, token_file = ("" if file is None else file._path for file in (self._ca_file, self._token_file))
-        return Credentials(ca_file, None if token_file else self._token, token_file)
+        # A pipe can't be read again.
+        return Credentials(ca_file, None, token_file) if _stamp(token_file) else Credentials(ca_file, self._token, "")
 
     @property
     def has_token(self) -> bool:

@@ -9,23 +9,20 @@ import time
 from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._worker import processes
+from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation, Lifetime
 from jobboard._worker.logs import log
-from jobboard._worker.processes import Command, Role
-from jobboard._worker.shared_status import Exit, SharedStatus, State
-from jobboard._worker.turns import Turn
-
-#: The roles of a supervisor's children. A replacement has had a predecessor that served.
-FIRST, REPLACEMENT = "first", "replacement"
+from jobboard._worker.processes import REPLACEMENT, Command, Role
+from jobboard._worker.shared_status import SharedStatus
 
 
 class Supervision:
     """The caller holds the worker's lock, except for `leave`."""
 
-    def __init__(self, role: Role, command: Command, client: Client, concurrency: int, lifetime: Lifetime) -> None:
+    def __init__(self, role: Role, command: Command, client: Client, concurrency: int, grace: float, lifetime: Lifetime) -> None:
         self.status, self._client = SharedStatus(role.channel, concurrency), client
         os.close(role.channel)
-        self.lifetime, self.isolation = lifetime, Isolation(command, lifetime)
+        self.lifetime, self.isolation, self.turn = lifetime, Isolation(command, grace, lifetime), self.status.turn
         self.is_replacement = role.name == REPLACEMENT
         self._measured = 0.0
         self.status.advance(State.SERVING)
@@ -38,10 +35,6 @@ class Supervision:
         self.publish(session)
         self.status.pulse()
         self.isolation.trim()
-
-    def turn(self, wants_alone: bool, is_busy: bool) -> Turn:
-        """`is_busy`: this process runs jobs, or may still start one. Once it has said no, it must ask again before it does."""
-        return Turn.ALONE if wants_alone else Turn.SHARED
 
     def is_too_large(self) -> bool:
         """Asked when jobs have ended."""
@@ -59,4 +52,4 @@ class Supervision:
         if is_working:
             _integrations.flush()
         self.status.leave(Exit.FORCED if is_working else Exit.CLEAN)
-        self.isolation.close()
+        self.isolation.close(self.status.pulse)

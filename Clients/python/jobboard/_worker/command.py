@@ -12,19 +12,25 @@ import subprocess
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from jobboard._app import App
 from jobboard._core import durations
-from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
+from jobboard._core.calls import DENIED, TRANSIENT
+from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes
 from jobboard._worker.child import Supervision
+from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE, WorkerSettings
 from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
-from jobboard._worker.signals import handling_stops
-from jobboard._worker.supervised_process import WorkerSettings
-from jobboard._worker.supervisor import INVALID, NO_ACCESS, UNAVAILABLE, Supervisor
+from jobboard._worker.signals import handling_stops, share_own_stops
+from jobboard._worker.supervisor import supervise
 from jobboard._worker.worker import Worker
-from jobboard.errors import InvalidArgument
+from jobboard.errors import InvalidArgument, JobboardError
+
+
+def exit_code(error: JobboardError) -> int:
+    return NO_ACCESS if isinstance(error, DENIED) else UNAVAILABLE if isinstance(error, TRANSIENT) else INVALID
 
 
 def duration(text: str) -> float:
@@ -81,29 +87,44 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--token-file", metavar="FILE", help=f"a file with the worker's token (default: the app's, or {TOKEN_VARIABLE})")
 
 
-def _export_credentials(options: argparse.Namespace) -> None:
-    """For other clients and programs that the tasks start, perhaps in another folder."""
-    for option, variable in (("tls_ca", CA_VARIABLE), ("token_file", TOKEN_VARIABLE)):
-        if (path := getattr(options, option)) is not None:
-            os.environ[variable] = path and os.path.abspath(path)
+def _export_credentials(options: argparse.Namespace, has_children: bool) -> None:
+    """For the worker's processes, and for other clients and programs that the tasks start, perhaps in another folder."""
+    for given, variable, load in (
+        (options.tls_ca, CA_VARIABLE, _load_authorities),
+        (options.token_file, TOKEN_VARIABLE, _load_token),
+    ):
+        if given is not None:
+            os.environ[variable] = given and os.path.abspath(given)
+        if has_children and ((path := Path(os.environ.get(variable, ""))).is_fifo() or path.is_char_device()):
+            # A pipe can be read only once. The copy has no name, so only this process and its children can open it.
+            os.set_inheritable(copy := processes.anonymous_file(), True)
+            os.pwrite(copy, load(str(path)).encode(), 0)
+            os.environ[variable] = f"/dev/fd/{copy}"
+            processes.inherited().add(copy)
 
 
 def work(
-    load: Callable[[], App], set_up_logs: Callable[[], None], options: argparse.Namespace, again: Sequence[str] | None
+    load: Callable[[], App],
+    set_up_logs: Callable[[], None],
+    options: argparse.Namespace,
+    again: Sequence[str] | None,
+    supervise: Callable[[Command, WorkerSettings], int] = supervise,
 ) -> int:
     """Runs the worker, and returns its exit code. `load` imports the app; only processes that run tasks call it.
 
     `again`: the command line that leads here in another process. Without one, the tasks run in this process.
     """
-    role = processes.role()
-    command = Command.of(again or ())
+    if (role := processes.role()) is None:
+        _export_credentials(options, again is not None and os.name == "posix")
+    command = Command(again or (), os.getcwd(), dict(os.environ), processes.inherited())
     if role is None and again is not None and (os.name == "posix" or options.processes > 1):
         set_up_logs()
         if os.name != "posix":
             return _restart_plainly([*again, "--processes=1"], options.processes)
-        settings = WorkerSettings(options.concurrency, options.ttl, options.grace)
-        return Supervisor(command, options.processes, settings, until_idle=options.until_idle is not None).run()
-    _export_credentials(options)
+        until_idle = options.until_idle is not None
+        return supervise(command, WorkerSettings(options.processes, options.concurrency, options.ttl, options.grace, until_idle))
+    if role is not None and options.processes == 1:
+        share_own_stops(role.supervisor)
     logs.name_jobs()
     logs.show_prints_at_once()
     app = load()
@@ -138,7 +159,7 @@ def work(
     lifetime = isolation.Lifetime(options.max_jobs_per_process or math.inf, options.max_memory or math.inf)
     with handling_stops(stop):
         if role is not None:
-            worker._supervision = Supervision(role, command, app._connection(), options.concurrency, lifetime)
+            worker._supervision = Supervision(role, command, app._connection(), options.concurrency, options.grace, lifetime)
         elif lifetime != isolation.Lifetime():
             raise InvalidArgument("--max-jobs-per-process and --max-memory need a supervisor, which this worker can't have")
         worker.run()

@@ -1,15 +1,18 @@
 """How a job remembers that it was in a crash, so that it runs alone the next time, on whichever worker.
 
-The mark wraps the job's progress. That needs only the role work, counts no failure, and exists in every format.
+The mark is a member of the checkpoint's envelope, which workers hide from their tasks. Where that would change a task's
+own checkpoint or can't be stored, it wraps the progress, as it always did in 0.3.0. Neither counts a failure.
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
+from jobboard._checkpoint import STEPS
 from jobboard._client import Client
 from jobboard._core.endings import Abandon, Ending, Trash
-from jobboard.errors import InvalidArgument, JobboardError, TooLarge
+from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
 from jobboard.models import Claim, Job
 
 _COUNT = "$crashes"
@@ -30,18 +33,21 @@ def most_lost_claims(job: Job) -> int:
     return _MOST if job.max_lost_claims is None else job.max_lost_claims
 
 
-def _opened(progress: Any) -> tuple[int, Any]:
-    if isinstance(progress, dict) and isinstance(progress.get(_COUNT), int):
-        return progress[_COUNT], progress.get("progress")
-    return 0, progress
+def _count(value: Any) -> int:
+    return count if isinstance(value, dict) and isinstance(count := value.get(_COUNT), int) else 0
+
+
+def _own(progress: Any) -> Any:
+    return progress.get("progress") if _count(progress) else progress
 
 
 def unmark(job: Job) -> bool:
-    """Gives the task its own `last_progress`. Returns whether the job is a suspect."""
-    if job.last_progress is not None:
-        count, job.__dict__["last_progress"] = _opened(job.last_progress)
-        if count:
-            return True
+    """Gives the task its own `last_progress`, and no checkpoint if it has none. Returns whether the job is a suspect."""
+    if (job.last_progress or job.checkpoint) and (count := _count(job.checkpoint) or _count(job.last_progress)):
+        job.__dict__["last_progress"] = _own(job.last_progress)
+        if job.checkpoint == {STEPS: {}, _COUNT: count}:
+            job.__dict__["checkpoint"] = None
+        return True
     # A crash that takes the supervisor along leaves only lost claims. One alone is more often a failed machine or network.
     return job.lost_claims >= 2
 
@@ -51,13 +57,12 @@ def marked(client: Client, ending: Crashed) -> Ending:
     if ending.is_marked:
         return ending
     try:
-        job = client.extend(ending.claim)
-        count, earlier = _opened(job.last_progress)
+        job = client.get(ending.claim)
+        count = max(_count(job.checkpoint), _count(job.last_progress))
         is_spent = 0 < most_lost_claims(job) <= count + 1
         # Only those that crash again and again reach this limit. After a restore, they start over.
         is_spent = is_spent and (count > 0 or ending._fields["failure"] is not None)
-        progress = earlier if job.progress is None else _opened(job.progress)[1]
-        client.extend(ending.claim, progress={_COUNT: 1 if is_spent else count + 1, "progress": progress})
+        _store(client, ending.claim, job, 1 if is_spent else count + 1)
     except (InvalidArgument, TooLarge):
         # The progress leaves no room for the mark, so only a failure can bound the crashes.
         return Abandon(ending.claim, failure=ending.cause)
@@ -66,3 +71,13 @@ def marked(client: Client, ending: Crashed) -> Ending:
         return ending
     ending.is_marked = True
     return Trash(ending.claim, ending.cause) if is_spent else ending
+
+
+def _store(client: Client, claim: Claim | Job, job: Job, count: int) -> None:
+    envelope = {STEPS: {}} if job.checkpoint is None else job.checkpoint
+    if isinstance(envelope, dict) and STEPS in envelope and not _count(job.last_progress):
+        # Until format 3 there are no checkpoints.
+        with suppress(InvalidArgument, TooLarge, Unsupported):
+            client.extend(claim, checkpoint=envelope | {_COUNT: count})
+            return
+    client.extend(claim, progress={_COUNT: count, "progress": _own(job.last_progress if job.progress is None else job.progress)})

@@ -11,6 +11,8 @@ import signal
 import socket
 import threading
 import time
+from collections.abc import Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
@@ -32,6 +34,8 @@ if TYPE_CHECKING:
     from jobboard._worker.loop import Loop
 
 ROLE = "alone"
+#: Seconds from SIGTERM to SIGKILL.
+_CLEANUP = 5
 #: Processes for suspects. A crash among hundreds of coroutines must not start as many.
 _MOST_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
@@ -80,6 +84,13 @@ class _Channel:
         del data[:end]
         return message
 
+    def has_more(self) -> bool:
+        """Safe in a signal handler, also under gevent."""
+        import fcntl
+        import termios
+
+        return bool(self._received) or any(fcntl.ioctl(self.socket, termios.FIONREAD, bytes(4)))
+
 
 class _Cell:
     """A process for one run at a time."""
@@ -107,13 +118,17 @@ class _Cell:
         self.process.wait(patience)
         self.process.kill(spare_detached=patience > 0)
 
+    def retire(self) -> None:
+        threading.Thread(target=self.close, args=(5,), name="jobboard-isolation", daemon=True).start()
+
 
 class Isolation:
-    def __init__(self, command: Command, lifetime: Lifetime) -> None:
-        self._command, self._lifetime = command, lifetime
+    def __init__(self, command: Command, grace: float, lifetime: Lifetime) -> None:
+        self._command, self._grace, self._lifetime = command, grace, lifetime
         self._changed = threading.Condition()
         self._idle: list[_Cell] = []
         self._busy = self._starting = 0
+        self._is_closed = False
 
     def call(self, run: Run) -> Ending | None:
         """Returns None for a suspect if no process starts, since an app may allow only one instance."""
@@ -136,14 +151,13 @@ class Isolation:
             cell.jobs, cell.idle_since = cell.jobs + 1, time.monotonic()
             is_reusable = memory is not None and memory <= self._lifetime.memory and cell.jobs < self._lifetime.jobs
             if memory is None:
-                # The work ends before its claim does.
-                cell.close()
+                self._interrupt(cell, run)
             elif not is_reusable:
-                threading.Thread(target=cell.close, args=(5,), name="jobboard-isolation", daemon=True).start()
+                cell.retire()
             with self._changed:
                 self._busy -= 1
                 self._idle += [cell] if is_reusable else []
-                self._changed.notify()
+                self._changed.notify_all()
 
     def _acquire(self, run: Run) -> _Cell | None:
         """Returns None if the job should go back to the board."""
@@ -211,30 +225,45 @@ class Isolation:
         run.began = time.monotonic()
         try:
             cell.channel.send(job)
-            while True:
-                message = cell.receive()
-                if isinstance(message, tuple):
-                    ending, memory = message
-                    ending.claim = job
-                    return ending, memory
+            while not isinstance(message := cell.receive(), tuple):
                 if message is not None:
                     run.context._count_waits(message)
                 if run.context.lost:
                     return Abandon(job), None
                 if time.monotonic() > deadline:
                     return run.timed_out(cell.process.stacks()), None
+            ending, memory = message
+            ending.claim = job
+            return ending, memory
         except OSError:
             run.log_failure(cause := cell.cause())
             return Crashed(job, cause, is_guilty=True, delay=run.rules.delay(job.failures)), None
+
+    def _interrupt(self, cell: _Cell, run: Run) -> None:
+        """Tells the task to end, and waits until it has: the work ends before its claim does."""
+        with suppress(OSError):
+            cell.channel.send(None)
+        cell.channel.socket.close()
+        # A suspect that would otherwise run in a thread gets a thread's time to notice `lost`.
+        if not (run.rules.isolated or run.is_async):
+            end = min(time.monotonic() + self._grace, run.began + (run.rules.timeout or math.inf))
+            while cell.process.status is None and not self._is_closed and time.monotonic() < end:
+                cell.process.wait(0.1)
+        cell.process.kill(_CLEANUP)
 
     def trim(self) -> None:
         """Ends a process that has been idle for long."""
         with self._changed:
             if self._idle and time.monotonic() - self._idle[0].idle_since > _LONGEST_IDLE:
-                threading.Thread(target=self._idle.pop(0).close, args=(5,), name="jobboard-isolation", daemon=True).start()
+                self._idle.pop(0).retire()
 
-    def close(self) -> None:
+    def close(self, pulse: Callable[[], None]) -> None:
+        """Waits for the cleanup of runs whose `lost` has been set."""
         with self._changed:
+            self._is_closed = True
+            while self._busy:
+                pulse()
+                self._changed.wait(0.1)
             idle, self._idle = self._idle, []
         for cell in idle:
             cell.channel.socket.close()
@@ -249,11 +278,12 @@ class _IsolatedContext(Context):
 
     @property
     def lost(self) -> bool:
-        """The worker kills this process instead."""
-        return False
+        """The worker sends nothing else during a run."""
+        return self._channel.has_more()
 
     def _count_waits(self, change: int) -> None:
-        self._channel.send(change)
+        with suppress(OSError):
+            self._channel.send(change)
 
 
 def serve(app: App, role: Role) -> None:
@@ -273,6 +303,13 @@ def serve(app: App, role: Role) -> None:
         stack = run.stack(loop()) if run is not None and run.task is not None else stacks.of_interrupted(frame)
         os.write(role.dump, f"\n\n{stack}".encode(errors="replace"))
 
+    def stop(number: int, _: object) -> None:
+        """The worker decides when to stop, though a service manager may signal all processes."""
+        if run is not None and run.context.lost and run.verdict is None:
+            run.end(Abandon(run.job))
+            if run.task is None and not run.is_async:
+                raise SystemExit(128 + number)
+
     faulthandler.unregister(signal.SIGURG)
     signal.signal(signal.SIGURG, dump)
     faulthandler.register(signal.SIGURG, role.dump, chain=True)
@@ -280,12 +317,12 @@ def serve(app: App, role: Role) -> None:
     signal.siginterrupt(signal.SIGURG, True)
     _integrations.start()
     answer: object = "ready"
-    # The worker decides when to stop.
-    with handling_stops(lambda *_: None):
+    with handling_stops(stop):
         while True:
             try:
                 channel.send(answer)
-                job = channel.receive()
+                if (job := channel.receive()) is None:
+                    return
             except OSError:
                 return
             run = Run(app, _IsolatedContext(job, app._connection(), channel))
@@ -294,4 +331,4 @@ def serve(app: App, role: Role) -> None:
                 ending = Abandon(job, failure="KeyboardInterrupt", delay=run.rules.delay(job.failures))
             # The task may have put anything into the job's details, and the worker has its own copy.
             del ending.claim
-            answer = ending, processes.memory()
+            answer, run = (ending, processes.memory()), None

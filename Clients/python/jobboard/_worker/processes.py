@@ -15,13 +15,15 @@ import sys
 import tempfile
 import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 from jobboard._worker import stacks
 
+#: The roles of a supervisor's children. A replacement has had a predecessor that served.
+FIRST, REPLACEMENT = "first", "replacement"
 #: Tells a process what it is: see `Role`.
 _ROLE_VARIABLE = "JOBBOARD_WORKER_ROLE"
 #: Inherited by all descendants, so that they are found even after leaving the session.
@@ -46,10 +48,8 @@ class Command:
     arguments: Sequence[str]
     folder: str
     environment: dict[str, str]
-
-    @staticmethod
-    def of(arguments: Sequence[str]) -> Command:
-        return Command(arguments, os.getcwd(), dict(os.environ))
+    #: Of the files that it was given, as by `3<FILE` in a shell.
+    descriptors: set[int]
 
 
 @dataclass(frozen=True)
@@ -58,6 +58,7 @@ class Role:
 
     name: str
     parent: int
+    supervisor: int
     #: Descriptors.
     channel: int
     dump: int
@@ -78,6 +79,22 @@ def role() -> Role | None:
     return found
 
 
+def inheritable() -> set[int]:
+    found = set()
+    with suppress(OSError):
+        for descriptor in map(int, os.listdir("/dev/fd")):
+            with suppress(OSError):
+                found |= {descriptor} if os.get_inheritable(descriptor) else set()
+    return found
+
+
+@functools.cache
+def inherited() -> set[int]:
+    """The descriptors that the user has given to the worker. Call it before importing the app."""
+    role()
+    return inheritable()
+
+
 def end_with_parent(parent: int) -> None:
     """For systems whose kernel doesn't do it. Call it after importing the app: gevent can't patch beside another thread."""
 
@@ -95,24 +112,22 @@ class Process:
         #: The machine's last two counts while this process lived. An earlier kill says nothing about its end.
         self._kills_for_memory, self._counted = (_kills_for_memory(),) * 2, time.monotonic()
         self._dump = anonymous_file()
-        lifeline, self._lifeline = os.pipe()
+        self._lifeline, self._held = os.pipe()
+        supervisor = os.getpid() if (own := role()) is None else own.supervisor
         environment = command.environment | {
-            _ROLE_VARIABLE: f"{name} {os.getpid()} {channel} {self._dump} {lifeline}",
+            _ROLE_VARIABLE: f"{name} {os.getpid()} {supervisor} {channel} {self._dump} {self._lifeline}",
             _FAMILY_VARIABLE: f"{command.environment.get(_FAMILY_VARIABLE, '')}{self._family}.",
         }
         try:
-            kept = (channel, self._dump, lifeline)
+            kept = (channel, self._dump, self._lifeline, *command.descriptors & inheritable())
             self._popen = subprocess.Popen(
                 command.arguments, cwd=command.folder, env=environment, pass_fds=kept, start_new_session=True
             )
-            self.pid = self._popen.pid
-            _kill_group_when_closed(lifeline, self.pid)
         except BaseException:
-            os.close(self._dump)
-            os.close(self._lifeline)
+            self.close()
             raise
-        finally:
-            os.close(lifeline)
+        self.pid, self.send = self._popen.pid, self._popen.send_signal
+        _kill_group_when_closed(self._lifeline, self.pid)
 
     @property
     def status(self) -> int | None:
@@ -120,9 +135,6 @@ class Process:
         if (status := self._popen.poll()) is None and time.monotonic() - self._counted > _LONGEST_DEATH:
             self._kills_for_memory, self._counted = (self._kills_for_memory[1], _kills_for_memory()), time.monotonic()
         return status
-
-    def send(self, number: int) -> None:
-        self._popen.send_signal(number)
 
     def wait(self, seconds: float) -> None:
         with suppress(subprocess.TimeoutExpired):
@@ -153,22 +165,32 @@ class Process:
             return f"the process was killed by SIGKILL, {'for' if is_certain else 'perhaps for'} lack of memory"
         return f"{self._dumped()}the process was killed by {name} ({signal.strsignal(-status)})"
 
-    def kill(self, *, spare_detached: bool = False) -> None:
-        """Ends the process and the programs that it has started, waits for that, and frees its resources."""
-        with suppress(OSError):
-            os.killpg(self.pid, signal.SIGKILL)
-        end = time.monotonic() + 5
-        while (left := list(self._relatives(spare_detached))) and time.monotonic() < end:
-            for pid in left:
-                with suppress(OSError):
-                    os.kill(pid, signal.SIGKILL)
+    def kill(self, patience: float = 0, *, spare_detached: bool = False) -> None:
+        """Ends the process and the programs that it has started, and closes it. They have `patience` to heed a SIGTERM."""
+        end = time.monotonic() + patience
+        if patience:
+            _signal(self._relatives(spare_detached), signal.SIGTERM)
+        while time.monotonic() < end and (self.status is None or any(self._relatives(spare_detached))):
+            time.sleep(0.02)
+        _signal([-self.pid], signal.SIGKILL)
+        while (left := list(self._relatives(spare_detached))) and time.monotonic() < end + 5:
+            _signal(left, signal.SIGKILL)
             time.sleep(0.01)
         self.wait(5)
-        os.close(self._dump)
-        os.close(self._lifeline)
+        self.close()
+
+    def close(self) -> None:
+        """Its programs live on."""
+        _kill_group_when_closed(self._lifeline, 0)
+        for descriptor in (self._dump, self._lifeline, self._held):
+            os.close(descriptor)
 
     def _relatives(self, spare_detached: bool) -> Iterator[int]:
         if sys.platform != "linux":
+            with suppress(OSError):
+                self._popen.poll()
+                os.killpg(self.pid, 0)
+                yield -self.pid
             return
         family = self._family.encode()
         for folder in Path("/proc").glob("[0-9]*"):
@@ -180,8 +202,14 @@ class Process:
                     yield int(folder.name)
 
 
+def _signal(pids: Iterable[int], number: int) -> None:
+    for pid in list(pids):
+        with suppress(OSError):
+            os.kill(pid, number)
+
+
 def _kill_group_when_closed(pipe: int, group: int) -> None:
-    """The kernel does it, so it works when this process is killed and the other is stuck."""
+    """The kernel does it, so it works when this process is killed and the other is stuck. The group 0 is none."""
     import fcntl
 
     with suppress(OSError, AttributeError):

@@ -2,37 +2,23 @@
 
 from __future__ import annotations
 
-import enum
 import json
 import mmap
 import os
 import time
+from contextlib import suppress
 from dataclasses import asdict, dataclass
 from typing import Any
 
 from jobboard._client import Client
 from jobboard._core.ledger import Ledger
+from jobboard._worker.blame import Exit, Running, Snapshot, State
+from jobboard._worker.turns import Turn, Wish
 
 MOST_RUNS = 1000
-_PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TEXT_BYTES, _FIRST_RUN = range(9)
-_NUMBERS = _FIRST_RUN + 2 * MOST_RUNS
+_PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TICKET, _QUIET, _ORDER, _TEXT_BYTES, _FIRST_RUN = range(12)
+_NUMBERS = _FIRST_RUN + 3 * MOST_RUNS
 _BYTES = 1 << 20
-
-
-class State(enum.IntEnum):
-    STARTING = 0
-    SERVING = 1
-    #: It takes no more jobs, and ends with its last one.
-    RETIRED = 2
-    #: Likewise, and it has a task that didn't end when it was told to.
-    STUCK = 3
-
-
-class Exit(enum.IntEnum):
-    NONE = 0
-    CLEAN = 1
-    #: Tasks are still running. The supervisor kills them, and then closes the session.
-    FORCED = 2
 
 
 @dataclass
@@ -53,10 +39,12 @@ class SharedStatus:
         os.ftruncate(file, _BYTES)
         self._memory = mmap.mmap(file, _BYTES)
         self._numbers = memoryview(self._memory)[: 8 * _NUMBERS].cast("d")
-        self._places = range(_FIRST_RUN, _FIRST_RUN + 2 * min(max(runs, 0), MOST_RUNS), 2)
+        #: Each has a run's fence, negated if it is isolated; its deadline; and the fence again if the task has ended the claim.
+        self._places = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MOST_RUNS), 3)
         self._free = list(self._places)
         self._taken: dict[int, int] = {}
         self._ledger: Ledger | None = None
+        self._wish = Wish()
 
     # The worker's side.
 
@@ -66,7 +54,7 @@ class SharedStatus:
 
     def advance(self, state: State) -> None:
         self.pulse()
-        self._numbers[_STATE] = max(state, self.state)
+        self._numbers[_STATE] = max(state, self._numbers[_STATE])
 
     def leave(self, how: Exit) -> None:
         self.pulse()
@@ -85,6 +73,12 @@ class SharedStatus:
         ledger.vouched = lambda: numbers[_VOUCHED] if numbers[_VOUCHED_SERIAL] == serial else 0
         self.pulse()
 
+    def turn(self, wants_alone: bool, is_busy: bool) -> Turn:
+        """`is_busy`: this process runs jobs, or may start one before it asks again."""
+        turn = self._wish.answer(int(self._numbers[_ORDER]), wants_alone, is_busy)
+        self._numbers[_TICKET], self._numbers[_QUIET] = self._wish.ticket, self._wish.quiet
+        return turn
+
     def enter(self, key: int, fence: int, deadline: float, is_here: bool) -> None:
         """A run begins, in this process or another."""
         place = self._taken[key] = self._free.pop()
@@ -102,36 +96,22 @@ class SharedStatus:
 
     # The supervisor's side.
 
-    @property
-    def state(self) -> State:
-        return State(int(self._numbers[_STATE]))
-
-    @property
-    def exit(self) -> Exit:
-        return Exit(int(self._numbers[_EXIT]))
-
-    @property
-    def silence(self) -> float:
-        return time.monotonic() - self._numbers[_PULSE]
-
-    @property
-    def expires(self) -> float:
-        """When the session ends without another heartbeat."""
+    def read(self) -> Snapshot:
         numbers = self._numbers
-        return max(numbers[_EXPIRES], numbers[_VOUCHED] if numbers[_VOUCHED_SERIAL] == numbers[_SERIAL] else 0)
-
-    def runs(self) -> list[tuple[int, float, bool]]:
-        """Each one's fence, deadline, and whether it runs in the process itself."""
-        found = ((int(self._numbers[place]), self._numbers[place + 1]) for place in self._places)
-        return [(abs(fence), deadline, fence > 0) for fence, deadline in found if fence]
+        places = (numbers[place : place + 3].tolist() for place in self._places if numbers[place])
+        runs = [Running(abs(int(fence)), deadline, fence > 0, abs(fence) == ended) for fence, deadline, ended in places if fence]
+        expires = max(numbers[_EXPIRES], numbers[_VOUCHED] if numbers[_VOUCHED_SERIAL] == numbers[_SERIAL] else 0)
+        wish = Wish(int(numbers[_TICKET]), int(numbers[_QUIET]))
+        return Snapshot(State(int(numbers[_STATE])), Exit(int(numbers[_EXIT])), numbers[_PULSE], expires, runs, wish)
 
     def access(self) -> Access | None:
-        try:
+        """None if there is no session yet, or it is being replaced."""
+        with suppress(ValueError):
             return Access(**json.loads(self._memory[8 * _NUMBERS : 8 * _NUMBERS + int(self._numbers[_TEXT_BYTES])]))
-        except ValueError:
-            # There is no session yet, or it is being replaced.
-            return None
+        return None
 
     def vouch(self, access: Access, expires: float) -> None:
-        self._numbers[_VOUCHED] = expires
-        self._numbers[_VOUCHED_SERIAL] = access.serial
+        self._numbers[_VOUCHED], self._numbers[_VOUCHED_SERIAL] = expires, access.serial
+
+    def order(self, order: int) -> None:
+        self._numbers[_ORDER] = order

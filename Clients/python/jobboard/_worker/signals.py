@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import signal
 import threading
@@ -21,6 +22,18 @@ def handling_stops(handler: Callable[[int, object], None]) -> Iterator[None]:
         yield
     finally:
         _restore()
+
+
+def share_own_stops(supervisor: int) -> None:
+    """A task that signals its own process means the whole worker. A handler can't see the sender, so this wraps the calls."""
+    for module, name in ((os, "kill"), (os, "killpg"), (signal, "raise_signal"), (signal, "pthread_kill")):
+        setattr(module, name, functools.partial(_send, supervisor, module is signal, getattr(module, name)))
+
+
+def _send(supervisor: int, is_own: bool, send: Callable[..., None], *arguments: int) -> None:
+    if _replaced and arguments[-1] in _STOP_SIGNALS and (is_own or abs(arguments[0]) in (0, os.getpid())):
+        os.kill(supervisor, signal.SIGTERM)
+    send(*arguments)
 
 
 def _restore() -> None:

@@ -1,8 +1,17 @@
-"""How the processes of one worker take turns, so that a job that may have caused a crash is the worker's only job."""
+"""How the processes of one worker take turns, so that a job that may have caused a crash is the worker's only job.
+
+Each process shows a `Wish`, and the supervisor answers with an order: `_FREE`, the number of a round in which the process
+must wait, or its negated ticket if it is alone. Either side may see the other's numbers late.
+"""
 
 from __future__ import annotations
 
 import enum
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+#: Not 0, so that a new process waits for its first order.
+_FREE = 1
 
 
 class Turn(enum.Enum):
@@ -12,3 +21,39 @@ class Turn(enum.Enum):
     WAIT = enum.auto()
     #: No other process is busy, and none will be until this one has given up its turn.
     ALONE = enum.auto()
+
+
+@dataclass
+class Wish:
+    #: Odd while the process wants to be alone, and new for each request.
+    ticket: int = 0
+    #: The last order that it has followed without being busy.
+    quiet: int = 0
+
+    def answer(self, order: int, wants_alone: bool, is_busy: bool) -> Turn:
+        self.ticket += wants_alone != self.ticket % 2
+        self.quiet = 0 if is_busy else order
+        if wants_alone:
+            return Turn.ALONE if order == -self.ticket else Turn.WAIT
+        return Turn.SHARED if order == _FREE else Turn.WAIT
+
+
+class Turns:
+    """The supervisor's side. It serves requests in the order in which it has seen them."""
+
+    def __init__(self) -> None:
+        self._queue: list[tuple[int, int]] = []
+        self._round, self._is_granted = _FREE, False
+
+    def orders(self, wishes: Mapping[int, Wish], jobless: Collection[int]) -> dict[int, int]:
+        """`jobless`: processes that read an order before their first job, or have run their last."""
+        asking, before = [(key, wish.ticket) for key, wish in wishes.items() if wish.ticket % 2], self._queue[:1]
+        self._queue = [each for each in dict.fromkeys(self._queue + asking) if each in asking]
+        if not self._queue:
+            return dict.fromkeys(wishes, _FREE)
+        first, ticket = self._queue[0]
+        if self._queue[:1] != before:
+            self._round, self._is_granted = self._round + 1, False
+        else:
+            self._is_granted |= all(key == first or key in jobless or wish.quiet == self._round for key, wish in wishes.items())
+        return {key: -ticket if key == first and self._is_granted else self._round for key in wishes}

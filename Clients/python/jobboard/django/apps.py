@@ -1,4 +1,8 @@
 from django.apps import AppConfig
+from jobboard._worker import processes
+
+# Before any app's `ready` opens files, which `jobboard_worker` must not pass on.
+processes.inherited()
 
 
 class JobboardConfig(AppConfig):

@@ -13,7 +13,8 @@ from django.tasks import task_backends
 from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
 from jobboard._worker import command, logs, processes
-from jobboard._worker.supervisor import INVALID, exit_code
+from jobboard._worker.pool import INVALID
+from jobboard._worker.supervisor import supervise, supervise_afresh
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -58,14 +59,16 @@ class Command(BaseCommand):
                 logging.getLogger("django").removeHandler(handler)
 
         # A program that uses call_command keeps its tasks in its own process.
-        is_supervised = getattr(self, "_called_from_command_line", False) or options["processes"] > 1
-        if is_supervised:
+        is_command = getattr(self, "_called_from_command_line", False)
+        again = _command_line() if is_command or options["processes"] > 1 else None
+        how = supervise_afresh if is_command else supervise
+        if again is not None:
             # The startup may have opened them, and this thread has no more use for them.
             connections.close_all()
         try:
-            status = command.work(load, set_up_logs, argparse.Namespace(**options), _command_line() if is_supervised else None)
+            status = command.work(load, set_up_logs, argparse.Namespace(**options), again, how)
         except JobboardError as error:
-            raise CommandError(error, returncode=exit_code(error)) from None
+            raise CommandError(error, returncode=command.exit_code(error)) from None
         if status:
             sys.exit(status)
 
