@@ -1,5 +1,6 @@
 """What a supervisor must not change for an app and its tasks: their files, programs, signals, cleanup and progress."""
 
+import fcntl
 import os
 import shlex
 import signal
@@ -168,6 +169,51 @@ def test_a_suspect_with_the_mark_of_0_3_0_runs_isolated_and_gets_time_to_notice_
     site.client.cancel(job)
     site.wait_for_end(site.pid(job))
     assert site.pids(job, "cleaned")
+
+
+@long
+def test_a_task_that_has_consumed_its_job_runs_to_its_end_in_isolation_or_with_the_gil(site):
+    site.start("--grace", "0")
+    isolated = site.running("consume_first.isolated", gate="gate")
+    site.let_pass(2)
+    with open(site.project.folder / "lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        blocker = site.running("consume_first", lock="lock")
+        site.let_pass(4)
+    site.open("gate")
+    wait_for(lambda: site.pids(isolated, "finished") and site.pids(blocker, "finished"))
+
+
+@long
+def test_a_cancelled_task_that_holds_the_gil_has_the_grace_period(site):
+    site.start("--grace", "5")
+    site.client.cancel(job := site.running("hold_gil"))
+    site.let_pass(4)
+    assert site.pid(job) in site.processes()
+    site.wait_for_log("unresponsive when a job was cancelled")
+
+
+@long
+def test_a_job_that_keeps_losing_claims_is_the_only_one_in_all_processes(site):
+    site.client.configure(first_backoff=0)
+    suspect = site.post("work", gate="second")
+    for _ in range(2):
+        site.client.claim(suspect, lease=0.1)
+        wait_for(lambda: site.client.get(suspect).state == "UNCLAIMED")
+    held = site.client.claim(suspect, lease=3600)
+    site.start("--processes", "2", "--concurrency", "1")
+    site.wait_for_log("is serving", 2)
+    earlier = site.running("work", gate="first")
+    site.client.abandon(held)
+    site.let_pass(1)
+    assert not site.pids(suspect)
+    site.open("first")
+    assert site.pid(suspect) != site.result(earlier)["pid"]
+    later = site.post("work")
+    site.let_pass(1)
+    assert not site.pids(later)
+    site.open("second")
+    site.result(later)
 
 
 def test_a_crash_leaves_the_progress_and_the_checkpoint_to_the_task(site):

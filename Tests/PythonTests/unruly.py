@@ -242,6 +242,13 @@ def resume(checkpoint=None, gate=None):
 
 
 @task
+def consume_first(lock=None, gate=None):
+    jobboard.Client().consume(jobboard.current().job)
+    hold_gil(lock) if lock else begin(gate)
+    note("finished")
+
+
+@task
 def read_descriptor(number):
     return os.pread(number, 100, 0).decode()
 

@@ -139,6 +139,8 @@ class Context:
     _is_over = False
     #: The task has ended its own claim, which is no reason to stop it.
     _has_ended_job = False
+    #: Passes that on to the process that watches this one.
+    _tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
     #: How many of its calls are waiting for other jobs.
     _waits = 0
     #: The task has raised an exception, so no further step starts.

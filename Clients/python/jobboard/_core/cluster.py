@@ -122,9 +122,10 @@ class Cluster:
     @contextmanager
     def ending(self, claims: Sequence[Claim | Job]) -> Iterator[list[Claim | Job]]:
         """Forgets the claims after the block, except those that it adds to the list. Heartbeats abandon any that survive."""
-        if (context := running.get()) is not None:
-            own = context.job.uuid, context.job.fence
-            context._has_ended_job |= any((claim.uuid, claim.fence) == own for claim in claims)
+        context = running.get()
+        if context is not None and (context.job.uuid, context.job.fence) in ((claim.uuid, claim.fence) for claim in claims):
+            context._has_ended_job = True
+            context._tell_of_ending(context.fence)
         with Ledger.registry.get():
             ledgers = list(self.ledgers.get())
         kept: list[Claim | Job] = []

@@ -8,6 +8,7 @@ import time
 
 from jobboard import _integrations
 from jobboard._client import Client, Session
+from jobboard._context import Context
 from jobboard._worker import processes
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation, Lifetime
@@ -25,6 +26,7 @@ class Supervision:
         self.lifetime, self.isolation, self.turn = lifetime, Isolation(command, grace, lifetime), self.status.turn
         self.is_replacement = role.name == REPLACEMENT
         self._measured = 0.0
+        Context._tell_of_ending = self.status.note_ending
         self.status.advance(State.SERVING)
 
     def publish(self, session: Session) -> None:

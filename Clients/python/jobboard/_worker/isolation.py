@@ -36,6 +36,7 @@ if TYPE_CHECKING:
 ROLE = "alone"
 #: Seconds from SIGTERM to SIGKILL.
 _CLEANUP = 5
+_HAS_ENDED_JOB = "ended"
 #: Processes for suspects. A crash among hundreds of coroutines must not start as many.
 _MOST_FOR_SUSPECTS = 8
 #: Seconds that a job with `max_run` may wait for a process, and that a process is kept without a job.
@@ -226,9 +227,12 @@ class Isolation:
         try:
             cell.channel.send(job)
             while not isinstance(message := cell.receive(), tuple):
-                if message is not None:
+                if message == _HAS_ENDED_JOB:
+                    run.context._has_ended_job = True
+                    run.context._tell_of_ending(run.context.fence)
+                elif message is not None:
                     run.context._count_waits(message)
-                if run.context.lost:
+                if self._is_closed or (run.context.lost and not run.context._has_ended_job):
                     return Abandon(job), None
                 if time.monotonic() > deadline:
                     return run.timed_out(cell.process.stacks()), None
@@ -258,7 +262,7 @@ class Isolation:
                 self._idle.pop(0).retire()
 
     def close(self, pulse: Callable[[], None]) -> None:
-        """Waits for the cleanup of runs whose `lost` has been set."""
+        """Ends all runs, and waits for their cleanup."""
         with self._changed:
             self._is_closed = True
             while self._busy:
@@ -274,7 +278,7 @@ class Isolation:
 class _IsolatedContext(Context):
     def __init__(self, job: Job, client: Client, channel: _Channel) -> None:
         super().__init__(job, client, cast(Session, None))
-        self._channel = channel
+        self._channel, self._tell_of_ending = channel, lambda _: self._send(_HAS_ENDED_JOB)
 
     @property
     def lost(self) -> bool:
@@ -282,8 +286,12 @@ class _IsolatedContext(Context):
         return self._channel.has_more()
 
     def _count_waits(self, change: int) -> None:
+        self._send(change)
+
+    def _send(self, message: object) -> None:
+        # The worker hangs up before the cleanup.
         with suppress(OSError):
-            self._channel.send(change)
+            self._channel.send(message)
 
 
 def serve(app: App, role: Role) -> None:

@@ -90,6 +90,12 @@ class SharedStatus:
             self._numbers[place + 1] = deadline
             self._numbers[place] = abs(self._numbers[place])
 
+    def note_ending(self, fence: int) -> None:
+        """A task ends its own claim. It needs no lock, since the note names the fence."""
+        for place in self._places:
+            if abs(self._numbers[place]) == fence:
+                self._numbers[place + 2] = fence
+
     def remove(self, key: int) -> None:
         self._free.append(place := self._taken.pop(key))
         self._numbers[place] = 0
