@@ -49,7 +49,7 @@ class Ending:
 
     def _encode(self, encoded: Mapping[str, bytes | None]) -> None:
         identity = {"board": self.claim.board, "uuid": self.claim.uuid, "fence": self.claim.fence, "action": self._action}
-        self._encoded, self._item = encoded, values.encode_object(identity | dict(self._fields), encoded)
+        self._encoded, self._item = encoded, values.encode_object({**identity, **self._fields}, encoded)
 
     def _add_time_limits(self, cluster: Cluster) -> Call[None]:
         if self._to_limit is not None and (yield from formats.has_format_3(cluster, self.claim)):
@@ -80,7 +80,7 @@ def check_follow_up(claim: Claim | Job, job: NewJob) -> None:
 
 class Consume(Ending):
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = new_jobs(post, "post")
+        follow_ups = [] if post == [] else new_jobs(post, "post")
         for job in follow_ups:
             check_follow_up(claim, job)
             if job._time_limit_ms is not None:

@@ -45,10 +45,10 @@ def encode(value: Any, what: str = "the request", limit: int | None = None) -> b
 def encode_object(fields: Mapping[str, Any], encoded: Mapping[str, bytes | None] | None = None) -> bytes:
     """A JSON object without the members that are None. The values of `encoded` are JSON already."""
     text = encode({key: value for key, value in fields.items() if value is not None})
-    if not encoded:
-        return text
-    members = [text[1:-1], *(b'"%s":%s' % (key.encode(), value) for key, value in encoded.items() if value is not None)]
-    return b"{%s}" % b",".join(filter(None, members))
+    for key, value in encoded.items() if encoded else ():
+        if value is not None:
+            text = b'%s%s"%s":%s}' % (text[:-1], b"" if text == b"{}" else b",", key.encode(), value)
+    return text
 
 
 def encode_array(items: Iterable[bytes]) -> bytes:

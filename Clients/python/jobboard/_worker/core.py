@@ -138,7 +138,7 @@ class WorkerCore:
             self._retract(work, work.verdict or ending)
             began = min(began, now)
             self.prefetch.ran(began - work.claimed, now - began)
-        return self._advance(now)
+        return self._advance(now, may_claim=False)
 
     def lost(self, job: Job, now: float) -> list[Action]:
         if (work := self.running.get(id(job))) is None or self.is_over or work.told_to_end <= now:
@@ -204,7 +204,7 @@ class WorkerCore:
             self._actions.append(Nudge.TICK)
         return self._advance(now)
 
-    def _advance(self, now: float) -> list[Action]:
+    def _advance(self, now: float, may_claim: bool = True) -> list[Action]:
         """Does whatever has become possible."""
         if not self.is_over:
             if self.waiting:
@@ -217,7 +217,7 @@ class WorkerCore:
                     self._actions.append(Gather(self.outbox.pause or _GATHERING))
             if self._is_stopping:
                 self._drain(now)
-            else:
+            elif may_claim:
                 self._claim_more(now)
         actions, self._actions = self._actions, []
         return actions

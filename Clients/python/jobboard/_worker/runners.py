@@ -33,8 +33,10 @@ class Runners:
         self._lock, self._done, self._supervision = lock, done, supervision
         self._for_threads: deque[Work] = deque()
         self._has_work = threading.Condition(lock)
-        #: Threads that run no handler, and those among them that are about to look for work anyway.
-        self._spare = self._awake = 0
+        #: Threads that run no handler, and those among them that wait for one.
+        self._spare = self._asleep = 0
+        #: A thread is about to look for work, since it was woken or has finished some.
+        self._is_waking = self._is_finishing = False
         self._forgotten: set[Work] = set()
         self.loop: Loop | None = None
         self._loop_lock, self._suspect_lock = threading.Lock(), threading.Lock()
@@ -56,23 +58,40 @@ class Runners:
         if len(self._for_threads) > self._spare:
             self._spare += 1
             threading.Thread(target=self._work, name="jobboard-task", daemon=True).start()
-        elif len(self._for_threads) > self._awake:
+        elif not self._is_finishing:
+            self._wake()
+
+    def _wake(self) -> None:
+        """One thread at a time, which wakes the next. Short tasks are all done before many have woken."""
+        if self._for_threads and self._asleep and not self._is_waking:
+            self._is_waking = True
             self._has_work.notify()
 
     def _work(self) -> None:
-        while True:
-            with self._lock:
-                while not self._for_threads:
-                    if self._is_closed:
-                        return
+        with self._lock:
+            while self._for_threads or not self._is_closed:
+                if self._for_threads:
+                    self._call(self._for_threads.popleft())
+                else:
+                    self._asleep += 1
                     self._has_work.wait()
-                run = (work := self._for_threads.popleft()).run
-                self._spare -= 1
-            ending = self._call_alone(run) if run.is_alone else run.call(self._event_loop)
-            with self._lock:
-                self._spare, self._awake = self._spare + 1, 1
-                self._finish(work, ending)
-                self._awake = 0
+                    self._asleep, self._is_waking = self._asleep - 1, False
+
+    def _call(self, work: Work) -> None:
+        self._spare -= 1
+        self._wake()
+        self._lock.release()
+        try:
+            ending = self._call_alone(work.run) if work.run.is_alone else work.run.call(self._event_loop)
+        finally:
+            # Threads that queue for the lock would hand it round from then on, with a thread switch for each job.
+            tries = 0
+            while not self._lock.acquire(tries == 8):
+                tries += 1
+                time.sleep(0)
+        self._spare, self._is_finishing = self._spare + 1, True
+        self._finish(work, ending)
+        self._is_finishing = False
 
     def _call_alone(self, run: Run) -> Ending:
         assert self._supervision is not None
