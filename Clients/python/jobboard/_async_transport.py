@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import closing, suppress
+from contextlib import suppress
 
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
 from jobboard._core.calls import Background, Call, Step, Stream, T
@@ -41,14 +41,15 @@ class AsyncTransport:
         self._background: set[asyncio.Task[None]] = set()
 
     async def run(self, call: Call[T]) -> T:
-        with closing(call):
-            try:
-                step = next(call)
-                while True:
-                    step = call.send(await self._perform(step))
-            except StopIteration as end:
-                result: T = end.value
-                return result
+        try:
+            step = next(call)
+            while True:
+                step = call.send(await self._perform(step))
+        except StopIteration as end:
+            result: T = end.value
+            return result
+        finally:
+            call.close()
 
     async def iterate(self, stream: Stream[T]) -> AsyncIterator[T]:
         for call in stream:

@@ -6,7 +6,7 @@ import os
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from contextlib import suppress
 
 from jobboard._connections import Connections
 from jobboard._core.attempts import Attempt, NoReply, Reply, Wait, Where
@@ -19,14 +19,15 @@ class Transport:
         self._pools: PerProcess[dict[str, Connections]] = PerProcess(dict)
 
     def run(self, call: Call[T], sleep: Callable[[float], object] | None = None) -> T:
-        with closing(call):
-            try:
-                step = next(call)
-                while True:
-                    step = call.send(self._perform(step, sleep))
-            except StopIteration as end:
-                result: T = end.value
-                return result
+        try:
+            step = next(call)
+            while True:
+                step = call.send(self._perform(step, sleep))
+        except StopIteration as end:
+            result: T = end.value
+            return result
+        finally:
+            call.close()
 
     def iterate(self, stream: Stream[T]) -> Iterator[T]:
         for call in stream:
