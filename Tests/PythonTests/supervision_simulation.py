@@ -58,7 +58,8 @@ class Process:
         self.tasks = [task for task in self.tasks if now < min(task.end, task.deadline, task.lost + 1)]
         self.held &= {task.fence for task in self.tasks}
         if self.turn is Turn.ALONE and not self.tasks and self.random.random() < 0.5:
-            self.wants_alone = False
+            # Its next suspect may come before the supervisor has seen the turn end.
+            self.turn, self.wants_alone = self.wish.answer(self.order, False, False), self.random.random() < 0.3
             self.world.counts["turns"] += 1
         self.turn = self.wish.answer(self.order, self.wants_alone, bool(self.tasks) or self.turn is Turn.SHARED)
         if self.state == State.SERVING and self.deadline == math.inf:

@@ -152,6 +152,13 @@ def test_isolated_tasks_and_their_programs_clean_up(site, end):
 
 
 @long
+def test_an_isolated_task_cleans_up_under_gevent(site):
+    site.start(python=("-m", "gevent.monkey", "--module", "jobboard"))
+    site.assert_trashed(job := site.post("tidy.timed.isolated"), "timeout of 1 s")
+    assert site.pids(job, "cleaned:True")
+
+
+@long
 def test_the_program_of_a_thread_can_clean_up_after_the_grace_period(site):
     site.start("--grace", "0")
     site.running("tidy")

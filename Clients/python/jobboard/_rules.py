@@ -57,7 +57,7 @@ class TaskOptions(JobOptions, RunOptions, total=False):
     """The options of `App.task`. It also takes all `JobOptions`, as defaults for the task's jobs.
 
     `timeout`: how long a run may take before it is ended as a failure. It also sets a slightly longer `max_run`.
-    `isolated`: run each job alone in a process, which can be killed at once. Default: False.
+    `isolated`: run each job alone in a process, which can be interrupted at once. Default: False.
     `backoff`: the delay after a failure; a duration is used as it is. Default: the board's backoff.
     `retry_on`: the only exceptions that are retried; others trash the job. A timeout is retried regardless. Default: all.
     `reject_on`: exceptions that trash the job, even if `retry_on` has them. Both look inside exception groups.

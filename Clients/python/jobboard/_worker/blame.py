@@ -93,8 +93,8 @@ class Record:
             return Verdict(None if is_intended else seen.death)
         silence = now - seen.pulse
         is_deaf = not seen.exit and silence > _SILENCE
-        patience = {Exit.NONE: math.inf, Exit.CLEAN: max(grace, 5), Exit.FORCED: _EXIT}[seen.exit]
-        if silence > patience or now > deadline + (0 if is_deaf else _LAST_REPORTS):
+        longest = {Exit.NONE: math.inf, Exit.CLEAN: max(grace, 5), Exit.FORCED: _EXIT}[seen.exit]
+        if silence > longest or now > deadline + (0 if is_deaf else _LAST_REPORTS):
             return Verdict()
         # A responsive process handles all faults itself.
         if not is_deaf or seen.state == State.STARTING or (fault := self._fault(seen, ttl, grace, now)) is None:

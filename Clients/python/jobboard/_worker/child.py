@@ -11,8 +11,9 @@ from jobboard._client import Client, Session
 from jobboard._context import Context
 from jobboard._worker import processes
 from jobboard._worker.blame import Exit, State
-from jobboard._worker.isolation import Isolation, Lifetime
+from jobboard._worker.isolation import Isolation
 from jobboard._worker.logs import log
+from jobboard._worker.pool import WorkerSettings
 from jobboard._worker.processes import REPLACEMENT, Command, Role
 from jobboard._worker.shared_status import SharedStatus
 
@@ -20,10 +21,10 @@ from jobboard._worker.shared_status import SharedStatus
 class Supervision:
     """The caller holds the worker's lock, except for `leave`."""
 
-    def __init__(self, role: Role, command: Command, client: Client, concurrency: int, grace: float, lifetime: Lifetime) -> None:
-        self.status, self._client = SharedStatus(role.channel, concurrency), client
+    def __init__(self, role: Role, command: Command, client: Client, settings: WorkerSettings) -> None:
+        self.status, self._client = SharedStatus(role.channel, settings.concurrency), client
         os.close(role.channel)
-        self.lifetime, self.isolation, self.turn = lifetime, Isolation(command, grace, lifetime), self.status.turn
+        self.settings, self.isolation, self.turn = settings, Isolation(command, settings), self.status.turn
         self.is_replacement = role.name == REPLACEMENT
         self._measured = 0.0
         Context._tell_of_ending = self.status.note_ending
@@ -40,12 +41,12 @@ class Supervision:
 
     def is_too_large(self) -> bool:
         """Asked when jobs have ended."""
-        if self.lifetime.memory == math.inf or time.monotonic() - self._measured < 0.01:
+        if self.settings.memory == math.inf or time.monotonic() - self._measured < 0.01:
             return False
-        self._measured = time.monotonic()
-        if (used := processes.memory()) > self.lifetime.memory:
+        self._measured, used = time.monotonic(), processes.memory()
+        if is_too_large := used > self.settings.memory:
             log.info("this process uses %d MiB, more than --max-memory; replacing it", used >> 20)
-        return used > self.lifetime.memory
+        return is_too_large
 
     def retire(self, is_stuck: bool) -> None:
         self.status.advance(State.STUCK if is_stuck else State.RETIRED)

@@ -10,6 +10,7 @@ import re
 import signal
 import subprocess
 import time
+from argparse import Namespace
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -24,7 +25,7 @@ from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE, WorkerSetting
 from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops, share_own_stops
-from jobboard._worker.supervisor import supervise
+from jobboard._worker.supervisor import supervise, supervise_afresh
 from jobboard._worker.worker import Worker
 from jobboard.errors import InvalidArgument, JobboardError
 
@@ -47,9 +48,10 @@ def _size(text: str) -> float:
     return float(match[1]) * (1024 << 10 * "kmgt".index(match[2]))
 
 
-def _jobs(text: str) -> int:
-    if not text.isdecimal() or not int(text):
-        raise argparse.ArgumentTypeError(f"must be a number of at least 1, not {text!r}")
+def _count(text: str, most: float = math.inf) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= most:
+        bounds = "a number of at least 1" if most == math.inf else f"between 1 and {most}"
+        raise argparse.ArgumentTypeError(f"must be {bounds}, not {text!r}")
     return int(text)
 
 
@@ -61,12 +63,6 @@ def _boards(text: str) -> list[tuple[str, int]]:
     return boards
 
 
-def _processes(text: str) -> int:
-    if not text.isdecimal() or not 1 <= int(text) <= 256:
-        raise argparse.ArgumentTypeError(f"must be between 1 and 256, not {text!r}")
-    return int(text)
-
-
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument
     serves = "a board to serve; can be repeated. Higher weights go first more often (default: those of the app and its tasks)"
@@ -74,8 +70,9 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--concurrency", type=int, default=8, metavar="N", help="tasks at a time in each process (default: 8)")
     ahead = "jobs to claim beyond those (default: some while tasks are very short)"
     add("--prefetch", type=int, default=UNSET, metavar="N", help=ahead)
-    add("--processes", type=_processes, default=1, metavar="N", help="worker processes; one that dies is replaced (default: 1)")
-    add("--max-jobs-per-process", type=_jobs, metavar="N", help="replace a process after this many jobs")
+    replaced = "worker processes; one that dies is replaced (default: 1)"
+    add("--processes", type=lambda text: _count(text, 256), default=1, metavar="N", help=replaced)
+    add("--max-jobs-per-process", type=_count, metavar="N", help="replace a process after this many jobs")
     add("--max-memory", type=_size, metavar="SIZE", help="replace a process that uses more after a job, such as 500M")
     owner = "the owner of its claims; must have the token's prefix (default: the token's prefix, host name and process id)"
     add("--who", metavar="NAME", help=owner)
@@ -87,7 +84,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add("--token-file", metavar="FILE", help=f"a file with the worker's token (default: the app's, or {TOKEN_VARIABLE})")
 
 
-def _export_credentials(options: argparse.Namespace, has_children: bool) -> None:
+def _export_credentials(options: Namespace, has_children: bool) -> None:
     """For the worker's processes, and for other clients and programs that the tasks start, perhaps in another folder."""
     for given, variable, load in (
         (options.tls_ca, CA_VARIABLE, _load_authorities),
@@ -104,25 +101,24 @@ def _export_credentials(options: argparse.Namespace, has_children: bool) -> None
 
 
 def work(
-    load: Callable[[], App],
-    set_up_logs: Callable[[], None],
-    options: argparse.Namespace,
-    again: Sequence[str] | None,
-    supervise: Callable[[Command, WorkerSettings], int] = supervise,
+    load: Callable[[], App], set_up_logs: Callable[[], None], options: Namespace, again: Sequence[str] | None, afresh: bool
 ) -> int:
     """Runs the worker, and returns its exit code. `load` imports the app; only processes that run tasks call it.
 
     `again`: the command line that leads here in another process. Without one, the tasks run in this process.
+    `afresh`: this process has imported an app, and nothing in it is needed afterwards.
     """
     if (role := processes.role()) is None:
         _export_credentials(options, again is not None and os.name == "posix")
     command = Command(again or (), os.getcwd(), dict(os.environ), processes.inherited())
+    lifetime = options.max_jobs_per_process or math.inf, options.max_memory or math.inf
+    until_idle = options.until_idle is not None
+    settings = WorkerSettings(options.processes, options.concurrency, options.ttl, options.grace, until_idle, *lifetime)
     if role is None and again is not None and (os.name == "posix" or options.processes > 1):
         set_up_logs()
         if os.name != "posix":
             return _restart_plainly([*again, "--processes=1"], options.processes)
-        until_idle = options.until_idle is not None
-        return supervise(command, WorkerSettings(options.processes, options.concurrency, options.ttl, options.grace, until_idle))
+        return (supervise_afresh if afresh else supervise)(command, settings)
     if role is not None and options.processes == 1:
         share_own_stops(role.supervisor)
     logs.name_jobs()
@@ -156,11 +152,10 @@ def work(
         interrupts += number == signal.SIGINT
         worker.stop(now=interrupts > 1)
 
-    lifetime = isolation.Lifetime(options.max_jobs_per_process or math.inf, options.max_memory or math.inf)
     with handling_stops(stop):
         if role is not None:
-            worker._supervision = Supervision(role, command, app._connection(), options.concurrency, options.grace, lifetime)
-        elif lifetime != isolation.Lifetime():
+            worker._supervision = Supervision(role, command, app._connection(), settings)
+        elif min(lifetime) != math.inf:
             raise InvalidArgument("--max-jobs-per-process and --max-memory need a supervisor, which this worker can't have")
         worker.run()
     return 0

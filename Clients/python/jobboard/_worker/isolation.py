@@ -13,7 +13,6 @@ import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
 from types import FrameType
 from typing import TYPE_CHECKING, Any, cast
 
@@ -25,6 +24,7 @@ from jobboard._core.endings import Abandon, Ending
 from jobboard._worker import processes, stacks
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
+from jobboard._worker.pool import WorkerSettings
 from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
@@ -43,14 +43,6 @@ _MOST_FOR_SUSPECTS = 8
 _LONGEST_WAIT, _LONGEST_IDLE = 5, 60
 #: Seconds after which a job with `max_run` leaves a starting process to the next job, and after which the start has failed.
 _SLOW_START, _LONGEST_START = 10, 300
-
-
-@dataclass(frozen=True)
-class Lifetime:
-    """When a process is replaced."""
-
-    jobs: float = math.inf
-    memory: float = math.inf
 
 
 class _Channel:
@@ -114,22 +106,21 @@ class _Cell:
         self.process.wait(5)
         return self.process.cause()
 
-    def close(self, patience: float = 0) -> None:
+    def close(self, timeout: float = 0) -> None:
         self.channel.socket.close()
-        self.process.wait(patience)
-        self.process.kill(spare_detached=patience > 0)
+        self.process.wait(timeout)
+        self.process.kill(spare_detached=timeout > 0)
 
     def retire(self) -> None:
         threading.Thread(target=self.close, args=(5,), name="jobboard-isolation", daemon=True).start()
 
 
 class Isolation:
-    def __init__(self, command: Command, grace: float, lifetime: Lifetime) -> None:
-        self._command, self._grace, self._lifetime = command, grace, lifetime
+    def __init__(self, command: Command, settings: WorkerSettings) -> None:
+        self._command, self._settings, self._is_closed = command, settings, False
         self._changed = threading.Condition()
         self._idle: list[_Cell] = []
         self._busy = self._starting = 0
-        self._is_closed = False
 
     def call(self, run: Run) -> Ending | None:
         """Returns None for a suspect if no process starts, since an app may allow only one instance."""
@@ -150,7 +141,7 @@ class Isolation:
             return ending
         finally:
             cell.jobs, cell.idle_since = cell.jobs + 1, time.monotonic()
-            is_reusable = memory is not None and memory <= self._lifetime.memory and cell.jobs < self._lifetime.jobs
+            is_reusable = memory is not None and memory <= self._settings.memory and cell.jobs < self._settings.jobs
             if memory is None:
                 self._interrupt(cell, run)
             elif not is_reusable:
@@ -158,7 +149,7 @@ class Isolation:
             with self._changed:
                 self._busy -= 1
                 self._idle += [cell] if is_reusable else []
-                self._changed.notify_all()
+                self._changed.notify()
 
     def _acquire(self, run: Run) -> _Cell | None:
         """Returns None if the job should go back to the board."""
@@ -250,7 +241,7 @@ class Isolation:
         cell.channel.socket.close()
         # A suspect that would otherwise run in a thread gets a thread's time to notice `lost`.
         if not (run.rules.isolated or run.is_async):
-            end = min(time.monotonic() + self._grace, run.began + (run.rules.timeout or math.inf))
+            end = min(time.monotonic() + self._settings.grace, run.began + (run.rules.timeout or math.inf))
             while cell.process.status is None and not self._is_closed and time.monotonic() < end:
                 cell.process.wait(0.1)
         cell.process.kill(_CLEANUP)

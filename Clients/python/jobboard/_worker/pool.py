@@ -26,6 +26,9 @@ class WorkerSettings:
     ttl: float
     grace: float
     until_idle: bool
+    #: After how many jobs and beyond how many bytes a process is replaced.
+    jobs: float = math.inf
+    memory: float = math.inf
 
 
 class Pool:

@@ -165,10 +165,10 @@ class Process:
             return f"the process was killed by SIGKILL, {'for' if is_certain else 'perhaps for'} lack of memory"
         return f"{self._dumped()}the process was killed by {name} ({signal.strsignal(-status)})"
 
-    def kill(self, patience: float = 0, *, spare_detached: bool = False) -> None:
-        """Ends the process and the programs that it has started, and closes it. They have `patience` to heed a SIGTERM."""
-        end = time.monotonic() + patience
-        if patience:
+    def kill(self, timeout: float = 0, *, spare_detached: bool = False) -> None:
+        """Ends the process and the programs that it has started, and closes it. They have `timeout` to heed a SIGTERM."""
+        end = time.monotonic() + timeout
+        if timeout:
             _signal(self._relatives(spare_detached), signal.SIGTERM)
         while time.monotonic() < end and (self.status is None or any(self._relatives(spare_detached))):
             time.sleep(0.02)

@@ -15,7 +15,7 @@ _FREE = 1
 
 
 class Turn(enum.Enum):
-    #: Nobody wants to be alone.
+    #: No process wants to be alone.
     SHARED = enum.auto()
     #: Start nothing new, and finish what runs.
     WAIT = enum.auto()

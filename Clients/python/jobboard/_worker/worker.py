@@ -80,6 +80,6 @@ class Worker:
         _integrations.start()
         settings, supervision = self._settings, self._supervision
         if supervision is not None:
-            quota, is_replacement = supervision.lifetime.jobs, supervision.is_replacement
+            quota, is_replacement = supervision.settings.jobs, supervision.is_replacement
             settings = dataclasses.replace(settings, is_supervised=True, quota=quota, is_replacement=is_replacement)
         WorkerLoop(self._app, self._boards, self._who, settings, supervision, lambda: self._deadline).run()

@@ -14,7 +14,6 @@ from django.utils.module_loading import autodiscover_modules
 from jobboard._app import App
 from jobboard._worker import command, logs, processes
 from jobboard._worker.pool import INVALID
-from jobboard._worker.supervisor import supervise, supervise_afresh
 from jobboard.django.backend import JobboardBackend
 from jobboard.errors import JobboardError
 
@@ -61,12 +60,11 @@ class Command(BaseCommand):
         # A program that uses call_command keeps its tasks in its own process.
         is_command = getattr(self, "_called_from_command_line", False)
         again = _command_line() if is_command or options["processes"] > 1 else None
-        how = supervise_afresh if is_command else supervise
         if again is not None:
             # The startup may have opened them, and this thread has no more use for them.
             connections.close_all()
         try:
-            status = command.work(load, set_up_logs, argparse.Namespace(**options), again, how)
+            status = command.work(load, set_up_logs, argparse.Namespace(**options), again, afresh=is_command)
         except JobboardError as error:
             raise CommandError(error, returncode=command.exit_code(error)) from None
         if status:
