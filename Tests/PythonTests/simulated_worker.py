@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
 from jobboard._worker import solitude
-from jobboard._worker.actions import Claim, End, Forget, Gather, Nudge, Report, Retire, Sight, Start, TimeOut, Work
+from jobboard._worker.actions import Activity, Claim, End, Forget, Gather, Nudge, Report, Retire, Start, TimeOut, Work
 from jobboard._worker.core import Settings, WorkerCore
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.turns import Turn
@@ -131,7 +131,7 @@ class World:
                 if not work.run.blocks_loop:
                     self.after(work.run.cleans_up, lambda: self.finish(work, Abandon(work.job)))
             case Forget(work):
-                assert self.now >= self.end_of_patience(work), "a task had no time to clean up"
+                assert self.now >= self.end_of_cleanup(work), "a task had no time to clean up"
             case Retire():
                 self.is_retired = True
             case Nudge.TICK:
@@ -150,14 +150,14 @@ class World:
             self.turn = Turn.WAIT
         else:
             self.turn = Turn.ALONE if wants_alone else Turn.SHARED
-        sights = {
-            work: Sight(each.began, each.is_isolated, each.is_on_loop and each.began < INF, work is self.blocker, each.waits)
+        activities = {
+            work: Activity(each.began, each.is_isolated, each.is_on_loop and each.began < INF, work is self.blocker, each.waits)
             for work, each in self.handlers.items()
         }
-        self.step(self.core.tick, sights, self.now - self.handlers[self.blocker].began if self.blocker else 0, self.turn)
+        self.step(self.core.tick, activities, self.now - self.handlers[self.blocker].began if self.blocker else 0, self.turn)
         self.plan_tick(max(self.core.next_tick - self.now, 0.0005))
 
-    def end_of_patience(self, work):
+    def end_of_cleanup(self, work):
         is_free = work.verdict is None and work.timeout == INF
         return self.handlers[work].told + max(1, self.settings.grace if is_free else 0)
 
@@ -167,7 +167,7 @@ class World:
         for other in self.handlers:
             if other.run is job:
                 # Without a supervisor, nothing can end a thread.
-                assert not self.settings.is_supervised and self.now >= self.end_of_patience(other), "a job has two runs"
+                assert not self.settings.is_supervised and self.now >= self.end_of_cleanup(other), "a job has two runs"
         self.check_solitude(work)
         is_isolated = self.settings.is_supervised and (job.is_marked or work.job.lost_claims >= 2)
         is_on_loop = job.is_async and not is_isolated

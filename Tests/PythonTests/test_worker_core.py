@@ -39,7 +39,7 @@ def test_no_job_runs_twice_no_claim_leaks_and_no_innocent_job_is_blamed(seeds):
         (core.WorkerCore, "_give_back", lambda self, _: self.waiting.clear(), "a claim is leaked"),
         (core.WorkerCore, "_let_run_again", lambda self, _: self._current.clear(), "a job has two runs"),
         (watch, "_BLOCKED", 100, "an innocent job is blamed"),
-        (watch.Watch, "_end_of_patience", lambda self, work, *_: work.told_to_end + 1, "no time to clean up"),
+        (watch.Watch, "_end_of_cleanup", lambda self, work, *_: work.told_to_end + 1, "no time to clean up"),
         (solitude.Solitude, "is_needed_by", lambda *_: False, "a suspect runs beside other jobs"),
     ],
 )

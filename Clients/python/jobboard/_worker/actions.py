@@ -30,7 +30,7 @@ class Work:
     is_delayed: bool = False
 
 
-class Sight(NamedTuple):
+class Activity(NamedTuple):
     """What a run is doing at a tick."""
 
     #: Infinite until the handler is called.

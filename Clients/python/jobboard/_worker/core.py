@@ -14,7 +14,7 @@ from jobboard._core import calls
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.outbox import Outbox
 from jobboard._worker import watch
-from jobboard._worker.actions import Action, Claim, Forget, Gather, Nudge, Report, Retire, Sight, Start, Work
+from jobboard._worker.actions import Action, Activity, Claim, Forget, Gather, Nudge, Report, Retire, Start, Work
 from jobboard._worker.logs import log
 from jobboard._worker.prefetch import AdaptivePrefetch, Prefetch
 from jobboard._worker.solitude import Solitude
@@ -75,16 +75,16 @@ class WorkerCore:
         self.error: BaseException | None = None
         self._actions: list[Action] = []
 
-    def tick(self, sights: Mapping[Work, Sight], blocked: float, turn: Turn, now: float) -> list[Action]:
+    def tick(self, activities: Mapping[Work, Activity], blocked: float, turn: Turn, now: float) -> list[Action]:
         """Due at `next_tick`. `turn` answers `wishes`; the others are for `Watch.look`."""
-        for action in self._watch.look(list(self.running.values()), sights, blocked, now):
+        for action in self._watch.look(list(self.running.values()), activities, blocked, now):
             if isinstance(action, Forget):
                 self._give_up(action.work)
             else:
                 self._actions.append(action)
         self.solitude.turn = turn
         # What they wait for could never run.
-        if now > self.solitude.until or (self.running and all(sights[work].waits_for_jobs for work in self.running.values())):
+        if now > self.solitude.until or (self.running and all(activities[work].waits_for_jobs for work in self.running.values())):
             self.solitude.excuse()
         if late := [work for work in self.waiting if now >= self._due(work)]:
             self.prefetch.overshot(now)

@@ -11,8 +11,9 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from jobboard._core.endings import Abandon, Ending
+from jobboard._rules import warn_once
 from jobboard._worker import stacks
-from jobboard._worker.actions import Sight, Work
+from jobboard._worker.actions import Activity, Work
 from jobboard._worker.logs import log
 from jobboard._worker.run import Run
 
@@ -50,7 +51,9 @@ class Runners:
         elif run.is_alone:
             run.is_alone = False
             if run.rules.isolated:
-                _warn_of_isolation(run.job.name)
+                warn_once(
+                    f"{run.job.name} runs in a thread: isolated=True needs the worker's command, not a Worker in your process"
+                )
         if run.is_async and not run.is_alone:
             self._event_loop().start(functools.partial(self._handle, work))
             return
@@ -125,10 +128,10 @@ class Runners:
             self._supervision.status.remove(id(work.run))
             self._forgotten.add(work)
 
-    def sight(self, work: Work) -> Sight:
+    def activity(self, work: Work) -> Activity:
         run: Run = work.run
         holds_loop = self.loop is not None and self.loop.is_running(run.task)
-        return Sight(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0)
+        return Activity(run.began, run.is_alone, run.task is not None, holds_loop, run.context._waits > 0)
 
     def blocked_for(self) -> float:
         if self.loop is None:
@@ -152,8 +155,3 @@ class Runners:
             self._has_work.notify_all()
         if self.loop is not None:
             self.loop.close()
-
-
-@functools.lru_cache(maxsize=1024)
-def _warn_of_isolation(name: str) -> None:
-    log.warning("%s runs in a thread: isolated=True needs the worker's command, not a Worker in your process", name)

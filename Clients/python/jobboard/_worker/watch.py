@@ -6,14 +6,14 @@ import math
 from collections.abc import Iterator, Mapping
 
 from jobboard._core.endings import Abandon
-from jobboard._worker.actions import Action, End, Forget, Nudge, Sight, TimeOut, Work
+from jobboard._worker.actions import Action, Activity, End, Forget, Nudge, TimeOut, Work
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 
 #: Seconds from which a run counts as long, and the interval at which its claim is then checked to notice a cancel.
 _LONG_RUN, _CHECK_INTERVAL = 0.25, 0.7
 #: Seconds that a thread and a coroutine get at least to return once they are told to.
-THREAD_PATIENCE, COROUTINE_PATIENCE = 1.0, 5.0
+_THREAD_CLEANUP, _COROUTINE_CLEANUP = 1.0, 5.0
 #: Seconds from which the process or its event loop counts as blocked, and slots that all wait for jobs as a deadlock.
 _BLOCKED, _DEADLOCK = 1.0, 2.0
 
@@ -31,56 +31,56 @@ class Watch:
         self._all_waiting_since, self._warned, self._next_check = math.inf, -math.inf, -math.inf
         self._looked = now
 
-    def look(self, runs: list[Work], sights: Mapping[Work, Sight], blocked: float, now: float) -> Iterator[Action]:
-        """`sights`: of the runs, and of stuck ones. `blocked`: seconds for which the event loop has been.
+    def look(self, runs: list[Work], activities: Mapping[Work, Activity], blocked: float, now: float) -> Iterator[Action]:
+        """`activities`: of the runs, and of stuck ones. `blocked`: seconds for which the event loop has been.
 
         `Forget` stands for a run whose handler has had its time to return.
         """
         stalled, self._looked, has_long_run = now - self._looked, now, False
         is_blocked = self._is_supervised and blocked > _BLOCKED
-        coroutines = sum(sight.is_in_coroutine for sight in sights.values())
-        is_jammed = is_blocked and any(work.is_async or sights[work].is_in_coroutine for work in sights.keys() - runs)
+        coroutines = sum(activity.is_in_coroutine for activity in activities.values())
+        is_jammed = is_blocked and any(work.is_async or activities[work].is_in_coroutine for work in activities.keys() - runs)
         for work in runs:
-            sight = sights[work]
+            activity = activities[work]
             # How long another coroutine may have held it up.
-            held_up = blocked if sight.is_in_coroutine and not sight.holds_loop and coroutines > 1 else 0
+            held_up = blocked if activity.is_in_coroutine and not activity.holds_loop and coroutines > 1 else 0
             if self._is_supervised and (lost := max(stalled, held_up)) > _BLOCKED:
-                work.is_delayed |= min(lost, now - sight.began) > work.timeout / 10
-            if sight.is_isolated:
+                work.is_delayed |= min(lost, now - activity.began) > work.timeout / 10
+            if activity.is_isolated:
                 has_long_run |= now - work.claimed > _LONG_RUN and now < work.told_to_end
             elif now >= work.told_to_end:
-                if now > self._end_of_patience(work, sight, blocked):
+                if now > self._end_of_cleanup(work, activity, blocked):
                     yield Forget(work)
-            elif now - sight.began > work.timeout:
+            elif now - activity.began > work.timeout:
                 if work.is_delayed:
                     yield _suspect(work, "the task exceeded its timeout while its process or the event loop was blocked", now)
                 # A shorter block is over by the next look, or makes the run a delayed one.
                 elif not (self._is_supervised and 0.25 < held_up <= _BLOCKED):
                     yield TimeOut(work)
-            elif is_blocked and work.is_async and sight.began == math.inf and now - work.claimed > work.timeout:
+            elif is_blocked and work.is_async and activity.began == math.inf and now - work.claimed > work.timeout:
                 # The cluster would fail it at its `max_run`, which counts from the claim.
                 yield end(work, Abandon(work.job), now)
-            elif is_jammed and sight.holds_loop:
+            elif is_jammed and activity.holds_loop:
                 yield _suspect(work, "the task has blocked the event loop", now)
-            elif is_jammed and (work.is_async or sight.is_in_coroutine):
+            elif is_jammed and (work.is_async or activity.is_in_coroutine):
                 yield end(work, Abandon(work.job), now)
             else:
-                has_long_run |= now - sight.began > _LONG_RUN
+                has_long_run |= now - activity.began > _LONG_RUN
         if has_long_run and now >= self._next_check:
             self._next_check = now + _CHECK_INTERVAL
             yield Nudge.CHECK_CLAIMS
-        self._look_for_deadlock(runs, sights, now)
+        self._look_for_deadlock(runs, activities, now)
 
-    def _end_of_patience(self, work: Work, sight: Sight, blocked: float) -> float:
-        least = work.told_to_end + (COROUTINE_PATIENCE if sight.is_in_coroutine and blocked <= _BLOCKED else THREAD_PATIENCE)
+    def _end_of_cleanup(self, work: Work, activity: Activity, blocked: float) -> float:
+        least = work.told_to_end + (_COROUTINE_CLEANUP if activity.is_in_coroutine and blocked <= _BLOCKED else _THREAD_CLEANUP)
         if work.verdict is not None:
             return least
         # Its claim has ended. It may clean up as it could at a stop, but not beyond its time limits.
-        limit = min(min(sight.began, work.told_to_end) + work.timeout, work.claimed + (work.job.max_run or math.inf))
+        limit = min(min(activity.began, work.told_to_end) + work.timeout, work.claimed + (work.job.max_run or math.inf))
         return max(least, min(work.told_to_end + self._grace, limit))
 
-    def _look_for_deadlock(self, runs: list[Work], sights: Mapping[Work, Sight], now: float) -> None:
-        if len(runs) < self._concurrency or not all(sights[work].waits_for_jobs for work in runs):
+    def _look_for_deadlock(self, runs: list[Work], activities: Mapping[Work, Activity], now: float) -> None:
+        if len(runs) < self._concurrency or not all(activities[work].waits_for_jobs for work in runs):
             self._all_waiting_since = math.inf
             return
         self._all_waiting_since = min(self._all_waiting_since, now)

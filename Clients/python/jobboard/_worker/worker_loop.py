@@ -147,8 +147,8 @@ class WorkerLoop:
         if self._supervision is not None:
             self._supervision.tend(self._session)
             turn = self._supervision.turn(wants_alone, is_busy)
-        sights = {work: self._runners.sight(work) for work in (*core.running.values(), *core.stuck)}
-        self._step(core.tick, sights, self._runners.blocked_for(), turn)
+        activities = {work: self._runners.activity(work) for work in (*core.running.values(), *core.stuck)}
+        self._step(core.tick, activities, self._runners.blocked_for(), turn)
 
     def _fail(self, error: BaseException) -> None:
         self._tell(self._core.fail, error)
