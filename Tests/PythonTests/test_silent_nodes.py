@@ -176,6 +176,13 @@ class TestTheOrderOfTries:
         world.calls()
         assert self.tries(world, 3, "abc", lambda client: client.claim_next(wait=HOUR)) == "aba"
 
+    def test_a_new_leader_that_answers_is_not_left_for_the_frozen_one(self, world):
+        world.leader = "1"
+        world.calls()
+        assert self.tries(world, 3, "ab") == "abb"
+        world.leader = "3"
+        assert self.tries(world, 3, "ab") == "ccc"
+
     def test_waits_that_are_given_up_do_not_divert_other_calls(self, world):
         world.calls()
         assert "c" in self.tries(world, 20, "abc", lambda client: client.claim_next(wait=HOUR))

@@ -58,6 +58,8 @@ class Nodes:
         if not self.urls:
             raise InvalidArgument("at least one node's URL is required")
         self.current = self.urls[0]
+        #: Where calls begin while `current` is silent, for as long as it answers.
+        self._detour: str | None = None
         self.pin = Pin()
         self.shortcut = Shortcut(self.urls, self.pin)
         #: A request was served without a history, as by an earlier release.
@@ -79,16 +81,21 @@ class Nodes:
             if overdue > _OVERDUE:
                 self.shortcut.failed(url)
         if not silence.misses(self.current, wait, now):
+            self._detour = None
             return self.current
+        if (url := self._detour) is not None and not silence.misses(url, wait, now):
+            return url
         misses = {url: silence.misses(url, wait, now) for url in self.urls if url not in self.pin.strangers}
         followers, silent = set(filter(self.shortcut.is_follower, misses)), [url for url in misses if misses[url]]
         if len(silent) > 1 or not followers.issuperset(silent):
             # The leader may be the cause. A follower gives up on it some time after its first request, so each gets two tries.
             misses = {url: count // 2 if url in followers else count + 1 for url, count in misses.items()}
-        return min(misses, key=lambda url: (misses[url], url not in followers, url != self.current), default=self.current)
+        self._detour = url = min(misses, key=lambda u: (misses[u], u not in followers, u != self.current), default=self.current)
+        return url
 
     def failed(self, url: str, better: str | None = None) -> None:
         self.shortcut.failed(url)
+        self._detour = None
         if better is not None:
             self.current = better
         # Calls that fail at the same node must not skip one node each.
