@@ -159,6 +159,21 @@ import Testing
         #expect(try log.read(from: lost.index, through: 4, maxBytes: .max) == Array(entries[(Int(lost.index) - 1)...]))
     }
 
+    @Test func `the scrubber's next round finds a block that could not be read once, but not a corrupt one`() throws {
+        let disk = SimulatedDisk()
+        let log = try open(disk).0
+        try log.append([write(chain(4, bytes: 300))])
+        disk.failNext(.read)
+        #expect(try log.scrub(maxBytes: .max).lost.map(\.index) == [1])
+        _ = try log.scrub(maxBytes: .max)
+        #expect(log.missing == nil)
+
+        let block = try #require(log.locationOfBlock(2))
+        disk.flipBit(0, ofByte: block.start + 20, in: block.file)
+        for _ in 0..<3 { _ = try log.scrub(maxBytes: .max) }
+        #expect(log.missing?.indexes == [2])
+    }
+
     @Test func `the scrubber finds what becomes corrupt at rest`() throws {
         let (disk, entries) = try Self.holed()
         let log = try open(disk).0

@@ -56,4 +56,16 @@ import WireFormat
         let effects = cluster.keepingWatchesInOrder([.release(through: 1), .reply(watcher, .ready(true))])
         #expect(effects.map { if case .reply = $0 { "reply" } else { "release" } } == ["reply", "release"])
     }
+
+    @Test func `a sole voter finds a block again that it could not read once`() throws {
+        var cluster = SimulatedCluster(seed: 1, nodes: 1, plan: FaultPlan())
+        cluster.queue.plan(.start(node: 0), at: 0)
+        cluster.queue.plan(.tick(node: 0), at: 1000)
+        try cluster.advance(until: 1_000_000)
+        cluster.nodes[0].disk.failNext(.read)
+        try cluster.scrub(0)
+        #expect(!cluster.lacksNothing)
+        for _ in 0..<2 { try cluster.scrubSoleVoter() }
+        #expect(cluster.lacksNothing)
+    }
 }

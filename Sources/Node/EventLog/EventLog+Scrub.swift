@@ -17,8 +17,9 @@ extension EventLog {
     /// Reads and verifies the next blocks, about `maxBytes` in total, from the disk and not from the page cache. This finds
     /// corruption while other nodes still have intact copies.
     ///
-    /// Unreadable or corrupt blocks are marked as missing, so that `repair` can replace them. Throws `disk` if data written
-    /// earlier turns out to be lost; then the log accepts no more writes.
+    /// Unreadable or corrupt blocks are marked as missing, so that `repair` can replace them. Each round tries them again,
+    /// since a read error may pass, and a sole voter has no peer to ask. Throws `disk` if data written earlier turns out to be
+    /// lost; then the log accepts no more writes.
     package func scrub(maxBytes: Int) throws(EventLogError) -> ScrubReport {
         var report = ScrubReport()
         try refuseIfPoisoned()
@@ -28,6 +29,11 @@ extension EventLog {
             let index = nextScrubbed
             nextScrubbed += 1
             report.through = index
+            // A step either finds blocks again or loses some, so callers can tell a change by the number of missing blocks.
+            if report.lost.isEmpty, let suspect = holes.suspects[index] {
+                report.bytes += Int(suspect.location.length)
+                if reclaim(index) { break }
+            }
             guard let slot = state.slot(of: index), let digest = slot.digest, let location = slot.location else { continue }
             if source?.number != location.segment || source?.isPatch != location.isPatch {
                 source = (location.segment, location.isPatch, try refresh(location))

@@ -121,6 +121,7 @@ extension SimulatedCluster {
         phase = .healing
         let deadline = time + Self.healingTime
         while !(isAgreed && watchersAreDone && lacksNothing && clients.allSatisfy { $0.goal == nil }), time < deadline {
+            try scrubSoleVoter()
             try advance(until: time + 50_000)
         }
         guard isAgreed else { throw Violation("no agreement at the end:\n\(description)") }

@@ -105,13 +105,13 @@ extension SimulatedCluster {
     }
 
     /// Scrubs the next part of a running node's log.
-    mutating func scrub(_ node: Int) throws {
+    mutating func scrub(_ node: Int, maxBytes: Int = 8 << 10) throws {
         let log = nodes[node].log!
         let before = log.missing?.indexes.count ?? 0
-        _ = try? log.scrub(maxBytes: 8 << 10)
+        _ = try? log.scrub(maxBytes: maxBytes)
         let count = log.missing?.indexes.count ?? 0
         guard count != before else { return }
-        report.coverage.add(.corruptionScrubbed)
+        if count > before { report.coverage.add(.corruptionScrubbed) }
         try step(node, [BlockService.missing(in: log)])
     }
 

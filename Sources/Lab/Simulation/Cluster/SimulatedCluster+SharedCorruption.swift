@@ -81,13 +81,21 @@ extension SimulatedCluster {
         try step(node, [.blockCombined(work.block, succeeded: bytes != nil)])
     }
 
-    /// Whether no node lacks a block that it can still get. Blocks covered by the node's own snapshot don't count, nor does a
-    /// cluster of one node, which has no peer to ask.
-    var lacksNothing: Bool { nodes.count == 1 || nodes.allSatisfy { Self.lack(of: $0) == nil } }
+    /// Whether no node lacks a block that it can still get. Blocks covered by the node's own snapshot don't count.
+    var lacksNothing: Bool { hasLostOnlyCopy || nodes.allSatisfy { Self.lack(of: $0) == nil } }
+
+    private var hasLostOnlyCopy: Bool { nodes.count == 1 && nodes[0].hasLost }
+
+    /// Without peers, only scrubbing finds a block again after a read error. A real node scrubs when it is idle, too.
+    mutating func scrubSoleVoter() throws {
+        let all = inService
+        guard all.count == 1, let node = all.first, nodes[node].isRunning, !lacksNothing else { return }
+        try scrub(node, maxBytes: .max)
+    }
 
     /// Checks that all corrupt blocks were repaired.
     func checkSharedCorruption() throws(Violation) {
-        guard nodes.count > 1 else { return }
+        guard !hasLostOnlyCopy else { return }
         for node in nodes {
             guard let index = Self.lack(of: node) else { continue }
             let (bases, snapshots) = (
