@@ -31,6 +31,18 @@ struct ClusterChoiceTests {
         }
     }
 
+    @Test func `the first choice is clear only if a majority agrees and few are silent`() {
+        func isClear(_ histories: ClusterHistory?...) -> Bool {
+            let all = answers(histories)
+            return ClusterChoice(given: []).isClear(all[0], others: Array(all.dropFirst()), of: histories.count - 1)
+        }
+        #expect(isClear(three, three, nil))
+        #expect(!isClear(three, nil))
+        #expect(!isClear(three, three, nil, nil))
+        #expect(!isClear(three, three, restored, nil))
+        #expect(!isClear(one, nil))
+    }
+
     @Test func `of two clusters the larger is chosen, or else the first`() {
         #expect(ClusterChoice.best(of: answers([one, Self.history(1, mark: 9)])) == one)
         #expect(ClusterChoice.best(of: answers([Self.history(1, mark: 9), three])) == three)

@@ -24,6 +24,8 @@ extension JobboardClient {
         package var followsLeader = true
         /// False for a client that keeps to the nodes that it was given.
         package var learnsNodes = true
+        /// True for a process that may be ended at a short deadline, and so can't learn from a call that times out.
+        package var inquiresEarly = false
         /// The address of a leader that is reached through the given nodes.
         package var relaysTo: String?
         /// The only history to use, whenever it returns one: for a gateway, its own node's.
@@ -97,7 +99,7 @@ extension JobboardClient.Configuration {
         configuration.backoff = backoff
         configuration.cluster = cluster ?? ""
         (configuration.followsLeader, configuration.learnsNodes) = (followsLeader, learnsNodes)
-        configuration.relaysTo = relaysTo
+        (configuration.relaysTo, configuration.inquiresEarly) = (relaysTo, inquiresEarly)
         return configuration
     }
 

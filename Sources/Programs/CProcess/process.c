@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stddef.h>
 #include <sys/auxv.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -93,6 +94,10 @@ int jobboard_process_descriptor(pid_t pid) {
 
 int jobboard_pipe(int ends[2]) {
     return pipe2(ends, O_CLOEXEC) == 0 ? 0 : errno;
+}
+
+int jobboard_memory_file(void) {
+    return memfd_create("jobboard", MFD_CLOEXEC);
 }
 
 char **jobboard_environment(void) {

@@ -1,6 +1,6 @@
 package import WireFormat
 
-/// What the shell must do, in this order: send, close, connect, complete.
+/// What the shell must do, in this order: send, close, connect, inquire, complete.
 package struct Actions<Waiter> {
     package struct Connect: Hashable, Sendable {
         package var node: String
@@ -8,6 +8,12 @@ package struct Actions<Waiter> {
         package var connection: UInt64
         /// A leader that the client can't connect to. The node is asked to relay the connection if that one still leads.
         package var unreachable: String?
+    }
+
+    /// Other nodes to greet, because the node of this connection is silent. Their hellos go to `heard`.
+    package struct Inquiry: Hashable, Sendable {
+        package var nodes: [String]
+        package var connection: UInt64
     }
 
     package struct Send {
@@ -26,6 +32,7 @@ package struct Actions<Waiter> {
     /// Connections to close.
     package var closes: [UInt64] = []
     package var connect: Connect?
+    package var inquiry: Inquiry?
     package var completions: [Completion] = []
     /// The state machine is closed and will request nothing more.
     package var finished = false
@@ -36,6 +43,6 @@ package struct Actions<Waiter> {
     mutating func reset() {
         sends.removeAll(keepingCapacity: true)
         completions.removeAll(keepingCapacity: true)
-        (closes, connect, finished) = ([], nil, false)
+        (closes, connect, inquiry, finished) = ([], nil, nil, false)
     }
 }

@@ -9,6 +9,8 @@ struct Attempts {
     var redirects = 0
     /// The latest problem, for the errors of calls that time out.
     var trouble = JobboardError.Cause(.other, "no node could be reached")
+    /// Set while the current node is suspected to hang: when to ask the others who leads, and for how long.
+    var inquiry: (next: Moment, until: Moment)?
 
     mutating func succeeded() {
         (failures, redirects) = (0, 0)

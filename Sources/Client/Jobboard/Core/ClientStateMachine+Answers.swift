@@ -8,6 +8,7 @@ extension ClientStateMachine {
         _ response: Response, number: UInt64, on from: UInt64, now: Moment, actions: inout Actions<Waiter>
     ) {
         guard from == connection, case .ready = state else { return }
+        attempts.inquiry = nil
         guard let call = calls.find(number), call.isOnWire else { return awaitAnswer(now: now) }
         switch response {
         case .elsewhere(let elsewhere):

@@ -22,7 +22,7 @@ extension ClientStateMachine {
         }
         let number = file(work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now)
         if let caller { calls[number].caller = caller }
-        connectIfIdle(actions: &actions)
+        connectIfIdle(now: now, actions: &actions)
     }
 
     /// Cancels the calls with these tickets. Tickets of calls that have ended are ignored.
@@ -124,6 +124,7 @@ extension ClientStateMachine {
     /// The caller has gone. A claim that may have been granted stays open, without a caller, so that its jobs can be given back.
     /// But with an idempotency key the caller can ask for them again.
     mutating func dismiss(_ number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
+        callerLeft(now: now)
         let wasOnWire = calls[number].isOnWire
         if case .onWire(_, let wait) = calls[number].phase, wait > 0 {
             actions.sends.append(.init(number: 0, request: .cancel(number)))

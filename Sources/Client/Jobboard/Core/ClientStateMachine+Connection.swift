@@ -19,6 +19,7 @@ extension ClientStateMachine {
         }
         if configuration.learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
         state = .ready(node, Health(term: hello.term))
+        attempts.inquiry = nil
         directory.handshakeSucceeded(at: node, naming: hello.leader)
         directory.reached(node, naming: hello.leader, now: now)
         // Only a leader names a term.
@@ -53,17 +54,19 @@ extension ClientStateMachine {
         }
     }
 
-    mutating func connectIfIdle(actions: inout Actions<Waiter>) {
+    mutating func connectIfIdle(now: Moment, actions: inout Actions<Waiter>) {
         switch state {
-        case .idle: connect(actions: &actions)
+        case .idle: connect(now: now, actions: &actions)
         case .connecting, .greeting, .ready, .backingOff, .closed: break
         }
     }
 
-    mutating func connect(actions: inout Actions<Waiter>) {
+    mutating func connect(now: Moment, actions: inout Actions<Waiter>) {
         let node = directory.choose()
         connection += 1
         state = .connecting(node)
+        attempts.inquiry = nil
+        if configuration.inquiresEarly { planInquiry(after: Self.inquiryPause, now: now) }
         actions.connect = .init(
             node: node, connection: connection, unreachable: configuration.relaysTo ?? directory.unreachableLeader)
     }
@@ -86,7 +89,7 @@ extension ClientStateMachine {
         reclaim(actions: &actions)
         attempts.redirects += 1
         if attempts.redirects <= 3 {
-            connect(actions: &actions)
+            connect(now: now, actions: &actions)
         } else {
             // The nodes refer to each other. Give them time to agree.
             attempts.trouble = .init(.other, "the nodes keep redirecting to each other")
@@ -100,7 +103,7 @@ extension ClientStateMachine {
         if calls.count == 0 {
             state = .idle
         } else if attempts.failures <= directory.count {
-            connect(actions: &actions)
+            connect(now: now, actions: &actions)
         } else {
             state = .backingOff(until: now.adding(attempts.backoff.next()))
         }
@@ -108,7 +111,7 @@ extension ClientStateMachine {
 
     /// Puts all unanswered calls back to the front of the queue, in the order in which they were made. Whether they took effect
     /// is unknown; the answer to the retry, which has the same identity, will tell.
-    private mutating func reclaim(actions: inout Actions<Waiter>) {
+    mutating func reclaim(actions: inout Actions<Waiter>) {
         actions.sends.removeAll()
         guard promptOnWire > 0 || waitingOnWire > 0 else { return }
         var numbers = calls.numbers { $0.isOnWire }

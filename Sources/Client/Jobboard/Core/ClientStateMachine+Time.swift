@@ -10,7 +10,7 @@ extension ClientStateMachine {
         case .idle, .connecting, .closed:
             break
         case .backingOff(let until) where until <= now:
-            if calls.count == 0 { state = .idle } else { connect(actions: &actions) }
+            if calls.count == 0 { state = .idle } else { connect(now: now, actions: &actions) }
         case .greeting(let node, let until) where until <= now:
             directory.handshakeTimedOut(at: node)
             directory.fellSilent(node, now: now)
@@ -20,13 +20,14 @@ extension ClientStateMachine {
         case .backingOff, .greeting:
             break
         }
+        inquireIfDue(now: now, actions: &actions)
         pump(now: now, actions: &actions)
     }
 
     /// Refuses new calls and ends the open ones with `closed`. Claims that must be given back get up to `closeTimeout` for it.
     package mutating func close(now: Moment, actions: inout Actions<Waiter>) {
         guard closingUntil == nil else { return pump(now: now, actions: &actions) }
-        closingUntil = now.adding(configuration.closeTimeout)
+        closingUntil = now.adding(Configuration.closeTimeout)
         for number in calls.numbers(where: { $0.waiter != nil }) {
             let call = calls[number]
             if let waiter = call.waiter {

@@ -30,13 +30,15 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         /// least, by its own clock.
         package var keyTime: Int64 = .milliseconds(600_000)
         /// How long closing may be delayed by claims that must be given back.
-        package var closeTimeout: Int64 = .milliseconds(1000)
+        static var closeTimeout: Int64 { .milliseconds(1000) }
         /// The longest pause that a node can ask for.
         static var longestHold: Int64 { .milliseconds(1000) }
         /// Whether to move to the leader that a node names, instead of staying with that node.
         package var followsLeader = true
         /// Whether to use all nodes of the cluster, not only those that the user named.
         package var learnsNodes = true
+        /// Whether a slow handshake is reason enough to ask other nodes who leads, before any caller has given up.
+        package var inquiresEarly = false
         /// The leader to which every node is asked to relay, without an attempt to connect to it.
         package var relaysTo: String?
         package var backoff = Backoff.Span()
@@ -126,7 +128,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
 
     /// The time by which `wakeUp` must be called.
     package var nextWakeup: Moment {
-        var moment = min(earliestDeadline, closingUntil ?? .never)
+        var moment = min(earliestDeadline, closingUntil ?? .never, attempts.inquiry?.next ?? .never)
         switch state {
         case .idle, .connecting, .closed: break
         case .greeting(_, let until), .backingOff(let until): moment = min(moment, until)

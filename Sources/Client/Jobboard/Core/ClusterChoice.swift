@@ -77,6 +77,14 @@ package struct ClusterChoice: Sendable {
         return decide(answer, others: []) ? .use : .refuse
     }
 
+    /// Whether the first choice is all but made: a majority agrees, and the rest of the `asked` nodes are too few to be the
+    /// majority of a cluster as large.
+    package func isClear(_ answer: Answer, others: [Answer], of asked: Int) -> Bool {
+        let half = Int(clamping: answer.history.voters / 2)
+        return pinned == nil && others.allSatisfy { answer.history.isSame(as: $0.history) } && others.count + 1 > half
+            && asked - others.count <= half
+    }
+
     /// Whether to use the node that gave `answer`. `others`: the answers that came in time.
     package mutating func decide(_ answer: Answer, others: [Answer]) -> Bool {
         if let pinned {

@@ -140,11 +140,28 @@ final class ClientLoop: NodeConversation {
             logger.debug("connecting", metadata: ["jobboard.node": "\(connect.node)"])
             connector.connect(to: connect.node, as: connect.connection, unreachable: connect.unreachable, owner: self)
         }
+        if let inquiry = actions.inquiry { inquire(inquiry) }
         actions.completions.lendEach { $0.waiter.resume(returning: $0.reply) }
         if actions.finished { finish() }
         armTimer()
         actions.reset()
         spare = actions
+    }
+
+    private func inquire(_ inquiry: Actions<Waiter>.Inquiry) {
+        let connection = inquiry.connection
+        HelloSurvey.ask(
+            inquiry.nodes, connector,
+            progress: { hellos in
+                if let hello = hellos.last?.hello { self.heard(hello, about: connection) }
+                return .undecided
+            }, done: { _ in })
+    }
+
+    private func heard(_ hello: ClientHello, about connection: UInt64) {
+        var actions = Actions<Waiter>()
+        machine.heard(hello, about: connection, now: now, actions: &actions)
+        perform(actions)
     }
 
     private func takeSpare() -> Actions<Waiter> {

@@ -53,7 +53,13 @@ final class ClusterGuard: Sendable {
         case .use: finish(true)
         case .refuse: finish(false)
         case .ask(let addresses):
-            HelloSurvey.ask(addresses, connector) { hellos in
+            var unguarded = connector
+            unguarded.clusterGuard = nil
+            HelloSurvey.ask(addresses, unguarded) { hellos in
+                let others = hellos.compactMap { self.answer($0.hello, at: $0.address) }
+                let isClear = self.state.withLockedValue { $0.choice.isClear(answer, others: others, of: addresses.count) }
+                return isClear ? .nearlyDecided : .undecided
+            } done: { hellos in
                 let others = hellos.compactMap { self.answer($0.hello, at: $0.address) }
                 let (isUsed, pinned) = self.state.withLockedValue { ($0.choice.decide(answer, others: others), $0.choice.pinned) }
                 for other in hellos { self.note(other.hello, at: other.address, beside: pinned) }

@@ -6,26 +6,38 @@ import WireFormat
 final class HelloSurvey: NodeConversation {
     typealias Hellos = [(address: String, hello: ClientHello)]
 
+    enum Progress {
+        case undecided
+        /// The other hellos hardly matter, so they get only a little more time.
+        case nearlyDecided
+    }
+
     private let addresses: [String]
+    private let eventLoop: any EventLoop
+    private let progress: (Hellos) -> Progress
     private var waiting: Set<UInt64>
     private var channels: [any Channel] = []
     private var hellos: Hellos = []
-    private var timer: Scheduled<Void>?
+    private var timers: [Scheduled<Void>] = []
     private var done: ((Hellos) -> Void)?
 
-    private init(_ addresses: [String], done: @escaping (Hellos) -> Void) {
-        (self.addresses, self.done) = (addresses, done)
+    private init(
+        _ addresses: [String], on eventLoop: any EventLoop, progress: @escaping (Hellos) -> Progress,
+        done: @escaping (Hellos) -> Void
+    ) {
+        (self.addresses, self.eventLoop, self.progress, self.done) = (addresses, eventLoop, progress, done)
         waiting = Set(0..<UInt64(addresses.count))
     }
 
-    static func ask(_ addresses: [String], _ connector: NodeConnector, done: @escaping (Hellos) -> Void) {
-        let survey = HelloSurvey(addresses, done: done)
+    /// - Parameter progress: called after each hello, with all so far.
+    static func ask(
+        _ addresses: [String], _ connector: NodeConnector, progress: @escaping (Hellos) -> Progress,
+        done: @escaping (Hellos) -> Void
+    ) {
+        let survey = HelloSurvey(addresses, on: connector.eventLoop, progress: progress, done: done)
         // The handshake that waits for the result must not time out.
-        let time = min(TimeAmount.seconds(1), .nanoseconds(connector.timeout.nanoseconds / 2))
-        survey.timer = connector.eventLoop.assumeIsolated().scheduleTask(in: time) { survey.end() }
-        var unguarded = connector
-        unguarded.clusterGuard = nil
-        for (number, address) in addresses.enumerated() { unguarded.connect(to: address, as: UInt64(number), owner: survey) }
+        survey.end(in: min(TimeAmount.seconds(1), .nanoseconds(connector.timeout.nanoseconds / 2)))
+        for (number, address) in addresses.enumerated() { connector.connect(to: address, as: UInt64(number), owner: survey) }
     }
 
     func connected(_ connection: UInt64, channel: any Channel) {
@@ -34,6 +46,7 @@ final class HelloSurvey: NodeConversation {
 
     func greeted(_ hello: ClientHello, on connection: UInt64) {
         hellos.append((addresses[Int(connection)], hello))
+        if done != nil, progress(hellos) == .nearlyDecided { end(in: .milliseconds(250)) }
         ended(connection)
     }
 
@@ -46,11 +59,15 @@ final class HelloSurvey: NodeConversation {
         if waiting.isEmpty { end() }
     }
 
+    private func end(in time: TimeAmount) {
+        timers.append(eventLoop.assumeIsolated().scheduleTask(in: time) { self.end() })
+    }
+
     private func end() {
         guard let done = done.take() else { return }
-        timer.take()?.cancel()
+        for timer in timers { timer.cancel() }
         for channel in channels { channel.close(promise: nil) }
-        channels = []
+        (timers, channels) = ([], [])
         done(hellos)
     }
 }

@@ -32,6 +32,9 @@ int jobboard_process_descriptor(pid_t pid);
 /// Creates a pipe that other processes don't inherit, with the reading end first. Returns 0 or the error number.
 int jobboard_pipe(int ends[2]);
 
+/// Creates a file in memory that other processes don't inherit. Returns its descriptor, or -1.
+int jobboard_memory_file(void);
+
 /// Whether the program was started with file capabilities, setuid or setgid.
 bool jobboard_is_privileged(void);
 

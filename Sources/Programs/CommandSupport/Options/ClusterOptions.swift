@@ -56,9 +56,14 @@ package struct ClusterOptions: ParsableArguments {
 
     package func credentials() throws -> ClientCredentials { try credentials(try clusterFile()) }
 
-    private func credentials(_ file: ClusterConfiguration?) throws -> ClientCredentials {
+    /// Credentials whose files the processes that this one starts can read too, even if they were given as pipes.
+    package func sharedCredentials() throws -> ClientCredentials { try credentials(try clusterFile(), path: PipeCopy.path) }
+
+    private func credentials(_ file: ClusterConfiguration?, path: (String) throws -> String = { $0 }) throws -> ClientCredentials
+    {
         let tls = file?.security.tls
-        return try ClientCredentials(caFile: authorities ?? (tls?.dials == true ? tls?.authorityFile : nil), tokenFile: tokenFile)
+        let caFile: String? = authorities ?? (tls?.dials == true ? tls?.authorityFile : nil)
+        return try ClientCredentials(caFile: caFile.map(path), tokenFile: tokenFile.map(path))
     }
 
     /// Nil without a cluster file, since nodes don't report it.
@@ -90,17 +95,19 @@ package struct ClusterOptions: ParsableArguments {
         let file = try clusterFile()
         let (addresses, cluster) = try addresses(file)
         return try Self.makeClient(
-            addresses, cluster: cluster, board: board, timeout: timeout, credentials: try given ?? credentials(file))
+            addresses, cluster: cluster, board: board, timeout: timeout, credentials: try given ?? credentials(file),
+            inquiresEarly: true)
     }
 
     package static func makeClient(
         _ addresses: [String], cluster: String = "", board: String = "default", timeout: Duration,
-        credentials: ClientCredentials = ClientCredentials(),
+        credentials: ClientCredentials = ClientCredentials(), inquiresEarly: Bool = false,
         eventLoopGroup: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
     ) throws -> JobboardClient {
         let endpoints = try addresses.map { try JobboardClient.Endpoint(parsing: $0) }
         var configuration = JobboardClient.Configuration(endpoints: endpoints, board: board)
         configuration.timeouts.call = timeout
+        configuration.inquiresEarly = inquiresEarly
         configuration.cluster = cluster.isEmpty ? nil : cluster
         (configuration.tls, configuration.token) = (credentials.tls, credentials.token)
         configuration.onOtherCluster = { Console.warn("\($0) belongs to another cluster, and is not used") }

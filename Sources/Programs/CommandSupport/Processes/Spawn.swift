@@ -84,6 +84,12 @@ package enum Spawn {
         return Pipe(read: ends[0], write: ends[1])
     }
 
+    /// An empty file that exists only in memory; nil if the system can't make one.
+    static func memoryFile() -> Int32? {
+        let file = jobboard_memory_file()
+        return file >= 0 ? file : nil
+    }
+
     package struct Pipe: Sendable {
         package let read: Int32
         package let write: Int32
