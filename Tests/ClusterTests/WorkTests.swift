@@ -64,6 +64,18 @@ import Testing
         #expect(job.state == .complete && job.result == Array("7".utf8))
     }
 
+    @Test func `a command that has consumed its job may finish`() async throws {
+        _ = try await post()
+        // Several heartbeats fall into the sleep.
+        let result = try await run(
+            """
+            export PROGRAM="$0"
+            timeout 60 "$0" work --nodes $1 --who w --until-idle 100ms -- \
+                sh -c '"$PROGRAM" consume "$JOBBOARD_JOB" --fence "$JOBBOARD_FENCE" >/dev/null && sleep 2.5 && echo finished'
+            """)
+        #expect(result.status == 0 && result.output == "finished\n" && result.errors.isEmpty, "\(result.errors)")
+    }
+
     @Test func `a command gets its own job's variables, and a cancel is logged as one`() async throws {
         var new = NewJob(name: "n")
         new.group = "g"
@@ -193,11 +205,14 @@ import Testing
         #expect(job.state == .complete && job.claims == 1)
     }
 
-    @Test func `a worker is not idle while a job waits for its first claim`() async throws {
-        let id = try await post()
-        let result = try await run("timeout 60 \"$0\" work --nodes $1 --who w --until-idle 1ms -- true")
-        #expect(result.status == 0)
-        #expect(try await client.job(id).claims > 0)
+    @Test func `a worker is not idle while a job waits for its first claim, or for the answer to it`() async throws {
+        for _ in 0..<10 {
+            let id = try await post()
+            let result = try await run("timeout 60 \"$0\" work --nodes $1 --who w --until-idle 1ms -- true")
+            #expect(result.status == 0)
+            let job = try await client.job(id)
+            #expect(job.state == .complete && job.claims == 1)
+        }
     }
 
     @Test func `without a node to answer, idle is not said to be done`() async throws {

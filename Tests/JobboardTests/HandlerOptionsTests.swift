@@ -140,4 +140,99 @@ import Testing
         let trashed = try await finish(id)
         #expect(trashed.lastFailure?.hasSuffix("…") == true)
     }
+
+    private static func keyed(_ conflict: KeyConflict) -> NewJob {
+        var job = NewJob(name: "b")
+        (job.key, job.onConflict) = ("k", conflict)
+        return job
+    }
+
+    @Test(arguments: ["holder", "dependency", "full checkpoint", "large result"])
+    func `an outcome that is refused for now is reported again, without the handler if it could be saved`(cause: String)
+        async throws
+    {
+        let other = Self.keyed(.same)
+        var next = cause == "dependency" ? NewJob(name: "c") : Self.keyed(.extendDelay)
+        if cause == "dependency" {
+            next.after = [other.id]
+        } else {
+            _ = try await board.post(other)
+            _ = try await board.claim(other.id, worker: "v")
+        }
+        let id = try await post()
+        let result = Array("\"\(String(repeating: "x", count: cause == "large result" ? 65_500 : 10_000))\"".utf8)
+        let options = JobboardWorker.HandlerOptions(backoff: .init(first: .seconds(100)))
+        worker.register("a", options: options) { [notes, next] (context: JobboardWorker.Context) in
+            notes.add("run")
+            if cause == "full checkpoint" { try await context.saveCheckpoint(String(repeating: "x", count: 60_000)) }
+            return .consume(resultJSON: result, followUps: [next])
+        }
+        let working = start()
+        let failed = try await job(id) { $0.failures > 0 || $0.state == .trashed }
+        try #require(failed.state == .unclaimed)
+        if cause == "dependency" {
+            _ = try await board.post(other)
+        } else {
+            _ = try await board.abandon(other.id, worker: "v")
+        }
+        clock.advance(by: .seconds(100))
+        let done = try await job(id) { $0.state == .complete }
+        working.cancel()
+        try await working.value
+        #expect(done.result == result && done.followUps == [cause == "dependency" ? next.id : other.id])
+        #expect(notes.all.count == (cause == "large result" ? 2 : 1))
+    }
+
+    @Test func `follow-ups that are duplicates of each other trash the job`() async throws {
+        let id = try await post()
+        worker.register("a") { (_: JobboardWorker.Context) in .consume(followUps: [Self.keyed(.refuse), Self.keyed(.refuse)]) }
+        let trashed = try await finish(id)
+        #expect(trashed.state == .trashed && trashed.claims == 1)
+    }
+
+    @Test func `a step does not begin if the checkpoint has no space for it`() async throws {
+        let id = try await post()
+        worker.register("a") { [notes] (context: JobboardWorker.Context) in
+            try await context.saveCheckpoint(String(repeating: "x", count: 65_530))
+            try await context.step("mail") { () -> Void in notes.add("mail") }
+            return .consume()
+        }
+        #expect(try await finish(id).state == .trashed)
+        #expect(notes.all.isEmpty)
+    }
+
+    @Test func `a step's result that another version has stored fails the job without trashing it`() async throws {
+        let id = try await post()
+        _ = try await board.claim(id, worker: "v")
+        try await board.extend(id, worker: "v", checkpoint: Array(#"{"$steps":{"s":"new"}}"#.utf8))
+        try await board.abandon(id, worker: "v")
+        worker.register("a") { (context: JobboardWorker.Context) in
+            _ = try await context.step("s") { () -> Int in 1 }
+            return .consume()
+        }
+        let working = start()
+        #expect(try await job(id) { $0.failures > 0 || $0.state == .trashed }.state == .unclaimed)
+        working.cancel()
+        try await working.value
+    }
+
+    @Test func `a step whose result was too large is not repeated after a restore`() async throws {
+        let id = try await post()
+        worker.register("a") { [notes] (context: JobboardWorker.Context) in
+            _ = try await context.step("render") { () -> String in
+                notes.add("render")
+                return String(repeating: "x", count: 70_000)
+            }
+            return .consume()
+        }
+        let checkpoint = try #require(try await finish(id).checkpoint)
+        #expect(String(decoding: checkpoint, as: UTF8.self) == #"{"$steps":{},"$unstored":{"render":1}}"#)
+        // This board can't restore, so another job gets the checkpoint.
+        let again = try await post()
+        _ = try await board.claim(again, worker: "v")
+        try await board.extend(again, worker: "v", checkpoint: checkpoint)
+        try await board.abandon(again, worker: "v")
+        #expect(try await finish(again).lastFailure?.contains("has run before") == true)
+        #expect(notes.all == ["render"])
+    }
 }

@@ -160,6 +160,10 @@ import WireFormat
             next = try #require(await running.requests.next())
         }
         beating.cancel()
+        guard case .read = next.request else { throw Unexpected() }
+        next.answer(.job(claimedJob(2, fence: 6, owner: "v")))
+        next = try #require(await running.requests.next())
+        while case .heartbeat = next.request { next = try #require(await running.requests.next()) }
         guard case .claimNext = next.command?.command else { throw Unexpected() }
         try await running.end()
     }
@@ -230,6 +234,23 @@ import WireFormat
         let again = try await running.next()
         #expect(again.command?.command == .consume(credential, result: nil, followUps: []))
         again.answer(.outcome(.changed(claimedJob())))
+        try await running.end()
+    }
+
+    @Test func `an outcome that has waited five minutes for a quota is saved, and the job fails`() async throws {
+        var running = try await start { _ in .consume(resultJSON: [49]) }
+        let full = Response.outcome(.refused(JobboardError(.quotaExceeded, "full")))
+        try await running.next().answer(full)
+        try await clock.waitForSleep(of: Self.retries)
+        clock.advance(by: .seconds(301))
+        try await running.next().answer(full)
+        let saving = try await running.next()
+        guard case .extend = saving.command?.command else { throw Unexpected() }
+        saving.answer(.outcome(.changed(claimedJob())))
+        let failing = try await running.next()
+        guard case .abandon(_, _, let failure) = failing.command?.command else { throw Unexpected() }
+        #expect(failure?.hasPrefix("quota_exceeded") == true)
+        failing.answer(.outcome(.changed(claimedJob())))
         try await running.end()
     }
 

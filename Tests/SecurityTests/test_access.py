@@ -276,6 +276,16 @@ def test_work_passes_its_credentials_on(cluster):
     assert [job["name"] for job in cluster.ask("/v1/boards/chain/jobs", cluster.admin).json["jobs"]] == ["second"]
 
 
+def test_work_passes_on_a_token_from_a_pipe(cluster):
+    token = cluster.known_token("piped", "--roles", "post,work", "--boards", "piped")
+    options = ["--config", "cluster.json", "--board", "piped", "--token-file"]
+    cluster.output("post", "first", *options, "piped.token")
+    work = ["work", "--who", "w", "--name", "first", "--until-idle", "100ms", *options, "/dev/stdin"]
+    worker = cluster.spawn([*work, "--", "sh", "-c", "/proc/$PPID/exe post second -o id"], stdin=subprocess.PIPE)
+    worker.communicate(token, timeout=60)
+    assert [job["name"] for job in cluster.ask("/v1/boards/piped/jobs", cluster.admin).json["jobs"]] == ["second"]
+
+
 @pytest.mark.long
 def test_a_standalone_gateway_passes_its_callers_on(cluster):
     port = free_port()

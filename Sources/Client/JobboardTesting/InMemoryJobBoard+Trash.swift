@@ -13,3 +13,7 @@ extension InMemoryJobBoard: TrashingJobBoard {
         return job
     }
 }
+
+extension InMemoryJobBoard: ReadableJobBoard {
+    package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board) }
+}

@@ -44,6 +44,23 @@ final class CheckpointStore: Sendable {
         if let error = await write(change) { throw error }
     }
 
+    /// What an earlier run has stored with `save(outcome:)`.
+    var outcome: [UInt8]? { state.withLockedValue { $0.envelope.outcome } }
+
+    /// The steps stay if there is space, for workers that don't know saved outcomes and run the handler again.
+    func save(outcome: [UInt8]) async throws(JobboardError) {
+        var error = await write { envelope in envelope.outcome = outcome }
+        if error?.code == .tooLarge {
+            error = await write { envelope in
+                envelope = StepEnvelope([])
+                envelope.outcome = outcome
+            }
+        }
+        if let error { throw error }
+    }
+
+    func hasResult(of step: String) -> Bool { state.withLockedValue { $0.envelope.result(of: step) != nil } }
+
     /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
     func step<Value>(
         _ name: String, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
@@ -53,6 +70,7 @@ final class CheckpointStore: Sendable {
         if let stored = state.withLockedValue({ $0.envelope.result(of: name) }) { return stored }
         let value: Value
         do {
+            try requireFirstRun(of: name)
             // A write that changes nothing finds out whether the board has checkpoints, before any work is done.
             if !loop.hasCheckpoints.withLockedValue({ $0 }) { try await store(name, change: { _ in }) }
             try Task.checkCancellation()
@@ -61,9 +79,26 @@ final class CheckpointStore: Sendable {
             state.withLockedValue { _ = $0.names.remove(name) }
             throw error
         }
-        let json = try encode(value)
-        try await store(name, change: { envelope in envelope.add(json, of: name) })
-        return json
+        do {
+            let json = try encode(value)
+            try await store(name, change: { envelope in envelope.add(json, of: name) })
+            return json
+        } catch let reject as JobboardWorker.Reject {
+            try? await store(name, change: { envelope in envelope.markUnstored(name) })
+            throw reject
+        }
+    }
+
+    /// Work whose result can't be stored would otherwise be repeated each time that the job is restored.
+    private func requireFirstRun(of step: String) throws {
+        var envelope: StepEnvelope = state.withLockedValue { $0.envelope }
+        guard !envelope.isUnstored(step) else {
+            throw JobboardWorker.Reject(
+                "step '\(step)' has run before, but its result couldn't be stored; rename it to repeat it")
+        }
+        envelope.markUnstored(step)
+        guard envelope.json.count > BoardLimits().checkpointBytes else { return }
+        throw JobboardWorker.Reject("can't store step '\(step)': the job's checkpoint is full")
     }
 
     /// Writes until the board answers or the task is cancelled, as it is when the claim ends.

@@ -11,8 +11,10 @@ extension JobLoop {
         case overdue(Duration)
         /// Whether the outcome has been reported.
         case decided(Bool)
-        /// The claim has ended, mostly with its session.
-        case lost(HeldSession.End)
+        /// The claim has ended, mostly with its session. The job as it is now may tell why.
+        case lost(HeldSession.End, Job?)
+        /// The handler has consumed its job itself.
+        case consumed
         /// A task that only waits was cancelled.
         case released
     }
@@ -27,20 +29,28 @@ extension JobLoop {
         let claim = JobboardWorker.Context(job, loop: self)
         return await withTaskGroup(of: Part.self) { group in
             group.addTask { await runHandler(claim) }
-            group.addTask { await session.end(of: claim.fence).map { .lost($0) } ?? .released }
+            group.addTask { await awaitEnd(ofClaimOn: job, session) }
             if let timeout = options.timeout {
                 group.addTask { await wait(timeout + Self.grace, then: .overdue(timeout)) }
             }
             var trouble: JobboardWorker.CannotRun?
-            var lost: HeldSession.End?
+            var lost: (end: HeldSession.End, job: Job?)?
+            var isConsumed = false
             var isDeciding = false
             while let part = await group.next() {
                 // Once the claim is lost or the job has failed without the handler, its verdict is ignored.
                 let isOpen = lost == nil && !isDeciding
                 switch part {
+                // No other worker can get the job, so the handler may finish.
+                case .consumed: isConsumed = true
+                case .answered where isConsumed && !isDeciding: group.cancelAll()
+                case .threw(let error) where isConsumed && !isDeciding:
+                    claim.logger.warning("the handler failed after consuming its job", metadata: ["jobboard.error": "\(error)"])
+                    group.cancelAll()
+                case .overdue where isConsumed: break
                 case .answered(let verdict) where isOpen:
                     isDeciding = true
-                    group.addTask { .decided(await carryOut(.verdict(verdict), job)) }
+                    group.addTask { .decided(await carryOut(.verdict(verdict), job, claim.checkpoints)) }
                 case .threw(let error) where isOpen:
                     isDeciding = true
                     trouble = error as? JobboardWorker.CannotRun
@@ -53,14 +63,14 @@ extension JobLoop {
                 case .decided(let isDone):
                     group.cancelAll()
                     // If the answer to an earlier copy of the verdict was lost, the claim has ended for that reason.
-                    if !isDone, let end = lost { await logLoss(of: job, end) }
+                    if !isDone, let lost { logLoss(of: job, lost.end, now: lost.job) }
                 // The verdict carries the fence of the claim, so it is safe to send late: the cluster refuses it if the claim is
                 // lost.
-                case .lost(let end) where isDeciding && !end.isCertain: break
-                case .lost(let end):
-                    lost = end
+                case .lost(let end, _) where isDeciding && !end.isCertain: break
+                case .lost(let end, let now):
+                    lost = (end, now)
                     group.cancelAll()
-                    if !isDeciding { await logLoss(of: job, end) }
+                    if !isDeciding { logLoss(of: job, end, now: now) }
                 case .answered, .threw, .overdue, .released: break
                 }
             }
@@ -68,8 +78,16 @@ extension JobLoop {
         }
     }
 
+    /// A heartbeat tells only that a claim has ended, so the job is read to find out why.
+    private func awaitEnd(ofClaimOn job: Job, _ session: HeldSession) async -> Part {
+        guard let end = await session.end(of: job.fence ?? 0) else { return .released }
+        guard end.isUnexplained, let now = await (board as? any ReadableJobBoard)?.current(job) else { return .lost(end, nil) }
+        return now.state == .complete && now.fence == job.fence ? .consumed : .lost(end, now)
+    }
+
     /// Runs the handler, cancels it at its timeout, and waits until it has returned.
     private func runHandler(_ claim: JobboardWorker.Context) async -> Part {
+        if let saved = claim.checkpoints.outcome { return Self.replay(saved) }
         guard let timeout = options.timeout else { return await callHandler(claim) }
         return await withTaskGroup(of: Part.self, returning: Part.self) { group in
             group.addTask { await callHandler(claim) }
@@ -80,6 +98,16 @@ extension JobLoop {
                 return part
             }
             return Part.released
+        }
+    }
+
+    private static func replay(_ saved: [UInt8]) -> Part {
+        do {
+            let outcome = try SavedOutcome(json: saved)
+            return .answered(.consume(resultJSON: outcome.result, followUps: outcome.followUps))
+        } catch {
+            // A failure, since a newer worker may be able to read it.
+            return .answered(.abandon(failure: "can't read the outcome in the job's checkpoint: \(error)"))
         }
     }
 
@@ -104,14 +132,10 @@ extension JobLoop {
         return .verdict(.abandon(failure: "\(error)"))
     }
 
-    /// A heartbeat tells only that a claim has ended. The job may tell why, so it is read if the line will be logged.
-    private func logLoss(of job: Job, _ end: HeldSession.End) async {
-        guard logger.logLevel <= .warning else { return }
+    private func logLoss(of job: Job, _ end: HeldSession.End, now: Job?) {
         var message: Logger.Message = "claim lost"
         var reason = end.reason
-        if end.isUnexplained, let client = board as? JobboardClient,
-            let now = try? await client.job(job.id, board: job.board, timeout: .seconds(1))
-        {
+        if let now {
             let failure: String = now.lastFailure ?? "no reason was given"
             if now.state == .trashed, failure == "cancelled" {
                 message = "job cancelled"
@@ -122,7 +146,7 @@ extension JobLoop {
             } else if now.state == .trashed {
                 reason = "the job was trashed: \(failure)"
             } else if now.state == .complete {
-                reason = "the job was consumed"
+                reason = "another claim consumed the job"
             }
         }
         let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.reason": "\(reason)"]

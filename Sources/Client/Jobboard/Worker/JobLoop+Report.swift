@@ -7,6 +7,8 @@ extension JobLoop {
         case verdict(JobboardWorker.Verdict)
         /// The job must not run again, for this reason.
         case trash(String)
+        /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
+        case postpone(SavedOutcome, in: CheckpointStore, refusal: JobboardError)
     }
 
     /// How long follow-ups wait for a quota. There is a limit, since this worker may be the only one that can make space.
@@ -18,8 +20,9 @@ extension JobLoop {
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
+    /// - Parameter checkpoints: nil if no handler has run.
     /// - Returns: true if it was carried out.
-    func carryOut(_ report: Report, _ job: Job) async -> Bool {
+    func carryOut(_ report: Report, _ job: Job, _ checkpoints: CheckpointStore? = nil) async -> Bool {
         var report = report
         var pauses = Self.backoff(shortest: 200, longest: 2000)
         var fullSince: Duration?
@@ -37,7 +40,9 @@ extension JobLoop {
                 }
                 guard mayPass, !Task.isCancelled else {
                     logger.warning("can't report the job's outcome", metadata: details)
-                    guard !mayPass, let other = Self.replacement(of: report, refusedWith: error) else { return false }
+                    guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, checkpoints) else {
+                        return false
+                    }
                     report = other
                     continue
                 }
@@ -47,13 +52,20 @@ extension JobLoop {
         }
     }
 
-    /// What to send instead of a report that is refused for good; nil if nothing else would be accepted.
-    private static func replacement(of report: Report, refusedWith error: JobboardError) -> Report? {
+    /// What to send instead of a report that is refused; nil if nothing else would be accepted.
+    private static func replacement(
+        of report: Report, refusedWith error: JobboardError, _ job: Job, _ checkpoints: CheckpointStore?
+    ) -> Report? {
         switch report {
-        case .verdict(.consume(_, let followUps)):
+        case .verdict(.consume(let result, let followUps)):
+            if let checkpoints, mayAcceptLater(followUps, of: job, refusedWith: error) {
+                return Report.postpone(SavedOutcome(result: result, followUps: followUps), in: checkpoints, refusal: error)
+            }
             guard refusesContent(error, hasFollowUps: !followUps.isEmpty) else { return nil }
             // The work is done, and doing it again would end in the same refusal.
             return Report.trash("the handler finished, but its result or follow-ups were refused: \(error)")
+        case .postpone(_, _, let refusal):
+            return Report.verdict(.abandon(failure: "\(refusal)"))
         case .trash(let reason):
             guard error.code == .unsupported else { return nil }
             return Report.verdict(.abandon(failure: reason))
@@ -61,11 +73,36 @@ extension JobLoop {
         }
     }
 
-    /// `not_found` may be about a follow-up's dependency. If it is about the job, the next report is refused too.
+    /// A quota may get space, a dependency may be posted, and a key's holder may end. If `not_found` is about the job itself, the
+    /// next report is refused too.
+    private static func mayAcceptLater(_ followUps: [NewJob], of job: Job, refusedWith error: JobboardError) -> Bool {
+        switch error.code {
+        case .quotaExceeded: return true
+        case .notFound: return !followUps.isEmpty
+        case .duplicate: return followUps.contains { $0.key != nil && $0.onConflict != .same } && !collide(followUps, with: job)
+        default: return false
+        }
+    }
+
+    /// Whether the follow-ups are duplicates of each other or of their job, whatever else the board holds.
+    private static func collide(_ followUps: [NewJob], with job: Job) -> Bool {
+        var seen: [JobID: NewJob] = [:]
+        var keys: Set<String> = []
+        for new in followUps {
+            if new.id == job.id { return true }
+            if let earlier = seen.updateValue(new, forKey: new.id) {
+                if earlier != new { return true }
+            } else if let key = new.key, !keys.insert(key).inserted, new.onConflict == .refuse {
+                return true
+            }
+        }
+        return false
+    }
+
     private static func refusesContent(_ error: JobboardError, hasFollowUps: Bool) -> Bool {
         switch error.code {
-        case .invalidArgument, .tooLarge, .duplicate, .quotaExceeded, .unsupported: true
-        case .notFound, .unclaimable: hasFollowUps
+        case .invalidArgument, .tooLarge, .duplicate, .unsupported: true
+        case .unclaimable: hasFollowUps
         default: false
         }
     }
@@ -91,6 +128,9 @@ extension JobLoop {
             let text: String? = failure.map { Self.shortened($0) }
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)
+        case .postpone(let outcome, let checkpoints, let refusal):
+            try await checkpoints.save(outcome: outcome.json)
+            try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
         case .trash(let reason):
             guard let trashing = board as? any TrashingJobBoard else {
                 throw JobboardError(.unsupported, "this board does not trash jobs")

@@ -1,4 +1,5 @@
 import BoardRules
+import Logging
 
 extension JobboardWorker.Context {
     /// Runs a part of the job and stores its result with the job. A later run gets that result without calling `body`.
@@ -10,25 +11,44 @@ extension JobboardWorker.Context {
     ///
     /// A step that is cut off before its result is stored runs again, and one that threw may be tried again under its name. While
     /// the cluster is unavailable, storing is retried for as long as the claim lasts. All results share the 64 KiB of the job's
-    /// checkpoint.
+    /// checkpoint. A step whose result can't be stored does not run again when the job is restored, unless it is renamed.
     /// - Returns: the stored result, decoded from JSON, also if `body` has just run.
     /// - Throws: what `body` throws; `Reject` if the name is used twice in one run, if the result can't be stored or decoded, or
-    ///   if the cluster lacks format 3; `JobboardError` if the claim is lost; `CancellationError`.
+    ///   if the cluster lacks format 3; `JobboardError` if the claim is lost, or the result of an earlier run can't be decoded;
+    ///   `CancellationError`.
     @discardableResult
     public func step<Value: Codable>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
         let what = "the result of step '\(name)'"
-        let json = try await checkpoints.step(
-            name, body: body, encode: { (value: Value) throws -> [UInt8] in try JobboardWorker.encodeResult(value, what: what) })
-        do throws(JobboardError) {
-            return try JSONCoding.decode(Value.self, from: json, what: what)
-        } catch {
-            throw JobboardWorker.Reject(error.message)
+        let isEarlier = checkpoints.hasResult(of: name)
+        return try await loggingRejection(of: name) { () async throws -> Value in
+            let json = try await checkpoints.step(name, body: body) { (value: Value) throws -> [UInt8] in
+                try JobboardWorker.encodeResult(value, what: what)
+            }
+            do throws(JobboardError) {
+                return try JSONCoding.decode(Value.self, from: json, what: what)
+            } catch {
+                // Another version of the program may have stored it, and may get the next attempt.
+                if isEarlier { throw error }
+                throw JobboardWorker.Reject(error.message)
+            }
         }
     }
 
     /// Runs a step that has no result, unless an earlier run has finished it.
     public func step(_ name: String, _ body: () async throws -> Void) async throws {
-        _ = try await checkpoints.step(name, body: body, encode: { (_: Void) -> [UInt8] in Array("null".utf8) })
+        _ = try await loggingRejection(of: name) { () async throws -> [UInt8] in
+            try await checkpoints.step(name, body: body) { (_: Void) -> [UInt8] in Array("null".utf8) }
+        }
+    }
+
+    /// A handler that catches all errors would otherwise skip work unnoticed.
+    private func loggingRejection<Value>(of name: String, _ step: () async throws -> Value) async throws -> Value {
+        do {
+            return try await step()
+        } catch let reject as JobboardWorker.Reject {
+            logger.warning("step rejected", metadata: ["jobboard.step": "\(name)", "jobboard.reason": "\(reject)"])
+            throw reject
+        }
     }
 }
 

@@ -15,7 +15,7 @@ public import ServiceLifecycle
 ///
 /// A session of the worker owns all its claims, and one heartbeat keeps them while handlers run. If the session ends all the
 /// same, the handlers' tasks are cancelled and their results are ignored. The same happens within a second to the handler of a
-/// job that is cancelled or has reached its `maxRun`.
+/// job that is cancelled or has reached its `maxRun`. A handler that has consumed its job itself may finish.
 ///
 /// **A handler runs at least once for each job.** After a crash, or a pause longer than the lease, another worker runs the job
 /// again, possibly while the first handler is still running. Only one of them can consume the job. So effects outside the board
@@ -39,6 +39,7 @@ public final class JobboardWorker: Service, Sendable {
     private let clock: WorkerClock
     private let logger: Logger
     private let registered = NIOLockedValueBox<[Registered]>([])
+    private let keeper = NIOLockedValueBox<SessionKeeper?>(nil)
 
     /// Creates a worker. Register its handlers, then call `run`.
     /// - Parameters:
@@ -138,6 +139,7 @@ public final class JobboardWorker: Service, Sendable {
             board: board, ttl: configuration.lease, checksClaims: configuration.checksClaims,
             entity: entity(names: registered.flatMap(\.names)), clock: clock,
             logger: logger)
+        keeper.withLockedValue { $0 = sessions }
         let loops = registered.map { registered in
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
@@ -154,6 +156,12 @@ public final class JobboardWorker: Service, Sendable {
             throw error
         }
         await sessions.close()
+    }
+
+    /// Whether the cluster has given this worker a job that it is not done with, even if the worker does not know that yet.
+    package func ownsClaims() async throws -> Bool {
+        guard let sessions = keeper.withLockedValue({ $0 }) else { return false }
+        return try await sessions.ownsClaims()
     }
 
     /// Runs the loops, and keeps the session until the last of them has ended.

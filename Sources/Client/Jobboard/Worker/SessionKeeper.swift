@@ -87,6 +87,18 @@ final class SessionKeeper: Sendable {
         }
     }
 
+    /// Whether the session owns a claim, which may be one whose answer is still on its way.
+    func ownsClaims() async throws(JobboardError) -> Bool {
+        guard let held = state.withLockedValue({ $0.session }) else { return false }
+        do throws(JobboardError) {
+            return try await !board.sendHeartbeat(of: held.session, timeout: nil).isEmpty
+        } catch {
+            // Its claims were given back just now, so the caller must look again.
+            guard error.code == .sessionExpired else { throw error }
+            return true
+        }
+    }
+
     /// The worker is done. What its session still owns is given back.
     func close() async {
         guard let session = state.withLockedValue({ $0.session })?.session else { return }

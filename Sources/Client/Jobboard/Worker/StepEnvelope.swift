@@ -12,10 +12,16 @@ struct StepEnvelope: Sendable {
 
     private static let stepsKey = "$steps"
     private static let valueKey = "$checkpoint"
+    private static let outcomeKey = "$outcome"
+    private static let unstoredKey = "$unstored"
 
     /// The handler's own checkpoint; empty if there is none.
     var value: [UInt8] = []
+    /// A `SavedOutcome`.
+    var outcome: [UInt8]?
     private var steps: [Member] = []
+    /// The steps that have run, but whose results could not be stored.
+    private var unstored: [Member] = []
     /// What other workers have added to the envelope.
     private var others: [Member] = []
 
@@ -27,10 +33,13 @@ struct StepEnvelope: Sendable {
         }
         for member in members {
             if member.name == Self.stepsKey {
-                let results: [JSONValue.Member] = member.value.members ?? []
-                steps = results.map { Member(name: $0.name, json: Array(json[$0.value.range])) }
+                steps = Self.members(of: member.value, in: json)
+            } else if member.name == Self.unstoredKey {
+                unstored = Self.members(of: member.value, in: json)
             } else if member.name == Self.valueKey {
                 value = Array(json[member.value.range])
+            } else if member.name == Self.outcomeKey {
+                outcome = Array(json[member.value.range])
             } else {
                 others.append(Member(name: member.name, json: Array(json[member.value.range])))
             }
@@ -39,7 +48,7 @@ struct StepEnvelope: Sendable {
 
     /// The checkpoint to store; empty for none. A value that would be read as an envelope is wrapped in one.
     var json: [UInt8] {
-        if steps.isEmpty, others.isEmpty, Self.envelope(in: value) == nil { return value }
+        if steps.isEmpty, unstored.isEmpty, others.isEmpty, outcome == nil, Self.envelope(in: value) == nil { return value }
         var writer = JSONWriter()
         writer.beginObject()
         writer.key(Self.stepsKey)
@@ -47,6 +56,13 @@ struct StepEnvelope: Sendable {
         Self.write(steps, to: &writer)
         writer.endObject()
         if !value.isEmpty { Self.write([Member(name: Self.valueKey, json: value)], to: &writer) }
+        if let outcome { Self.write([Member(name: Self.outcomeKey, json: outcome)], to: &writer) }
+        if !unstored.isEmpty {
+            writer.key(Self.unstoredKey)
+            writer.beginObject()
+            Self.write(unstored, to: &writer)
+            writer.endObject()
+        }
         Self.write(others, to: &writer)
         writer.endObject()
         return writer.bytes
@@ -60,6 +76,17 @@ struct StepEnvelope: Sendable {
         steps.append(Member(name: step, json: result))
     }
 
+    func isUnstored(_ step: String) -> Bool { unstored.contains { $0.name == step } }
+
+    mutating func markUnstored(_ step: String) {
+        unstored.append(Member(name: step, json: [UInt8(ascii: "1")]))
+    }
+
+    private static func members(of object: JSONValue, in json: [UInt8]) -> [Member] {
+        let members: [JSONValue.Member] = object.members ?? []
+        return members.map { Member(name: $0.name, json: Array(json[$0.value.range])) }
+    }
+
     private static func write(_ members: [Member], to writer: inout JSONWriter) {
         for member in members {
             writer.key(member.name)
@@ -71,7 +98,9 @@ struct StepEnvelope: Sendable {
     private static func envelope(in json: [UInt8]) -> [JSONValue.Member]? {
         // The key has a dollar sign or an escape, so most plain checkpoints need no parsing.
         guard json.contains(UInt8(ascii: "$")) || json.contains(UInt8(ascii: "\\")) else { return nil }
-        guard let whole = try? JSONReader.read(json, opaque: [valueKey]), let members = whole.members else { return nil }
+        guard let whole = try? JSONReader.read(json, opaque: [valueKey, outcomeKey]), let members = whole.members else {
+            return nil
+        }
         return members.contains(where: { $0.name == stepsKey }) ? members : nil
     }
 }

@@ -123,7 +123,7 @@ struct WorkCommand: AsyncParsableCommand {
         let thread = try CommandThread()
         var logger = Logger(label: "jobboard.work", factory: { _ in LineLogHandler() })
         logger.logLevel = .warning
-        let credentials = try cluster.credentials()
+        let credentials = try cluster.sharedCredentials()
         let client = try cluster.makeClient(board: boards[0], credentials: credentials)
         let idle = untilIdle.map { limit in
             IdleMonitor(limit: limit) { [sources] in
@@ -191,6 +191,8 @@ struct WorkCommand: AsyncParsableCommand {
         if let idle { configuration.isBusy = { $0 ? idle.began() : idle.ended() } }
         let worker = JobboardWorker(board: client, name: who, configuration: configuration, logger: logger)
         worker.register(names: names, handler: handler.handle)
+        // A job may be unclaimable because this worker has just claimed it.
+        idle?.add { try await worker.ownsClaims() }
         return .init(service: worker)
     }
 }

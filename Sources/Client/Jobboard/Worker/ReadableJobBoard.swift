@@ -1,0 +1,11 @@
+package import BoardRules
+
+/// A board on which a worker can look up why its claim has ended.
+package protocol ReadableJobBoard: JobBoard {
+    /// The job as it is now; nil if that can't be found out soon.
+    func current(_ job: Job) async -> Job?
+}
+
+extension JobboardClient: ReadableJobBoard {
+    package func current(_ job: Job) async -> Job? { try? await self.job(job.id, board: job.board, timeout: .seconds(1)) }
+}
