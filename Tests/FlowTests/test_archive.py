@@ -4,12 +4,12 @@ import json
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import jobboard
 import pytest
 from archive_proof import BOARD, await_archives, pass_through, purge_and_erase, replace, sample
 from flow import Flowing
-from jobboard._context import Parents
 from jobboard._nodes import wait_for
 from jobboard.errors import InvalidArgument, Unavailable
 from results_proof import drain, job_id, parents, post
@@ -68,7 +68,8 @@ def test_while_the_only_holder_is_down_calls_say_so_and_a_task_waits_for_its_par
             with pytest.raises(Unavailable, match="this part of the archive"):
                 client.get(job_id(0))
             has_failed = threading.Event()
-            results = pool.submit(lambda: [job.result for job in Parents(client, client.get(total), has_failed.set)])
+            run = jobboard.Context(client.get(total), client, SimpleNamespace(holds=lambda job: has_failed.set() or True))
+            results = pool.submit(lambda: [job.result for job in run.parents()])
             wait_for(has_failed.is_set, "a failed read of the parents")
             cluster.start(3)
             assert results.result() == [n**2 for n in range(300)]

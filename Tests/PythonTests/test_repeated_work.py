@@ -4,6 +4,7 @@ import asyncio
 import re
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 import jobboard
 import pytest
@@ -156,7 +157,7 @@ def test_a_step_that_keeps_its_error_sends_each_run_the_same_way(app, job_board,
     job_board.run_until_idle(app)
     details = {"type": "KeyError", "message": "'declined'"}
     assert (handle.result(0), handle.job.failures, ways) == (None, 2, [(details, KeyError), (details, type(None))])
-    assert "trashes the job" not in caplog.text
+    assert "would have trashed it" not in caplog.text
     raised.append(KeyError("again"))
     handle = pay.post(False)
     job_board.run_until_idle(app)
@@ -179,8 +180,30 @@ def test_final_errors_that_a_task_swallows_are_logged(app, job_board, caplog):
     job_board.run_until_idle(app)
     handle.result(0)
     warnings = [record.message for record in caplog.records if record.levelname == "WARNING"]
-    for warning, text in zip(warnings, ["'item' is used twice", "'set' has run, but", "must be on the board"], strict=True):
-        assert "unless the task catches it" in warning and text in warning
+    for warning, text in zip(warnings, ["must be on the board", "'item' is used twice", "'set' has run, but"], strict=True):
+        assert f"careless {handle.uuid} has caught an error" in warning and text in warning
+
+
+@pytest.mark.parametrize("then", ["returns", "retries", "fails", "lets another pass"])
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_final_error_is_logged_once_whether_it_is_swallowed_or_not(app, job_board, caplog, then, is_async):
+    def loop():
+        for _ in range(5):
+            with suppress(Exception):
+                current().step("item", int)
+        if then == "lets another pass":
+            current().step("opaque", object, returns=int)
+        if then != "returns":
+            raise jobboard.Retry(3600) if then == "retries" else OSError
+
+    async def aloop():
+        await asyncio.to_thread(loop)
+
+    app.task(name="loop", max_failures=1)(aloop if is_async else loop).post()
+    job_board.run_until_idle(app)
+    (warning,) = [record.message for record in caplog.records if record.levelname == "WARNING"]
+    assert "'item' is used twice" in warning
+    assert caplog.text.count("InvalidArgument: the step 'opaque' has run") == (then == "lets another pass")
 
 
 @pytest.mark.parametrize(("room", "result"), [(1000, "x" * 2000), (0, None), (1000, {1})], ids=["large", "full", "not JSON"])

@@ -17,7 +17,7 @@ from jobboard._core import calls, formats, values
 from jobboard._core.endings import check_follow_up
 from jobboard._core.posts import NewJob
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, Exceptions, classes, final, warn_once, without_retry
+from jobboard._rules import DEFAULT, Exceptions, FinalErrors, classes, summary, warn_once
 from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, StepFailed, TooLarge, Unavailable, Unsupported
 from jobboard.models import Job
 
@@ -61,7 +61,7 @@ class Retry(Exception):
 class Reject(Exception):
     """Raise it in a task, with a reason, to move the job to the trash."""
 
-    #: Like an error from `_rules.final`, it also counts inside an exception group.
+    #: Like one of the `FinalErrors`, it also counts inside an exception group.
     _jobboard_is_final = True
 
 
@@ -97,23 +97,23 @@ def arguments(job: Job, converter: _convert.Converter, args: list[Any], kwargs: 
 class Parents:
     """A job's parents, for `for` and `async for`. Each loop reads them again."""
 
-    def __init__(self, client: Client, job: Job, is_lost: Callable[[], bool] = lambda: True) -> None:
-        self._client, self._job, self._is_lost = client, job, is_lost
+    def __init__(self, context: Context) -> None:
+        self._context = context
 
     def __iter__(self) -> Iterator[Job]:
-        seen = 0
+        context, seen = self._context, 0
         while True:
             try:
-                for job in islice(self._client.parents(self._job), seen, None):
+                for job in islice(context._client.parents(context.job), seen, None):
                     seen += 1
                     yield job
                 return
             except Forgotten as error:
-                final(error)
+                context._finals.mark(error)
                 raise
             except Unavailable as error:
                 # Failing would use up the job's attempts while the node with its parents is away.
-                if not calls.is_of_archive(error) or self._is_lost():
+                if not calls.is_of_archive(error) or context.lost:
                     raise
                 time.sleep(calls.backoff(5))
 
@@ -152,6 +152,9 @@ class Context:
         self._checkpoint = Checkpoint(job, client)
         #: The steps that this run has begun.
         self._steps: dict[str, _Step] = {}
+        #: Its calls in the event loop's threads, which a cancel doesn't end.
+        self._threads: set[object] = set()
+        self._finals = FinalErrors()
 
     @property
     def fence(self) -> int:
@@ -235,14 +238,14 @@ class Context:
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
-        return Parents(self._client, self.job, lambda: self.lost)
+        return Parents(self)
 
     def post(self, task: Postable[_P], /, *args: _P.args, **kwargs: _P.kwargs) -> None:
         """Posts a follow-up job to this job's board if this run succeeds, atomically with its result.
 
         An invalid follow-up trashes this job. To make one follow-up wait for another, give that one a `uuid`.
         """
-        with without_retry((InvalidArgument, TooLarge, TypeError)):
+        with self._finals.marking((InvalidArgument, TooLarge, TypeError)):
             if (step := running_step.get()) is not None:
                 raise InvalidArgument(f"a follow-up in the step {step.name!r} would be lost when a run skips it; post it after")
             job = task.job(*args, **kwargs)
@@ -290,10 +293,9 @@ class _Step:
     kept: BaseException | None = None
 
     def __init__(self, context: Context, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> None:
-        self._context, self._saved, self.name = context, context._checkpoint, name
-        #: Its calls in the event loop's threads, which a cancel doesn't end.
-        self.threads: set[object] = set()
-        with without_retry():
+        self._context, self._saved, self._finals, self.name = context, context._checkpoint, context._finals, name
+        self._threads: set[object] = set()
+        with self._finals.marking():
             if not isinstance(name, str) or not name or not callable(function):
                 raise InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))')
             self.keep_on, what = classes(keep_on or (), "keep_on"), f"the result of the step {name!r}"
@@ -303,8 +305,8 @@ class _Step:
 
     def __enter__(self) -> _Step:
         if (earlier := self._context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
-            raise final(InvalidArgument(f"the step {self.name!r} is used twice in one run; give each its own name"))
-        self._context._steps[self.name], self.threads = self, earlier.threads
+            raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is used twice in one run; give each its own name"))
+        self._context._steps[self.name], self._threads = self, earlier._threads
         self._is_nested, self._is_replayed = running_step.get() is not None, self.is_recorded
         self._outer = running_step.set(self)
         return self
@@ -316,7 +318,7 @@ class _Step:
     @property
     def is_open(self) -> bool:
         if self._has_ended:
-            return self.has_failed and bool(self.threads)
+            return self.has_failed and bool(self._threads)
         # A task that runs its own event loop may have stopped it.
         return self.task is None or bool(self.task.get_loop().is_running())
 
@@ -334,29 +336,31 @@ class _Step:
     def prepare(self) -> None:
         context, client = self._context, self._context._client
         if not context._insist(lambda: client._transport.run(formats.has_format_3(client._cluster, context.job, fresh=True))):
-            raise final(Unsupported("steps need format 3: upgrade all nodes, then run 'jobboard upgrade finalize'"))
+            raise self._finals.mark(Unsupported("steps need format 3: upgrade all nodes, then run 'jobboard upgrade finalize'"))
         if self._saved.is_unstored(self.name):
             problem = "an earlier run may have done it, but couldn't store its result; to repeat it, make room and rename it"
-            raise final(TooLarge(f"the step {self.name!r} was not started: {problem}"))
+            raise self._finals.mark(TooLarge(f"the step {self.name!r} was not started: {problem}"))
         if context.lost or (context._has_failed and not self._is_nested):
             raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
 
     def record(self, result: Any) -> None:
         if inspect.iscoroutine(result):
             result.close()
-            raise final(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
+            raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
         section, kind = STEPS, self._type
         if self.kept is not None:
             section, kind, result = ERRORS, None, {"type": type(result).__name__, "message": values.failure_text(str(result))}
         try:
-            with without_retry():
+            with self._finals.marking():
                 plain = result if kind is None else kind.dump_loosely(result, omits_unset=True)
             self._context._insist(lambda: self._saved.save(section, self.name, copied(plain, "it")))
         except (InvalidArgument, TooLarge) as error:
+            # It is replaced by one that says more.
+            self._finals.discard(summary(error))
             with suppress(TooLarge):
                 self._context._insist(lambda: self._saved.save(UNSTORED, self.name, 1))
-            cause = _convert.advised(error)
-            raise final(type(error)(f"the step {self.name!r} has run, but its result can't be stored: {cause}")) from None
+            text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}"
+            raise self._finals.mark(type(error)(text)) from None
 
     def result(self) -> Any:
         if self.name not in (members := self._saved.members)[STEPS]:
@@ -368,7 +372,7 @@ class _Step:
         except Exception as error:
             if self._is_replayed and isinstance(error, InvalidArgument):
                 _leave_to_another(self._context.job, str(error))
-            final(error)
+            self._finals.mark(error)
             raise
 
 

@@ -7,7 +7,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from typing import TYPE_CHECKING, TypeVar
 
 if TYPE_CHECKING:
@@ -80,14 +80,13 @@ def start() -> None:
             _sentry.RunScope.inherit()
 
 
-def is_active() -> bool:
-    """Whether runs need `observing`. It is asked for each job."""
-    return (_TRACING in sys.modules or _SENTRY in sys.modules) and bool(_in_use())
+def observing(job: Job) -> AbstractContextManager[object]:
+    """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
+    return _observing(job) if (_TRACING in sys.modules or _SENTRY in sys.modules) and _in_use() else nullcontext()
 
 
 @contextmanager
-def observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
-    """Encloses a run, its middleware, and the log record of its failure. The run has a fresh `contextvars.Context`."""
+def _observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
     observers: list[_Observer] = []
     _each(_in_use(), lambda kind: observers.append(kind(job, elapsed)))
     waiting = _runs[id(job)] = observers.copy()
@@ -105,7 +104,7 @@ def _failing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
     """Yields those that have yet to hear of the run's failure. A run that isn't in this process gets its observers now."""
     with ExitStack() as stack:
         if (waiting := _runs.get(id(job))) is None:
-            waiting = stack.enter_context(observing(job, elapsed))
+            waiting = stack.enter_context(_observing(job, elapsed))
         observers, waiting[:] = waiting.copy(), []
         yield observers
 

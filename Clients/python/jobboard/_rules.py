@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import math
 import random
+import traceback
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -112,21 +113,26 @@ DEFAULT = Rules()
 _FINAL = "_jobboard_is_final"
 
 
-def final(error: Exception) -> Exception:
-    """Marks an error that another run would only repeat. If the task lets it pass, its job is trashed."""
-    # A broad `except` in the task would hide it, and the work that it has prevented.
-    log.warning("this error trashes the job, unless the task catches it: %s", error)
-    setattr(error, _FINAL, True)
-    return error
+class FinalErrors(set[str]):
+    """The summaries of a run's errors that another run would only repeat. If the task lets one pass, its job is trashed."""
+
+    def mark(self, error: Exception) -> Exception:
+        setattr(error, _FINAL, True)
+        self.add(summary(error))
+        return error
+
+    @contextmanager
+    def marking(self, kinds: type[Exception] | tuple[type[Exception], ...] = Exception) -> Iterator[None]:
+        try:
+            yield
+        except kinds as error:
+            self.mark(error)
+            raise
 
 
-@contextmanager
-def without_retry(kinds: type[Exception] | tuple[type[Exception], ...] = Exception) -> Iterator[None]:
-    try:
-        yield
-    except kinds as error:
-        final(error)
-        raise
+def summary(error: BaseException) -> str:
+    """Its class and message, even if its `__str__` is broken."""
+    return "".join(traceback.format_exception_only(error)).strip()
 
 
 def classes(given: Exceptions, what: str) -> tuple[type[BaseException], ...]:

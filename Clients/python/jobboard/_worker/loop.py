@@ -11,26 +11,20 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
-from jobboard._context import Context, running_step
+from jobboard._context import running_step
 from jobboard._core.running import running
 
 _T = TypeVar("_T")
 
 
 class _Executor(concurrent.futures.ThreadPoolExecutor):
-    """Knows each run's calls, since cancelling a coroutine doesn't end the thread that it waits for."""
-
-    def __init__(self) -> None:
-        super().__init__(thread_name_prefix="asyncio")
-        self.pending: dict[concurrent.futures.Future[Any], object] = {}
+    """Tells runs and steps of their calls, since cancelling a coroutine doesn't end the thread that it waits for."""
 
     def submit(self, function: Callable[..., _T], /, *args: Any, **kwargs: Any) -> concurrent.futures.Future[_T]:
         future = super().submit(function, *args, **kwargs)
-        self.pending[future] = running.get()
-        future.add_done_callback(self.pending.pop)
-        if (step := running_step.get()) is not None:
-            step.threads.add(future)
-            future.add_done_callback(step.threads.discard)
+        for owner in filter(None, (running.get(), running_step.get())):
+            owner._threads.add(future)
+            future.add_done_callback(owner._threads.discard)
         return future
 
 
@@ -44,8 +38,8 @@ async def _captured(awaitable: Awaitable[Any]) -> tuple[Any, BaseException | Non
 
 class Loop:
     def __init__(self) -> None:
-        self._loop, self._executor = asyncio.new_event_loop(), _Executor()
-        self._loop.set_default_executor(self._executor)
+        self._loop = asyncio.new_event_loop()
+        self._loop.set_default_executor(_Executor(thread_name_prefix="asyncio"))
         self._tasks: set[asyncio.Task[None]] = set()
         self._is_closed = False
         #: When the probe was sent that the loop has not reached yet.
@@ -111,11 +105,6 @@ class Loop:
                 left.set_result(None)
         if (error := held.result()[1]) is not None:
             raise error
-
-    async def threads_of(self, context: Context) -> None:
-        """Waits for the calls that a run has handed to threads."""
-        while context in list(self._executor.pending.values()):
-            await asyncio.sleep(0.02)
 
     def blocked_for(self) -> float:
         """Seconds in which the loop has not got round to anything new. Call it regularly."""

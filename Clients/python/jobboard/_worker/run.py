@@ -7,8 +7,8 @@ import inspect
 import math
 import time
 import traceback
-from collections.abc import Awaitable, Callable
-from contextlib import AsyncExitStack, ExitStack, nullcontext, suppress
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import AsyncExitStack, ExitStack, suppress
 from types import TracebackType
 from typing import TYPE_CHECKING, Any
 
@@ -18,7 +18,7 @@ from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, final, is_group, with_members
+from jobboard._rules import DEFAULT, is_group, summary, with_members
 from jobboard._worker import crashes, outcomes, stacks
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, TooLarge
@@ -38,15 +38,9 @@ def cause_of(raised: BaseException, wrappers: object = None) -> tuple[BaseExcept
     return cause, frames
 
 
-def _asynchronous(manager: Any) -> Any:
-    if not hasattr(manager, "__aenter__"):
-        raise TypeError(f"a middleware must return a context manager, not {type(manager).__name__}; use yield in it")
-    return manager
-
-
 class Run:
-    #: By the monotonic clock: when the handler was called, and when it was told to end.
-    began = told_to_end = math.inf
+    #: When the handler was called, by the monotonic clock.
+    began = math.inf
     #: What to report, whatever the handler does from now on.
     verdict: Ending | None = None
     #: The handler raised KeyboardInterrupt.
@@ -79,58 +73,58 @@ class Run:
         if self._handler is None or self.context.lost:
             return self._skipped()
         if self.is_async:
-            return contextvars.Context().run(loop().wait, self.acall(loop()))
-        return contextvars.Context().run(self._observed_call if _integrations.is_active() else self._call, self._handler, loop)
-
-    def _observed_call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
-        with _integrations.observing(self.job):
-            return self._call(handler, loop)
+            return contextvars.Context().run(loop().wait, self.acall())
+        return contextvars.Context().run(self._call, self._handler, loop)
 
     def _call(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
         running.set(self.context)
         self._thread, self.began = stacks.this_thread(), time.monotonic()
-        try:
-            ending = None
-            with ExitStack() as stack:
-                for middleware in self._app._middleware_for(self.job):
-                    manager: Any = middleware(self.context)
-                    stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(_asynchronous(manager)))
-                result = handler()
-                if inspect.iscoroutine(result):
+        with _integrations.observing(self.job):
+            try:
+                ending = None
+                with ExitStack() as stack:
+                    for manager in self._managers():
+                        stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
+                    result = handler()
                     # A plain decorator hides that a function is a coroutine.
-                    result = loop().wait(self._cancellably(result, loop()))
-                ending = self._consumed(result)
-            return self._succeeded(ending)
-        except BaseException as error:
-            for pause in self.context._ending_steps():
-                time.sleep(pause)
-            return self._raised(error)
+                    ending = self._consumed(loop().wait(self._cancellably(result)) if inspect.iscoroutine(result) else result)
+                return self._succeeded(ending)
+            except BaseException as error:
+                for pause in self.context._ending_steps():
+                    time.sleep(pause)
+                return self._raised(error)
 
-    async def acall(self, loop: Loop) -> Ending:
+    async def acall(self) -> Ending:
         """Runs a coroutine function. The caller provides a fresh context."""
         if self._handler is None or self.context.lost:
             return self._skipped()
         running.set(self.context)
         self.began = time.monotonic()
-        with _integrations.observing(self.job) if _integrations.is_active() else nullcontext():
+        with _integrations.observing(self.job):
             try:
-                return self._succeeded(await self._cancellably(self._acall(self._handler), loop))
+                return self._succeeded(await self._cancellably(self._acall(self._handler)))
             except BaseException as error:
                 return self._raised(error)
 
     async def _acall(self, handler: Callable[[], Any]) -> Ending | None:
         ending = None
         async with AsyncExitStack() as stack:
-            for middleware in self._app._middleware_for(self.job):
-                manager: Any = middleware(self.context)
+            for manager in self._managers():
                 if hasattr(manager, "__enter__"):
                     stack.enter_context(manager)
                 else:
-                    await stack.enter_async_context(_asynchronous(manager))
+                    await stack.enter_async_context(manager)
             ending = self._consumed(await handler())
         return ending
 
-    async def _cancellably(self, awaitable: Awaitable[Any], loop: Loop) -> Any:
+    def _managers(self) -> Iterator[Any]:
+        for middleware in self._app._middleware_for(self.job):
+            manager = middleware(self.context)
+            if not hasattr(manager, "__enter__") and not hasattr(manager, "__aenter__"):
+                raise TypeError(f"a middleware must return a context manager, not {type(manager).__name__}; use yield in it")
+            yield manager
+
+    async def _cancellably(self, awaitable: Awaitable[Any]) -> Any:
         import asyncio
 
         self.task = asyncio.current_task()
@@ -146,8 +140,8 @@ class Run:
             raise
         finally:
             self.task = None
-            if self.context.lost:
-                await loop.threads_of(self.context)
+            while self.context._threads and self.context.lost:
+                await asyncio.sleep(0.02)
 
     def cancel(self) -> None:
         """Cancels a coroutine, from any thread, and only once so that it can clean up."""
@@ -163,7 +157,7 @@ class Run:
 
     def end(self, verdict: Ending | None) -> None:
         """Tells the handler to end."""
-        self.verdict, self.told_to_end, self.context._is_over = verdict, time.monotonic(), True
+        self.verdict, self.context._is_over = verdict, True
         self.cancel()
 
     def stack(self, loop: Loop | None) -> str:
@@ -187,16 +181,13 @@ class Run:
         contextvars.Context().run(write)
 
     def _consumed(self, result: Any) -> Ending:
-        follow_ups = self.context.follow_ups
-        try:
-            return Consume(self.job, self._app._plain_result(self.job, result) if self.rules.convert else result, post=follow_ups)
-        except (InvalidArgument, TooLarge) as error:
-            cause = error if self.rules.convert else _convert.advised(error)
-            raise final(type(error)(f"{outcomes.UNSTORED}: {cause}")) from None
-        except Exception as error:
-            # From the user's serializer.
-            final(error)
-            raise
+        # The user's serializer may raise anything.
+        with self.context._finals.marking():
+            try:
+                plain = self._app._plain_result(self.job, result) if self.rules.convert else result
+                return Consume(self.job, plain, post=self.context.follow_ups)
+            except (InvalidArgument, TooLarge) as error:
+                raise type(error)(f"{outcomes.UNSTORED}: {error if self.rules.convert else _convert.advised(error)}") from None
 
     def _skipped(self) -> Ending:
         if self._kept is not None:
@@ -211,6 +202,7 @@ class Run:
 
     def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
+        self._warn_of_swallowed(())
         if self.verdict is None:
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         return ending or Consume(self.job)
@@ -221,6 +213,11 @@ class Run:
         except Exception as another:
             # The exception is the user's, and may be broken in any way.
             return Abandon(self.job, failure=f"{type(error).__name__} could not be handled: {another}")
+
+    def _warn_of_swallowed(self, passed: Iterable[BaseException]) -> None:
+        """A broad `except` in the task would hide them, and the work that they have prevented."""
+        for text in sorted(self.context._finals.difference(map(summary, passed))):
+            log.warning("%s %s has caught an error that would have trashed it: %s", self.job.name, self.job.uuid, text)
 
     def _fate(self) -> str:
         job = self.job
@@ -237,18 +234,19 @@ class Run:
         errors = [each for each in with_members(error) if not is_group(each)]
         if errors and all(isinstance(each, Retry) for each in errors):
             error = errors[0]
+        raised = (error.__cause__ or error) if isinstance(error, Failure) else error
+        self._warn_of_swallowed(with_members(raised))
         if isinstance(error, Retry) and not error.failure:
             return Abandon(job, delay=error.delay)
         if not isinstance(error, Exception) and self.context.lost:
             log.warning("%s %s was cancelled, since its claim has ended", job.name, job.uuid)
             return Abandon(job)
         if isinstance(error, Reject):
-            reason = "".join(traceback.format_exception_only(error)).partition(": ")[2].strip()
+            reason = summary(error).partition(": ")[2].strip()
             if error.__cause__ is not None:
                 _integrations.record_failure(job, error)
             log.warning("%s %s was rejected: %s", job.name, job.uuid, reason)
             return Trash(job, reason or None)
-        raised = (error.__cause__ or error) if isinstance(error, Failure) else error
         retry = raised if isinstance(raised, Retry) else None
         cause, frames = cause_of(raised)
         # An outage is not the task's fault, and the claim may have survived it.

@@ -113,7 +113,7 @@ class Runners:
             self._suspect_lock.release()
 
     async def _handle(self, work: Work) -> None:
-        ending = await work.run.acall(self._event_loop())
+        ending = await work.run.acall()
         with self._lock:
             self._finish(work, ending)
 

@@ -17,7 +17,6 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from jobboard._client import Client
 from jobboard._context import Context, Failure, Retry, arguments
-from jobboard._rules import without_retry
 from jobboard._worker.logs import log
 from jobboard._worker.run import cause_of
 from jobboard.django import _arguments, records
@@ -82,7 +81,7 @@ class Attempt:
         return [TaskContext(task_result=self._result), *args] if self._task.takes_context else args, kwargs
 
     def stored(self, value: Any) -> dict[str, Any]:
-        with without_retry():
+        with self._context._finals.marking():
             self._plain_value = _arguments.dump_result(self._result.task, value)
             return records._result_record(self._job, self._plain_value)
 
