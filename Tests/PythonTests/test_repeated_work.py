@@ -242,7 +242,7 @@ def test_progress_that_a_rollback_would_outlive_is_warned_of(project, job_board)
         unconfigured = app.task(name="unconfigured")(lambda: step()).post()
         jobboard.Worker(app, until_idle=0).run()
         databases = {name: {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"} for name in ("default", "other")}
-        settings.configure(DATABASES=databases)
+        settings.configure(DATABASES=databases | {"unused": {"ENGINE": "a_missing_driver"}})
         tasks = {
             "around": transaction.atomic("other")(lambda: step()),
             "checkpoint": transaction.atomic(lambda: jobboard.current().save_checkpoint(1)),

@@ -54,8 +54,11 @@ class Checkpoint:
 
 def _is_in_transaction() -> bool:
     """Storing on commit would be no better: after a rollback, it would repeat what a step has done outside the database."""
-    is_set_up = "django.db" in sys.modules and sys.modules["django.conf"].settings.configured
-    return is_set_up and any(each.in_atomic_block for each in sys.modules["django.db"].connections.all())
+    # Before 4.1, Django can list its connections only by loading every database's driver.
+    if "django.db" not in sys.modules or sys.modules["django"].VERSION < (4, 1):
+        return False
+    connections, settings = sys.modules["django.db"].connections, sys.modules["django.conf"].settings
+    return settings.configured and any(each.in_atomic_block for each in connections.all(initialized_only=True))
 
 
 def copied(value: Any, what: str) -> Any:
