@@ -17,8 +17,7 @@ from jobboard._context import Context, Postable, Reject, arguments, in_thread
 from jobboard._core import values
 from jobboard._core.calls import log
 from jobboard._core.flow import ScheduleOptions
-from jobboard._core.posts import JobOptions, NewJob
-from jobboard._core.posts import Post as Post
+from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.running import running
 from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
@@ -215,14 +214,10 @@ class App:
     def _middleware_for(self, job: Job) -> list[Middleware]:
         return self._middleware
 
-    def _plain_result(self, job: Job, result: Any) -> Any:
-        """What to store for a handler's return value, if its rules say `convert`. A Django task's handler has converted it."""
+    def _result_type(self, job: Job) -> _convert.Type | None:
+        """None without `convert`, and for a Django task, whose handler converts the result."""
         task = self.tasks.get(job.name)
-        return result if task is None or task._converter is None else task._converter.result.dump_loosely(result)
-
-    def _typed_result(self, job: Job) -> Any:
-        task = self.tasks.get(job.name)
-        return job.result if task is None or task._converter is None else task._converter.result.load(job.result)
+        return None if task is None or task._converter is None else task._converter.result
 
     def _new_job(self, name: str, board: str | None, details: dict[str, Any], options: JobOptions, rules: Rules) -> NewJob:
         """Every job of a task is made here, however it is posted."""
@@ -265,12 +260,9 @@ class Task(Generic[_P, _R]):
         #: Gets an entry when another function takes the name. The variants of `using` share it.
         self._replaced: list[str] = []
         self._signature = inspect.signature(function)
-        self._rest: str | None = None
         for parameter in self._signature.parameters.values():
             if parameter.kind in (parameter.POSITIONAL_ONLY, parameter.VAR_POSITIONAL):
                 raise TypeError(f"the parameter {parameter} of {self.name} can't be passed by keyword, as a job's details are")
-            if parameter.kind == parameter.VAR_KEYWORD:
-                self._rest = parameter.name
 
     def __call__(self, /, *args: _P.args, **kwargs: _P.kwargs) -> _R:
         return self.function(*args, **kwargs)
@@ -294,9 +286,8 @@ class Task(Generic[_P, _R]):
         try:
             # This reports a misspelled argument as unexpected, rather than the intended one as missing.
             self._signature.bind_partial(*args, **kwargs)
-            details = self._signature.bind(*args, **kwargs).arguments
-            if self._rest is not None:
-                details.update(details.pop(self._rest, {}))
+            bound = self._signature.bind(*args, **kwargs)
+            details = dict(zip(self._signature.parameters, bound.args, strict=False)) | bound.kwargs
             plain = details if self._converter is None else self._converter.dump((), details)[1]
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None

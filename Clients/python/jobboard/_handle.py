@@ -2,7 +2,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any, Generic, Protocol
+from typing import TYPE_CHECKING, Any, Generic, Protocol, cast
 
 from jobboard._client import Client
 from jobboard._core.jobs import Handle
@@ -25,7 +25,7 @@ else:
 class _App(Protocol):
     def _connection(self) -> Client: ...
     def _async_connection(self) -> AsyncClient: ...
-    def _typed_result(self, job: Job) -> Any: ...
+    def _result_type(self, job: Job) -> Any: ...
 
 
 class JobHandle(Handle, Generic[_R]):
@@ -75,9 +75,8 @@ class JobHandle(Handle, Generic[_R]):
     def _result(self) -> _R:
         job = self.job
         if job.state == "COMPLETE":
-            self._has_result = True
-            result: _R = self._app._typed_result(job)
-            return result
+            self._has_result, kind = True, self._app._result_type(job)
+            return cast(_R, job.result if kind is None else kind.load(job.result))
         if job.state == "TRASHED" and job.last_failure == "cancelled":
             raise JobCancelled(f"{job.name} {job.uuid} was cancelled", details={"failure": job.last_failure})
         failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])

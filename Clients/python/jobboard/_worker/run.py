@@ -184,8 +184,8 @@ class Run:
         # The user's serializer may raise anything.
         with self.context._finals.marking():
             try:
-                plain = self._app._plain_result(self.job, result) if self.rules.convert else result
-                return Consume(self.job, plain, post=self.context.follow_ups)
+                kind = self._app._result_type(self.job) if self.rules.convert else None
+                return Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
             except (InvalidArgument, TooLarge) as error:
                 raise type(error)(f"{outcomes.UNSTORED}: {error if self.rules.convert else _convert.advised(error)}") from None
 

@@ -43,7 +43,7 @@ def converter_of(task: Task[..., Any]) -> Converter | None:
     return _converter(task.func, bool(task.takes_context)) if setting(task, task.get_backend(), "convert") else None
 
 
-def _normalized(value: Any) -> Any:
+def normalized(value: Any) -> Any:
     try:
         return normalize_json(value)
     except TypeError as error:
@@ -52,17 +52,9 @@ def _normalized(value: Any) -> Any:
 
 def dump(task: Task[..., Any], args: Sequence[Any], kwargs: Mapping[str, Any]) -> Arguments:
     if (converter := converter_of(task)) is None:
-        return _normalized(args), _normalized(kwargs)
+        return normalized(args), normalized(kwargs)
     try:
         converter.signature.bind(*args, **kwargs)
         return converter.dump(args, kwargs)
     except (InvalidArgument, TypeError) as error:
         raise type(error)(f"{task.name}(): {error}") from None
-
-
-def dump_result(task: Task[..., Any], value: Any) -> Any:
-    return _normalized(value) if (converter := converter_of(task)) is None else converter.result.dump_loosely(value)
-
-
-def load_result(task: Task[..., Any], plain: Any) -> Any:
-    return plain if (converter := converter_of(task)) is None else converter.result.load(plain)

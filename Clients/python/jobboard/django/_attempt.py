@@ -82,7 +82,8 @@ class Attempt:
 
     def stored(self, value: Any) -> dict[str, Any]:
         with self._context._finals.marking():
-            self._plain_value = _arguments.dump_result(self._result.task, value)
+            converter = _arguments.converter_of(self._result.task)
+            self._plain_value = _arguments.normalized(value) if converter is None else converter.result.dump_loosely(value)
             return records._result_record(self._job, self._plain_value)
 
     def _succeed(self) -> None:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import dataclasses
+import functools
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, fields
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Concatenate, Generic, Literal, ParamSpec, TypeVar, cast, overload
 
@@ -19,9 +19,6 @@ from jobboard._rules import Rules, RunOptions, checked
 from jobboard.django._app import DjangoApp
 from jobboard.django._arguments import job_options
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
-
 _P = ParamSpec("_P")
 _R = TypeVar("_R")
 #: Django 6.0 has these only in its decorator.
@@ -29,6 +26,8 @@ _DEFAULTS = {"priority": 0, "queue_name": "default", "backend": "default", "run_
 _FOR_JOBS = [*(option for option in JobOptions.__annotations__ if option not in ("priority", "not_before")), "on_commit"]
 
 if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
     _Base = base.Task
 else:
 
@@ -45,7 +44,7 @@ class JobboardTask(_Base[_P, _R]):
     _has_options = True
 
     def __init__(self, *, func: Callable[..., _R], options: Mapping[str, Any] | None = None, **given: Any) -> None:
-        djangos = {each.name: given.pop(each.name) for each in dataclasses.fields(base.Task) if each.name in given}
+        djangos = {each.name: given.pop(each.name) for each in fields(base.Task) if each.name in given}
         if not callable(func):
             raise InvalidTask(f"a task must be a function; got {func!r}")
         object.__setattr__(self, "options", {**(options or {}), **_checked(func, given, is_definition=True)})
@@ -137,8 +136,4 @@ def task(function: Any = None, **options: Any) -> Any:
     """
     if "run_after" in options:
         raise TypeError("run_after can't be set where a task is defined; use using(run_after=...) or delay")
-
-    def define(function: Callable[_P, _R]) -> JobboardTask[_P, _R]:
-        return JobboardTask(func=function, **options)
-
-    return define if function is None else define(function)
+    return functools.partial(task, **options) if function is None else JobboardTask(func=function, **options)

@@ -108,11 +108,6 @@ def _error(text: str | None) -> TaskError:
     return TaskError(exception_class_path="builtins.TimeoutError" if is_timeout else "jobboard.errors.JobFailed", traceback=text)
 
 
-def _errors(job: Job, events: Sequence[Event]) -> list[TaskError]:
-    texts = [event.failure for event in events if event.event in ("FAILED", "TRASHED")]
-    return [_error(text) for text in texts or ([job.last_failure] if job.failures or job.state == "TRASHED" else [])]
-
-
 def _time(time: datetime | None) -> datetime | None:
     return time if settings.USE_TZ or time is None else timezone.make_naive(time)
 
@@ -144,7 +139,9 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
             run_after=datetime.fromisoformat(run_after) if run_after else None,
             backend=backend,
         )
-    events = [each for each in claims if isinstance(each, Event)]
+    failures = [each.failure for each in claims if isinstance(each, Event) and each.event in ("FAILED", "TRASHED")]
+    if not failures and (job.failures or job.state == "TRASHED"):
+        failures = [job.last_failure]
     claims = [each for each in claims if not isinstance(each, Event) or each.event == "CLAIMED"]
     starts = [_time(claim.at if isinstance(claim, Event) else claim.last_modified) for claim in claims]
     result = TaskResult(
@@ -158,7 +155,7 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
         args=record.get("args", []),
         kwargs=record.get("kwargs", {}),
         backend=backend,
-        errors=_errors(job, events),
+        errors=[_error(text) for text in failures],
         # Django counts the attempts by this list, so it has an entry even for those whose events are unknown.
         worker_ids=[""] * ((job.claims or 0) - len(claims)) + [claim.owner or "" for claim in claims],
     )
@@ -171,7 +168,8 @@ def _set_return_value(result: TaskResult[..., Any], plain: Any) -> None:
     update(result, _return_value=plain)
     # The worker has warned of a value that doesn't fit its annotation, and stored it as it is.
     with suppress(InvalidArgument):
-        update(result, _return_value=_arguments.load_result(result.task, plain))
+        if (converter := _arguments.converter_of(result.task)) is not None:
+            update(result, _return_value=converter.result.load(plain))
 
 
 def update(result: TaskResult[..., Any], **values: Any) -> None:
