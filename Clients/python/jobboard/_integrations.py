@@ -95,8 +95,13 @@ def _observing(job: Job, elapsed: float = 0) -> Iterator[list[_Observer]]:
             _each(observers, lambda each: stack.enter_context(each.current()))
             yield waiting
     finally:
-        _runs.pop(id(job), None)
-        _each(observers, lambda each: each.end())
+        if _runs.pop(id(job), None) is not None:
+            _each(observers, lambda each: each.end())
+
+
+def disown(job: Job) -> None:
+    """The worker has stopped an isolated run, and reports its timeout itself. This process's span would be a second one."""
+    _runs.pop(id(job), None)
 
 
 @contextmanager

@@ -306,6 +306,7 @@ def serve(app: App, role: Role) -> None:
         """The worker decides when to stop, though a service manager may signal all processes."""
         if run is not None and run.context.lost and run.verdict is None:
             run.end(Abandon(run.job))
+            _integrations.disown(run.job)
             if run.task is None and not run.is_async:
                 raise SystemExit(128 + number)
 
