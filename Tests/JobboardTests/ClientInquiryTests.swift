@@ -42,6 +42,18 @@ import WireFormat
         #expect(hear(harness, leader: "d:1", term: 2).connect == nil)
     }
 
+    @Test(arguments: [false, true]) func `a gateway asks about a slow answer before its caller has given up`(isEarly: Bool) throws
+    {
+        let harness = ClientHarness { $0.inquiresEarly = isEarly }
+        let sent = try harness.open(1, .post("x"), seconds: 10)
+        #expect(harness.wait(milliseconds: 150).inquiry == nil)
+        harness.submit(2, .post("y"))
+        harness.answer(sent.number, .outcome(.posted([], duplicates: [])))
+        #expect(harness.wait(milliseconds: 199).inquiry == nil, "each answer starts the time again")
+        #expect((harness.wait(milliseconds: 1).inquiry != nil) == isEarly)
+        #expect((hear(harness, leader: "d:1", term: 2).connect?.node == "d:1") == isEarly)
+    }
+
     @Test(arguments: [false, true]) func `only a command asks about a slow handshake before a caller has given up`(isEarly: Bool)
     {
         let harness = ClientHarness { $0.inquiresEarly = isEarly }

@@ -24,7 +24,7 @@ extension JobboardClient {
         package var followsLeader = true
         /// False for a client that keeps to the nodes that it was given.
         package var learnsNodes = true
-        /// True for a process that may be ended at a short deadline, and so can't learn from a call that times out.
+        /// True where a call that times out comes too late to learn from: its process ends, or the next try goes elsewhere.
         package var inquiresEarly = false
         /// The address of a leader that is reached through the given nodes.
         package var relaysTo: String?

@@ -36,6 +36,7 @@ extension ClientStateMachine {
         health.owesAnswer = promptOnWire > 0
         if promptOnWire > 0 {
             health.answerDue = now.adding(configuration.responseTimeout)
+            if configuration.inquiresEarly { planInquiry(after: Self.inquiryPause, now: now) }
         } else if waitingOnWire > 0 {
             health.answerDue = now.adding(configuration.waitSlice + configuration.responseTimeout)
         } else {

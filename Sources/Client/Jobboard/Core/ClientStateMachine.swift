@@ -37,7 +37,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         package var followsLeader = true
         /// Whether to use all nodes of the cluster, not only those that the user named.
         package var learnsNodes = true
-        /// Whether a slow handshake is reason enough to ask other nodes who leads, before any caller has given up.
+        /// Whether a slow handshake or answer is reason enough to ask other nodes who leads, before any caller has given up.
         package var inquiresEarly = false
         /// The leader to which every node is asked to relay, without an attempt to connect to it.
         package var relaysTo: String?
