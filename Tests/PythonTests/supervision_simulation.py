@@ -59,11 +59,15 @@ class Process:
         self.held &= {task.fence for task in self.tasks}
         if self.turn is Turn.ALONE and not self.tasks and self.random.random() < 0.5:
             # Its next suspect may come before the supervisor has seen the turn end.
-            self.turn, self.wants_alone = self.wish.answer(self.order, False, False), self.random.random() < 0.3
+            self.turn = self.wish.answer(self.order, False, False)
+            self.wants_alone = self.world.is_stormy and self.random.random() < 0.5
             self.world.counts["turns"] += 1
+        was_alone = self.turn is Turn.ALONE
         self.turn = self.wish.answer(self.order, self.wants_alone, bool(self.tasks) or self.turn is Turn.SHARED)
+        assert self.turn is Turn.ALONE or not was_alone, "a process loses its turn"
         if self.state == State.SERVING and self.deadline == math.inf:
-            if self.turn is Turn.SHARED and len(self.tasks) < 3 and self.random.random() < 0.6:
+            may_start = self.turn is Turn.SHARED or (self.turn is Turn.ALONE and self.world.is_stormy)
+            if may_start and len(self.tasks) < 3 and self.random.random() < 0.6:
                 self.begin(now)
         elif not self.tasks or now >= self.deadline:
             self.leave(now)
@@ -154,7 +158,8 @@ class World:
 
     def step(self, *signals, is_stormy=False):
         self.now = now = self.now + self.random.uniform(0.3, STEP)
-        self.disturb(is_stormy)
+        self.is_stormy = is_stormy
+        self.disturb()
         snapshots = {key: process.look() for key, process in self.processes.items()}
         if self.random.random() < 0.3:
             # The processes go on while the supervisor thinks.
@@ -175,10 +180,10 @@ class World:
         self.processes = {key: each for key, each in self.processes.items() if key not in snapshots or not snapshots[key].is_gone}
         self.check()
 
-    def disturb(self, is_stormy):
+    def disturb(self):
         for process in self.processes.values():
             process.advance(self.now)
-            if is_stormy and process.code is None and self.random.random() < self.rate:
+            if self.is_stormy and process.code is None and self.random.random() < self.rate:
                 process.suffer(self.random.choice(self.faults), self.now)
 
     def check(self):
