@@ -18,8 +18,6 @@ LAYERS = {
     "worker": "_worker _worker.* _cli __init__ __main__",
     "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
 }
-#: Imports for annotations that still close a circle. Remove them, and add none.
-TOLERATED = {("celery._channel", "celery._link"), ("celery._intake", "celery._link")}
 
 
 def imports(package):
@@ -39,8 +37,7 @@ def imports(package):
 
 
 def problems(package):
-    graph = {module: {each for each in named if (module, each) not in TOLERATED} for module, named in imports(package).items()}
-    layers = {}
+    graph, layers = imports(package), {}
     for module in graph:
         matches = [any(fnmatch(module, pattern) for pattern in patterns.split()) for patterns in LAYERS.values()]
         assert any(matches), f"add {module} to a layer"

@@ -59,6 +59,10 @@ DIFFERENCES = [
         "they build or patch the worker's private classes; today's file has the same tests",
     ),
     Difference(
+        "0.3.0", "PythonTests/test_reference.py::test_the_reference_says", "UPDATE_DOCS=1", ALLOWED,
+        "it compares its own reference with the package, which has new options and errors",
+    ),
+    Difference(
         "0.3.0", "PythonTests/test_task_options.py::test_mistakes_with_options_are_reported", "DID NOT RAISE", ALLOWED,
         "post_many takes the tasks of two boards again, as in 0.2.0",
     ),

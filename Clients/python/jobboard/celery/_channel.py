@@ -7,7 +7,7 @@ import time
 from collections.abc import Callable, Collection, Mapping
 from contextlib import nullcontext, suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from amqp.protocol import queue_declare_ok_t
 from jobboard._core import values
@@ -15,7 +15,7 @@ from jobboard._core.calls import log
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard.celery import _celery
 from jobboard.celery._claims import Held
-from jobboard.celery._intake import Consumer, Intake, tag_of
+from jobboard.celery._intake import Consumer, Intake, Shared, tag_of
 from jobboard.celery._messages import Outgoing, incoming
 from jobboard.celery._revoking import cancel_revoked
 from jobboard.errors import Forbidden, InvalidArgument, NotFound
@@ -23,17 +23,14 @@ from jobboard.models import Job
 from kombu.exceptions import ConnectionError as Disconnected
 from kombu.transport.base import StdChannel, to_rabbitmq_queue_arguments
 
-if TYPE_CHECKING:
-    from jobboard.celery._link import Link
-
 #: Among a message's properties, from the first attempt to publish it until one succeeds.
 _UUID = "jobboard_uuid"
 
 
 class Channel(StdChannel):
-    def __init__(self, link: Link) -> None:
+    def __init__(self, link: Shared) -> None:
         #: None once it is closed, as kombu expects.
-        self.connection: Link | None = link
+        self.connection: Shared | None = link
         self._link, self._routes, self.intake = link, link.routes, Intake(link)
         self.channel_id = id(self)
         #: A producer's `on_return` is never called, since a mandatory message without a queue raises an error.

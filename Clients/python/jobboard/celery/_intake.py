@@ -7,22 +7,41 @@ import time
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from jobboard._core.calls import DENIED, TRANSIENT, WAIT_SLICE, log
 from jobboard._core.endings import Abandon, Ending
 from jobboard.celery import _celery
-from jobboard.celery._claims import MOST_PER_CLAIM, Held
+from jobboard.celery._claims import MOST_PER_CLAIM, Claims, Held
 from jobboard.celery._messages import Address
+from jobboard.celery._routes import Routes
+from jobboard.celery._settings import Settings
 from jobboard.errors import SessionExpired
 from jobboard.models import Job
-
-if TYPE_CHECKING:
-    from jobboard.celery._link import Link
 
 _BOARDS_PER_CLAIM = 16
 #: What one thread claims from, and whether that needs no acknowledgements.
 _Source = tuple[tuple[Address, ...], bool]
+
+
+class Shared(Protocol):
+    """What a channel sees of its `Link`."""
+
+    lock: threading.RLock
+    settings: Settings
+    routes: Routes
+    claims: Claims
+    channels: list[Any]
+
+    @property
+    def is_inherited(self) -> bool: ...
+    @property
+    def is_deserted(self) -> bool: ...
+    @property
+    def has_claims(self) -> bool: ...
+    def wake(self) -> None: ...
+    def fail(self, error: Exception) -> None: ...
+    def on_lost(self, job: Job) -> None: ...
 
 
 @dataclass(frozen=True)
@@ -40,7 +59,7 @@ def tag_of(job: Job) -> str:
 class Intake:
     """The link's lock guards it. A finalizer can cancel a consumer at any point, so loops run over copies."""
 
-    def __init__(self, link: Link) -> None:
+    def __init__(self, link: Shared) -> None:
         self._link = link
         self._has_room = threading.Condition(link.lock)
         self.prefetch_count = 0

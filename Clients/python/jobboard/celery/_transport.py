@@ -80,7 +80,8 @@ class Transport(base.Transport):
 def _init_params(self: Any, **params: Any) -> None:
     """kombu prefers `broker_transport` to the URL's scheme, and has no hook that sees both. Another broker's URL must win."""
     scheme, is_url, _ = str(params["hostname"]).partition("://")
-    if is_url and scheme != "jobboard" and scheme in TRANSPORT_ALIASES and "jobboard" in str(params["transport"]):
+    is_ours = params["transport"] in ("jobboard", "jobboard.celery:Transport", "jobboard.celery.Transport", Transport)
+    if is_ours and is_url and scheme != "jobboard" and scheme in TRANSPORT_ALIASES:
         params = self._initial_params = Connection(**params | {"transport": None})._initial_params
     _kombus_init_params(self, **params)
 
