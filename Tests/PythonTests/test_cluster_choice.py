@@ -1,5 +1,6 @@
 """A client stays with one cluster, and follows only a restore or a cluster that was re-created."""
 
+import itertools
 import shutil
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -69,6 +70,18 @@ def test_a_pin_admits_its_cluster_with_other_members_but_no_old_copy():
 )
 def test_the_first_choice(sightings, url):
     assert Pin().decide(sightings, None) == url
+
+
+def test_a_survey_ends_early_only_if_the_missing_answers_cannot_change_the_choice():
+    settled = []
+    for voters, answers, missing in itertools.product(range(1, 8), range(1, 6), range(1, 5)):
+        found = [Sighting(f"own{index}", made(voters=voters), True) for index in range(answers)]
+        if history.is_settled(found, missing):
+            settled.append((voters, answers, missing))
+            for size in range(1, 8):
+                late = [Sighting(f"other{index}", made(mark=8, voters=size), True) for index in range(missing)]
+                assert history.choose(late + found).url == "own0"
+    assert {(3, 2, 1), (5, 3, 2)} <= set(settled)
 
 
 @pytest.mark.parametrize(

@@ -10,13 +10,15 @@ import jobboard
 import pytest
 from jobboard import errors
 from jobboard._core import calls, silence
+from jobboard._core.attempts import Reply
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard.testing import LocalCluster
 from support import HOUR, Interrupted, Proxy, deadline, frozen
-from test_shortcut import World
+from test_shortcut import OURS, World
 
 #: Seconds for a try that goes to the silent node, and for one that must succeed even on a busy machine.
 SHORT, LONG = 0.2, 30
+OTHER_OF_THREE = "2.5.8.0.1.3"
 
 
 @pytest.fixture(autouse=True)
@@ -97,6 +99,38 @@ def test_a_cancelled_wait_of_a_session_is_followed_by_one_elsewhere(cluster, fol
 def test_a_new_client_does_not_wait_for_a_frozen_node(cluster, follower, connect):
     with frozen(cluster, follower), deadline(LONG):
         connect(beginning_with(cluster, follower), timeout=HOUR).post("x")
+
+
+def test_a_new_client_with_two_of_the_addresses_does_not_wait_for_one_that_was_silent_before(cluster, follower):
+    urls = beginning_with(cluster, follower)[:2]
+    with jobboard.Client(urls[1], timeout=HOUR) as other:
+        # A gateway hears of the leader a moment after its node.
+        wait_for(lambda: other.count() is not None and other._cluster.nodes.shortcut._leader)
+    with frozen(cluster, follower), jobboard.Client(urls[0], timeout=HOUR) as old, jobboard.Client(urls, timeout=HOUR) as new:
+        assert [interrupted(old.count, SHORT), interrupted(new.count, LONG)] == [False, True]
+
+
+@pytest.mark.parametrize("quick", [200, 401])
+def test_a_new_client_does_not_take_another_cluster_for_answering_sooner(monkeypatch, quick):
+    """Of the addresses that answer at once, one is of another cluster, or two refuse the token."""
+
+    def attempt(step):
+        if step.node not in own:
+            return Reply(quick, b'{"count":0}', None, OTHER_OF_THREE if quick == 200 else None, "1", "1")
+        if step.target == "/v1/whoami":
+            is_awaited.wait(PATIENCE)
+        return Reply(200, b'{"count":7}', None, OURS, "1", "1")
+
+    def wait(signal, seconds, make=calls.Wait):
+        if len(signal.pending) == len(own) and seconds > LONG:
+            is_awaited.set()
+        return make(signal, seconds)
+
+    own, is_awaited = ["http://a", "http://b"] if quick == 200 else ["http://a"], threading.Event()
+    monkeypatch.setattr(calls, "Wait", wait)
+    client = jobboard.Client("http://a,http://b,http://c", timeout=HOUR, tls_ca="", token_file="")
+    client._transport._attempt = attempt
+    assert client.count() == 7
 
 
 @pytest.mark.parametrize("hole", ["connect", "handshake"])

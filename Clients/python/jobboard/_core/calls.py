@@ -207,6 +207,7 @@ class _Survey(Signal):
     def __init__(self, cluster: Cluster, urls: Sequence[str]) -> None:
         self._cluster, self._urls, self._end = cluster, urls, time.monotonic() + SURVEY_TIME
         self.pending = set(urls)
+        self._silent = {url for url in urls if silence.overdue(url, time.monotonic())}
         self.replies: dict[str, Reply] = {}
         self.on_reply: Callable[[], object] = lambda: None
 
@@ -231,9 +232,11 @@ class _Survey(Signal):
             yield Wait(self, self._end - now)
 
     def _is_settled(self) -> bool:
-        # Nodes of earlier releases name no history.
-        missing, sightings = len(self.pending), self.sightings
-        return history.is_settled(sightings, missing) if sightings else missing < len(self.replies)
+        missing = len(self.pending - self._silent)
+        if sightings := self.sightings:
+            return history.is_settled(sightings, missing)
+        # Nodes of earlier releases name no history, and those of 0.1.0 lack the route.
+        return missing < sum(reply.status in (200, 404) for reply in self.replies.copy().values())
 
     def _ask(self, url: str) -> Call[None]:
         # A secure node names its history only to a caller that it knows, and every token may use this route.

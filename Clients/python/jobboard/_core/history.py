@@ -116,11 +116,12 @@ def choose(sightings: Iterable[Sighting]) -> Sighting:
 
 
 def is_settled(sightings: Sequence[Sighting], missing: int) -> bool:
-    """Whether all answers are of one living cluster with several voters, to which the missing ones likely belong too."""
+    """Whether all answers are of one living cluster with several voters, which the missing ones can't outrank."""
     side = _Side(sightings)
-    if not (side.is_alive and all(each.history.is_same(side.history) for each in side)):
+    if not (side.is_alive and side.history.voters > 1 and all(each.history.is_same(side.history) for each in side)):
         return False
-    return side.history.voters > 1 and missing <= max(side.history.voters - len(side), len(side) - 1)
+    # The missing ones may be the majority of another cluster, but only of a smaller one.
+    return not missing or (side.has_majority and 2 * missing <= side.history.voters)
 
 
 class Pin:
