@@ -116,3 +116,21 @@ def test_greenlets(project, direct, patch, has_green_locks):
     project.write("user.py", program)
     status, output = project.run("user.py")
     assert (status, direct.count()) == (0, 20), output
+
+
+def test_consumes_whose_shared_request_is_refused_each_raise_their_own_error(client, proxy, direct):
+    direct.post_many([jobboard.NewJob("x")] * 3)
+    first, *others = direct.claim_next(3, lease=HOUR)
+    release = threading.Event()
+    proxy.drops = lambda *_: not release.wait(PATIENCE)
+    proxy.answers = lambda _, path: (403, b'{"error":{"code":"forbidden"}}') if path == "/v1/finish" else None
+    with ThreadPoolExecutor(3) as threads:
+        try:
+            threads.submit(client._consume_in_company, first)
+            wait_for(lambda: proxy.requests)
+            consumes = [threads.submit(client._consume_in_company, job) for job in others]
+            wait_for(lambda: waiting() == 2)
+        finally:
+            release.set()
+    one, other = (consume.exception() for consume in consumes)
+    assert type(one) is type(other) is errors.Forbidden and one is not other

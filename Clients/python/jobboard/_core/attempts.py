@@ -38,10 +38,6 @@ class Reply:
         get = headers.get
         return Reply(status, body, get("date"), get("jobboard-cluster"), get("jobboard-node"), get("jobboard-leader"))
 
-    @property
-    def has_leader(self) -> bool:
-        return self.leader is not None
-
 
 @dataclass
 class NoReply:

@@ -14,7 +14,7 @@ from urllib.parse import urlencode
 
 from jobboard._core import history, silence, values
 from jobboard._core.attempts import Attempt, NoReply, Reply, Signal, Wait, Where
-from jobboard._core.cluster import Cluster, Nodes, default_name
+from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.security import Security
 from jobboard.errors import (
     CertificateError,
@@ -153,14 +153,18 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         try:
             if isinstance(reply, Reply):
                 if (other := nodes.pin.meet(node, reply.history)) is not None:
-                    better = yield from _consider(cluster, history.Sighting(node, other, reply.has_leader), pinned)
+                    better = yield from _consider(cluster, history.Sighting(node, other, reply.leader is not None), pinned)
                     raise _from_another_cluster(node, request, reply)
-                if reply.history is None:
-                    _check_nameless(nodes, node, reply)
+                if reply.status == 401:
+                    if reply.history is None and nodes.pin.history is not None and node not in nodes.pin.members:
+                        # Only our own cluster can say that the token is wrong.
+                        raise Unavailable("it doesn't accept the token, and may belong to another cluster")
+                    if is_shortcut:
+                        raise Unavailable("it doesn't accept the token")
+                elif reply.status < 300 and reply.history is None:
+                    nodes.lack_history = True
                 elif reply.status < 300 and (unknown := nodes.shortcut.follow(node, reply)):
                     yield Background(_identify(cluster, unknown))
-                if is_shortcut and reply.status == 401:
-                    raise Unavailable("it doesn't accept the token")
             return _answer(node, request, reply)
         except TRANSIENT as error:
             # The last attempt may end before the node has heard from its peers.
@@ -213,8 +217,8 @@ class _Survey(Signal):
 
     @property
     def sightings(self) -> list[history.Sighting]:
-        found = [(url, self.replies[url]) for url in self._urls if url in self.replies]
-        return [history.Sighting(url, each, reply.has_leader) for url, reply in found if (each := history.parse(reply.history))]
+        found = [(url, history.parse(reply.history), reply.leader) for url in self._urls if (reply := self.replies.get(url))]
+        return [history.Sighting(url, each, leader is not None) for url, each, leader in found if each]
 
     def run(self, *, may_end_early: bool = False) -> Call[list[history.Sighting]]:
         self._cluster.security.reload()
@@ -301,15 +305,6 @@ def _from_another_cluster(node: str, request: Request, reply: Reply) -> Unavaila
     except JobboardError as error:
         return Unavailable("another cluster", error.outcome)
     return Unavailable("another cluster", "unknown")
-
-
-def _check_nameless(nodes: Nodes, node: str, reply: Reply) -> None:
-    """For a reply without a history."""
-    if reply.status < 300:
-        nodes.lack_history = True
-    elif reply.status == 401 and nodes.pin.history is not None and node not in nodes.pin.members:
-        # Only our own cluster can say that the token is wrong.
-        raise Unavailable("it doesn't accept the token, and may belong to another cluster")
 
 
 def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:

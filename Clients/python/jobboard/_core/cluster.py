@@ -7,7 +7,7 @@ import socket
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from urllib.parse import urlsplit
-from weakref import WeakSet
+from weakref import WeakValueDictionary
 
 from jobboard._core import silence, values
 from jobboard._core.forking import PerProcess
@@ -111,7 +111,7 @@ class Cluster:
     ) -> None:
         self.security = Security(credentials)
         self.nodes = Nodes(urls, self.security)
-        self.ledgers: PerProcess[WeakSet[Ledger]] = PerProcess(WeakSet)
+        self.ledgers: PerProcess[WeakValueDictionary[int, Ledger]] = PerProcess(WeakValueDictionary)
         self._set((os.environ.get("JOBBOARD_BOARD") or "default") if board is None else board, timeout)
 
     def _set(self, board: str, timeout: values.Duration) -> None:
@@ -133,8 +133,8 @@ class Cluster:
         if context is not None and (context.job.uuid, context.job.fence) in ((claim.uuid, claim.fence) for claim in claims):
             context._has_ended_job = True
             context._tell_of_ending(context.fence)
-        with Ledger.registry.get():
-            ledgers = list(self.ledgers.get())
+        # Unlike an iterator, `valuerefs` needs no lock while other threads open sessions.
+        ledgers = [ledger for reference in self.ledgers.get().valuerefs() if (ledger := reference())]
         kept: list[Claim | Job] = []
         for ledger in ledgers:
             ledger.start_ending(claims)

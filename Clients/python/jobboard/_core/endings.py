@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import copy
+import itertools
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
@@ -29,7 +31,6 @@ from jobboard.models import Claim, Job
 
 _MOST_ENDINGS = 1024
 _MOST_BYTES = 1 << 20
-_CLAIM_IS_OVER = (ClaimLost, NotFound)
 _REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
 _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 
@@ -67,7 +68,7 @@ class Ending:
 
     def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
         """A repeated abandon or trash is refused. The claim is over either way."""
-        return was_repeated and self._action != "consume" and isinstance(error, _CLAIM_IS_OVER)
+        return was_repeated and self._action != "consume" and isinstance(error, ClaimLost | NotFound)
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.claim.uuid}>"
@@ -116,7 +117,8 @@ class _SharedConsume(Part):
             part.request.was_repeated = True
         errors = yield from finish(cluster, [part.ending for part in parts])
         for part in parts:
-            part.answer, part.error = True, errors.get(part.ending)
+            # Several endings may have the same error, and each is raised in its own thread.
+            part.answer, part.error = True, copy.copy(errors.get(part.ending))
 
 
 def _end(cluster: Cluster, ending: Ending, *, may_share: bool = False) -> Call[Any]:
@@ -180,13 +182,13 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
     if not all(isinstance(ending, Ending) for ending in endings):
         raise InvalidArgument("finish takes a list of Consume, Abandon and Trash")
     result = Finished()
-    if limited := [ending for ending in endings if ending._to_limit is not None]:
-        try:
-            for ending in limited:
+    try:
+        for ending in endings:
+            if ending._to_limit is not None:
                 yield from ending._add_time_limits(cluster)
-        except JobboardError as error:
-            result.errors = {ending: error for ending in limited if ending._to_limit is not None}
-            endings = [ending for ending in endings if ending._to_limit is None]
+    except JobboardError as error:
+        result.errors = {ending: error for ending in endings if ending._to_limit is not None}
+        endings = [ending for ending in endings if ending._to_limit is None]
     batches = _batches(endings)
     if claim is not None and (not batches or batches[-1][0] != who):
         batches.append((who, []))
@@ -214,10 +216,9 @@ def _finish_batch(
     cluster: Cluster, who: str, batch: list[Ending], claim: Mapping[str, Any] | None, result: Finished, end: float
 ) -> Call[None]:
     uncertain: set[Ending] = set()
-    rounds = 0
-    while True:
-        encoded = {"jobs": values.encode_array(each._item for each in batch), "claim": claim and values.encode_object(claim)}
-        request = Request("POST", "/v1/finish", {"who": who}, {key: value or None for key, value in encoded.items()})
+    for rounds in itertools.count():
+        items, wanted = values.encode_array(each._item for each in batch), values.encode_object(claim) if claim else None
+        request = Request("POST", "/v1/finish", {"who": who}, {"jobs": items, "claim": wanted})
         try:
             answer = yield from calls.send(cluster, request, timeout=max(end - time.monotonic(), 1))
         except JobboardError as error:
@@ -234,9 +235,8 @@ def _finish_batch(
             result.errors.pop(ending, None)
             if "error" in outcome:
                 refusal = JobboardError.from_json(outcome["error"])
-                if request.was_repeated or refusal.outcome == "unknown":
+                if request.was_repeated or refusal.outcome == "unknown" or ending in uncertain:
                     uncertain.add(ending)
-                if ending in uncertain:
                     refusal.outcome = "unknown"
                 if not ending._is_settled_by(refusal, ending in uncertain):
                     result.errors[ending] = refusal
@@ -245,7 +245,6 @@ def _finish_batch(
             return
         cluster.nodes.failed(request.node)
         yield Pause(calls.backoff(rounds))
-        rounds += 1
 
 
 def _end_singly(cluster: Cluster, batch: list[Ending], result: Finished) -> Call[None]:

@@ -5,7 +5,6 @@ import time
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from jobboard._core.forking import PerProcess
 from jobboard.models import Claim, Job
 
 _MOST_DISOWNED = 10_000
@@ -13,9 +12,6 @@ _MOST_DISOWNED = 10_000
 
 class Ledger:
     """The claims of one session at the server, as the client knows them."""
-
-    #: Guards the sets of ledgers.
-    registry = PerProcess(lambda: threading.Lock())
 
     def __init__(self, token: str, expires: float) -> None:
         self.token = token

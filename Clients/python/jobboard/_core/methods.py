@@ -8,12 +8,8 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterat
 from typing import Any, ClassVar, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from jobboard._core import boards as _boards
-from jobboard._core import claims as _claims
-from jobboard._core import endings as _endings
-from jobboard._core import flow as _flow
+from jobboard._core import claims, endings, flow, posts, sessions
 from jobboard._core import jobs as _jobs
-from jobboard._core import posts as _posts
-from jobboard._core import sessions as _sessions
 from jobboard._core.calls import Call, Stream, T
 from jobboard._core.cluster import Cluster
 from jobboard._core.forking import PerProcess
@@ -24,30 +20,6 @@ from jobboard.models import Claim, Job
 _P = ParamSpec("_P")
 _Awaited = TypeVar("_Awaited")
 _C = TypeVar("_C", bound="BaseClient")
-
-
-class Blocking:
-    def __init_subclass__(cls, **options: Any) -> None:
-        super().__init_subclass__(**options)
-        _define_methods(cls, is_async=False)
-
-    def __enter__(self: T) -> T:
-        return self
-
-    def __exit__(self: Any, *_: object) -> None:
-        self.close()
-
-
-class Async:
-    def __init_subclass__(cls, **options: Any) -> None:
-        super().__init_subclass__(**options)
-        _define_methods(cls, is_async=True)
-
-    async def __aenter__(self: T) -> T:
-        return self
-
-    async def __aexit__(self: Any, *_: object) -> None:
-        await self.close()
 
 
 class _Method(Generic[_P, T, _Awaited]):
@@ -66,18 +38,38 @@ class _Method(Generic[_P, T, _Awaited]):
         return self
 
 
+class _Generated:
+    """A subclass gets a function in place of each `_Method`."""
+
+    def __init_subclass__(cls, **options: Any) -> None:
+        super().__init_subclass__(**options)
+        for name in dir(cls):
+            if isinstance(member := getattr(cls, name, None), _Method):
+                setattr(cls, name, _function(member.call, issubclass(cls, Async)))
+
+
+class Blocking(_Generated):
+    def __enter__(self: T) -> T:
+        return self
+
+    def __exit__(self: Any, *_: object) -> None:
+        self.close()
+
+
+class Async(_Generated):
+    async def __aenter__(self: T) -> T:
+        return self
+
+    async def __aexit__(self: Any, *_: object) -> None:
+        await self.close()
+
+
 def _method(call: Callable[Concatenate[Any, _P], Call[T]]) -> _Method[_P, T, Coroutine[Any, Any, T]]:
     return _Method(call)
 
 
 def _iterator(stream: Callable[Concatenate[Any, _P], Stream[T]]) -> _Method[_P, Iterator[T], AsyncIterator[T]]:
     return _Method(stream)
-
-
-def _define_methods(cls: type, is_async: bool) -> None:
-    for name in dir(cls):
-        if isinstance(member := getattr(cls, name, None), _Method):
-            setattr(cls, name, _function(member.call, is_async))
 
 
 def _function(call: Callable[..., Any], is_async: bool) -> Callable[..., Any]:
@@ -141,8 +133,8 @@ class BaseClient:
     def __repr__(self) -> str:
         return f"{type(self).__name__}({','.join(self.urls)!r}, {self.board!r})"
 
-    post = _method(_posts.post)
-    post_many = _method(_posts.post_many)
+    post = _method(posts.post)
+    post_many = _method(posts.post_many)
 
     get = _method(_jobs.get)
     stored = _method(_jobs.stored)
@@ -162,16 +154,16 @@ class BaseClient:
     purge = _method(_jobs.purge)
     release = _method(_jobs.release)
 
-    claim = _method(_claims.claim)
-    claim_next = _method(_claims.claim_next)
-    extend = _method(_claims.extend)
-    explain_claim = _method(_claims.explain_claim)
+    claim = _method(claims.claim)
+    claim_next = _method(claims.claim_next)
+    extend = _method(claims.extend)
+    explain_claim = _method(claims.explain_claim)
 
-    consume = _method(_endings.consume)
-    _consume_in_company = _method(_endings.consume_in_company)
-    abandon = _method(_endings.abandon)
-    trash = _method(_endings.trash)
-    finish = _method(_endings.finish)
+    consume = _method(endings.consume)
+    _consume_in_company = _method(endings.consume_in_company)
+    abandon = _method(endings.abandon)
+    trash = _method(endings.trash)
+    finish = _method(endings.finish)
 
     status = _method(_boards.status)
     pause = _method(_boards.pause)
@@ -188,18 +180,18 @@ class BaseClient:
     events = _method(_boards.events)
     watch = _iterator(_boards.watch)
 
-    groups = _iterator(_flow.groups)
-    group_policies = _method(_flow.group_policies)
-    set_group = _method(_flow.set_group)
-    delete_group = _method(_flow.delete_group)
-    schedules = _iterator(_flow.schedules)
-    schedule = _method(_flow.schedule)
-    set_schedule = _method(_flow.set_schedule)
-    pause_schedule = _method(_flow.pause_schedule)
-    resume_schedule = _method(_flow.resume_schedule)
-    run_schedule = _method(_flow.run_schedule)
-    delete_schedule = _method(_flow.delete_schedule)
-    schedule_times = _method(_flow.schedule_times)
+    groups = _iterator(flow.groups)
+    group_policies = _method(flow.group_policies)
+    set_group = _method(flow.set_group)
+    delete_group = _method(flow.delete_group)
+    schedules = _iterator(flow.schedules)
+    schedule = _method(flow.schedule)
+    set_schedule = _method(flow.set_schedule)
+    pause_schedule = _method(flow.pause_schedule)
+    resume_schedule = _method(flow.resume_schedule)
+    run_schedule = _method(flow.run_schedule)
+    delete_schedule = _method(flow.delete_schedule)
+    schedule_times = _method(flow.schedule_times)
 
 
 class BaseSession:
@@ -208,18 +200,18 @@ class BaseSession:
 
     def __init__(self, client: BaseClient, who: str | None, ttl: float, on_lost: Callable[[Job], object] | None) -> None:
         self._transport, new_keeper = client._transport, self._new_keeper
-        self._keeper = PerProcess(lambda: new_keeper(_sessions.SessionState(client._cluster, who, ttl, on_lost)))
+        self._keeper = PerProcess(lambda: new_keeper(sessions.SessionState(client._cluster, who, ttl, on_lost)))
 
     def holds(self, claim: Claim | Job) -> bool:
         """Whether the claim still lasts, as of the last heartbeat. It makes no request."""
-        return bool(self._keeper.get().state.holds(claim))
+        return (ledger := self._keeper.get().state.ledger) is not None and bool(ledger.holds(claim))
 
     def _subject(self) -> Any:
         (keeper := self._keeper.get()).start(self._transport)
         return keeper.state
 
-    claim = _method(_sessions.claim)
-    claim_next = _method(_sessions.claim_next)
-    finish = _method(_sessions.finish)
-    register = _method(_sessions.register)
-    _check_claims = _method(_sessions.check_claims)
+    claim = _method(sessions.claim)
+    claim_next = _method(sessions.claim_next)
+    finish = _method(sessions.finish)
+    register = _method(sessions.register)
+    _check_claims = _method(sessions.check_claims)

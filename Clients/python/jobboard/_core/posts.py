@@ -216,14 +216,6 @@ def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
 _RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
 
 
-class _SharedPost(Part):
-    def joined(self, items: list[bytes]) -> Request:
-        return Request("POST", self.request.path, body=values.encode_array(items))
-
-    def split(self, answer: Any) -> list[Any]:
-        return list(answer["jobs"])
-
-
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     key = idempotency_key
     # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
@@ -239,7 +231,7 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     body = values.encode_array(items) if len(items) > 1 else items[0]
     request = Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional)
     may_share = key is None and len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
-    answer = yield from (_SharedPost(request, body).send(cluster, cluster.path) if may_share else send(cluster, request))
+    answer = yield from (Part(request, body).send(cluster, cluster.path) if may_share else send(cluster, request))
     answers = answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)

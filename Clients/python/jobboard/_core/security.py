@@ -65,19 +65,19 @@ class Security:
     def __init__(self, given: Credentials) -> None:
         if given.token is not None and given.token_file:
             raise InvalidArgument("pass either a token or a token file, not both")
-        self._ca_file: _WatchedFile | None = None
+        self._ca_file = _WatchedFile(path, _load_authorities) if (path := _path(given.tls_ca, CA_VARIABLE)) else None
         self._token_file: _WatchedFile | None = None
         self._token: str | None = None
         self._replacements = 0
         #: What the token's worker names must start with; None until the cluster has said it.
         self.who_prefix: str | None = None
-        if path := _path(given.tls_ca, CA_VARIABLE):
-            self._ca_file = _WatchedFile(path, _load_authorities)
         if given.token is not None:
             self._token = _token(given.token, "a token must be")
         elif path := _path(given.token_file, TOKEN_VARIABLE):
             self._token_file = _WatchedFile(path, _load_token)
             self._token = self._token_file.content
+        self.has_token = self._token is not None
+        self.needs_tls = self.has_token or self._ca_file is not None
 
     @property
     def authorities(self) -> str | None:
@@ -90,14 +90,6 @@ class Security:
         ca_file, token_file = ("" if file is None else file._path for file in (self._ca_file, self._token_file))
         # A pipe can't be read again.
         return Credentials(ca_file, None, token_file) if _stamp(token_file) else Credentials(ca_file, self._token, "")
-
-    @property
-    def has_token(self) -> bool:
-        return self._token is not None
-
-    @property
-    def needs_tls(self) -> bool:
-        return self.has_token or self.authorities is not None
 
     def headers(self, others: dict[str, str]) -> dict[str, str]:
         return others if self._token is None else {**others, "Authorization": f"Bearer {self._token}"}

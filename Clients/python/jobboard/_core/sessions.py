@@ -42,19 +42,20 @@ class SessionState:
         self._on_lost = on_lost
         self._lock = threading.Lock()
 
-    def holds(self, claim: Claim | Job) -> bool:
-        ledger = self.ledger
-        return ledger is not None and ledger.holds(claim)
-
     def adopt(self, ledger: Ledger) -> None:
         """Several calls may have opened a session at once; the first one stays."""
-        with Ledger.registry.get():
-            self.cluster.ledgers.get().add(ledger)
+        self.cluster.ledgers.get()[id(ledger)] = ledger
         with self._lock:
             if self.ledger is None and not self.is_closed:
                 self.ledger, self.unregistered = ledger, set(self.entities)
             else:
                 self.unclosed.append(ledger.token)
+
+    def confirm(self, ledger: Ledger) -> bool:
+        """Returns whether the session is live, and ends it if not."""
+        if not (is_live := ledger.is_live):
+            self.end(ledger, "no heartbeat was answered in time")
+        return is_live
 
     def end(self, ledger: Ledger, reason: str | None) -> None:
         with self._lock:
@@ -81,10 +82,8 @@ def _opened(state: SessionState, timeout: float | None = None) -> Call[Ledger]:
         if state.is_closed:
             yield from _close_unclosed(state, 1)
             raise SessionExpired("the session is closed")
-        if (ledger := state.ledger) is not None:
-            if ledger.is_live:
-                return ledger
-            state.end(ledger, "no heartbeat was answered in time")
+        if (ledger := state.ledger) is not None and state.confirm(ledger):
+            return ledger
         state.who = yield from calls.worker_name(state.cluster.using(timeout=timeout), state.given_who)
         sent = time.monotonic()
         request = Request("POST", "/v1/sessions", {"who": state.who, "ttl_ms": round(state.ttl * 1000)})
@@ -193,8 +192,8 @@ def keep(state: SessionState) -> Call[None]:
 
 
 def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
-    if not ledger.is_live:
-        return state.end(ledger, "no heartbeat was answered in time")
+    if not state.confirm(ledger):
+        return
     known, sent = ledger.fences(), time.monotonic()
     request = Request("PUT", f"/v1/sessions/{ledger.token}")
     try:
@@ -204,14 +203,12 @@ def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
     except JobboardError as error:
         if isinstance(error, (SessionExpired, *calls.DENIED)) or not ledger.is_live:
             state.end(ledger, str(error))
-        return None
-    if not ledger.is_live:
-        # `holds` may have said so already, and must not take it back.
-        return state.end(ledger, "no heartbeat was answered in time")
-    ledger.expires = sent + state.ttl
-    state.report(ledger.take_lost(known, answer))
-    yield from _abandon_strays(state, ledger.take_strays(answer))
-    return None
+        return
+    # `holds` may have said meanwhile that it has ended, and must not take it back.
+    if state.confirm(ledger):
+        ledger.expires = sent + state.ttl
+        state.report(ledger.take_lost(known, answer))
+        yield from _abandon_strays(state, ledger.take_strays(answer))
 
 
 def check_claims(state: SessionState) -> Call[None]:

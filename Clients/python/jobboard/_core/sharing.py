@@ -9,13 +9,13 @@ from collections.abc import Hashable
 from contextlib import suppress
 from typing import Any, ClassVar
 
-from jobboard._core import calls
+from jobboard._core import calls, values
 from jobboard._core.attempts import WHERE, Signal, Wait
 from jobboard._core.calls import Call, Request
 from jobboard._core.cluster import Cluster
 from jobboard.errors import JobboardError, Moved, Overloaded, Unavailable
 
-#: Seconds that a call waits for the request before it, so that a slow one holds nobody up.
+#: Seconds that a call waits for the request before it, so that a slow one holds up no other.
 GATHERING = 0.01
 #: A request stays well below the 1 MiB that proxies accept by default.
 MOST_PARTS, MOST_PART_BYTES = 64, 8 << 10
@@ -36,12 +36,6 @@ class Part(Signal):
     def __init__(self, request: Request, item: bytes) -> None:
         self.request, self.item = request, item
 
-    def joined(self, items: list[bytes]) -> Request:
-        raise NotImplementedError
-
-    def split(self, answer: Any) -> list[Any]:
-        raise NotImplementedError
-
     def send(self, cluster: Cluster, kind: Hashable) -> Call[Any]:
         """Like `calls.send`. Only parts of the same class and `kind` are joined."""
         scope, caller = yield WHERE
@@ -51,7 +45,7 @@ class Part(Signal):
         try:
             # A signal handler, or a greenlet whose locks aren't patched, would block the request that it waits for.
             if caller not in senders and len(self.item) <= MOST_PART_BYTES:
-                if (yield from self._is_taken(waiting, senders)):
+                if senders and (yield from self._is_taken(waiting, senders)):
                     yield from self._await(began + 2 * cluster.timeout)
                 else:
                     yield from self._lead(cluster, waiting, senders, caller)
@@ -66,12 +60,15 @@ class Part(Signal):
 
     def _is_taken(self, waiting: deque[Part], senders: list[object]) -> Call[bool]:
         """Waits for the request in flight. Returns whether another caller has taken this part along."""
+        is_taken = True
         waiting.append(self)
         try:
             if senders and len(waiting) < MOST_PARTS:
                 yield Wait(self, GATHERING)
         finally:
-            is_taken = not _remove(waiting, self)
+            with suppress(ValueError):
+                waiting.remove(self)
+                is_taken = False
         return is_taken
 
     def _lead(self, cluster: Cluster, waiting: deque[Part], senders: list[object], caller: object) -> Call[None]:
@@ -87,7 +84,7 @@ class Part(Signal):
                 yield from self._send_all(cluster, parts)
         finally:
             senders.remove(caller)
-            # The next request first, so that it is under way while the others go on.
+            # The next request first, so that it is in flight while the others go on.
             with suppress(IndexError):
                 if waiting:
                     waiting[0].set()
@@ -107,11 +104,12 @@ class Part(Signal):
             yield Wait(self, rest)
 
     def _send_all(self, cluster: Cluster, parts: list[Part]) -> Call[None]:
+        """Posts the items as an array of jobs. A subclass may send other things."""
+        shared = Request("POST", self.request.path, body=values.encode_array(part.item for part in parts))
         # It stays so if the sender is cancelled or interrupted.
         may_have_acted = True
         try:
-            answers = self.split((yield from calls.send(cluster, shared := self.joined([part.item for part in parts]))))
-            for part, answer in zip(parts, answers, strict=True):
+            for part, answer in zip(parts, (yield from calls.send(cluster, shared))["jobs"], strict=True):
                 part.answer = answer
             may_have_acted = shared.was_repeated
         except JobboardError as error:
@@ -123,11 +121,3 @@ class Part(Signal):
         finally:
             for part in parts:
                 part.request.was_repeated |= may_have_acted
-
-
-def _remove(waiting: deque[Part], part: Part) -> bool:
-    try:
-        waiting.remove(part)
-    except ValueError:
-        return False
-    return True
