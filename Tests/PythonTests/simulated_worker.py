@@ -11,8 +11,8 @@ from types import SimpleNamespace
 from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
 from jobboard._worker import solitude
-from jobboard._worker.actions import Activity, Claim, End, Forget, Gather, Nudge, Report, Retire, Start, TimeOut, Work
-from jobboard._worker.core import Settings, WorkerCore
+from jobboard._worker.actions import Activity, Settings, Work
+from jobboard._worker.core import WorkerCore
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.turns import Turn
 from jobboard.models import Job
@@ -52,6 +52,7 @@ class World:
             until_idle=pick.choice([None, 0, 0.3]),
             is_supervised=is_supervised,
             quota=pick.choice([INF, INF, INF, 7]) if is_supervised else INF,
+            memory=1,
         )
         self.now, self.events, self.order, self.seen = 0.0, [], itertools.count(1), Counter()
         self.core = WorkerCore(self.settings, 0)
@@ -66,7 +67,7 @@ class World:
         for fault in pick.choices([self.release, self.release, self.expire, self.stop, self.yield_turn], k=pick.randrange(4)):
             self.after(pick.choice([0.03, 0.3, 3]) * pick.random(), fault)
         if is_supervised and pick.random() < 0.15:
-            self.after(pick.random(), pick.choice([self.stall, self.stall, lambda: self.step(self.core.outgrown)]))
+            self.after(pick.random(), pick.choice([self.stall, self.stall, lambda: self.step(self.core.measured, 2)]))
 
     def draw(self, uuid, is_odd):
         pick = self.random
@@ -100,7 +101,7 @@ class World:
 
     def step(self, event, *arguments):
         for action in event(*arguments, self.now):
-            self.seen[getattr(action, "name", type(action).__name__)] += 1
+            self.seen[action[0]] += 1
             self.perform(action)
         core = self.core
         held = [work.job for work in (*core.waiting, *core.running.values())]
@@ -110,31 +111,31 @@ class World:
 
     def perform(self, action):
         match action:
-            case Claim(count, wait, failures):
+            case "claim", count, wait, failures:
                 assert self.claiming is None and count > 0 and self.stopped == INF and not self.is_retired
                 self.claiming = action
                 self.after(0.001 + 0.1 * failures, lambda end=self.now + wait: self.serve_claim(count, end))
-            case Report():
-                assert self.reporting is None and action.endings and not (action.jobs and self.stopped < INF)
-                self.reporting, self.gathering = action, None
+            case "report", endings, count:
+                assert self.reporting is None and endings and not (count and self.stopped < INF)
+                self.reporting, self.gathering = (endings, count), None
                 self.after(self.random.choice([0.001, 0.004, 0.03]), self.serve_report)
-            case Gather(seconds):
+            case "gather", seconds:
                 assert self.reporting is None, "it would replace the report"
                 self.gathering = action
                 self.after(seconds, lambda: self.gathering is action and self.step(self.core.gathered))
-            case Start(work):
+            case "start", work:
                 self.start(work)
-            case TimeOut(work):
+            case "time_out", work:
                 self.step(self.core.timed_out, work, Abandon(work.job, failure="timeout"))
-            case End(work):
+            case "end", work:
                 self.handlers[work].told = self.now
                 if not work.run.blocks_loop:
                     self.after(work.run.cleans_up, lambda: self.finish(work, Abandon(work.job)))
-            case Forget(work):
+            case "forget", work:
                 assert self.now >= self.end_of_cleanup(work), "a task had no time to clean up"
-            case Retire():
+            case "retire", _:
                 self.is_retired = True
-            case Nudge.TICK:
+            case ("tick",):
                 self.plan_tick(0)
 
     # The worker's threads.

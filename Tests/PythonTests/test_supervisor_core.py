@@ -5,8 +5,9 @@ import signal
 from collections import Counter
 
 import pytest
+from jobboard._worker.actions import Settings
 from jobboard._worker.blame import Exit, Snapshot, State
-from jobboard._worker.pool import Pool, WorkerSettings
+from jobboard._worker.pool import Pool
 from jobboard._worker.turns import Wish
 from supervision_simulation import World
 
@@ -41,8 +42,8 @@ def end(pool, key, last, others=None):
     return pool.step({key: last, **(others or {})}, [], 1)
 
 
-def two_processes(until_idle=False):
-    pool = Pool(WorkerSettings(2, 8, 30, 30, until_idle))
+def two_processes(until_idle=None):
+    pool = Pool(Settings(8, 30, 30, until_idle, processes=2))
     assert pool.step({}, [], 1) == [("start", 1, False)]
     assert ("start", 2, False) not in pool.step({1: seen(State.STARTING)}, [], 1)
     assert ("start", 2, True) in pool.step({1: seen()}, [], 1)
@@ -51,7 +52,7 @@ def two_processes(until_idle=False):
 
 @pytest.mark.parametrize(("code", "expected"), [(1, 1), (-signal.SIGSEGV, 128 + signal.SIGSEGV)])
 def test_an_app_that_cannot_be_loaded_ends_the_worker(code, expected):
-    pool = Pool(WorkerSettings(2, 8, 30, 30, False))
+    pool = Pool(Settings(8, 30, 30, None, processes=2))
     pool.step({}, [], 1)
     assert end(pool, 1, seen(State.STARTING, code=code)) == []
     assert pool.is_over and pool.exit_code == expected
@@ -65,14 +66,14 @@ def test_only_a_deliberate_exit_code_stops_the_other_processes(exit, is_delibera
 
 
 def test_an_idle_worker_ends_with_its_last_process():
-    pool = two_processes(until_idle=True)
+    pool = two_processes(until_idle=0)
     end(pool, 1, seen(exit=Exit.CLEAN, code=0), {2: seen()})
     assert not pool.is_over
     assert end(pool, 2, seen(exit=Exit.CLEAN, code=0)) == [] and pool.is_over
 
 
 def test_an_idle_worker_looks_again_when_a_crash_has_returned_jobs():
-    pool, crashed = two_processes(until_idle=True), seen(code=-signal.SIGKILL)
+    pool, crashed = two_processes(until_idle=0), seen(code=-signal.SIGKILL)
     end(pool, 1, seen(exit=Exit.CLEAN, code=0), {2: seen()})
     end(pool, 2, crashed)
     assert pool.step({}, [], 100) == [("start", 3, True)]

@@ -1,14 +1,31 @@
-"""What the worker's core knows of a job, and what it asks its threads to do."""
+"""What the worker's core knows of its settings and jobs, and what it asks its threads to do."""
 
 from __future__ import annotations
 
-import enum
 import math
 from dataclasses import dataclass
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple
 
 from jobboard._core.endings import Ending
 from jobboard.models import Job
+
+
+@dataclass(frozen=True)
+class Settings:
+    concurrency: int
+    ttl: float
+    grace: float
+    until_idle: float | None
+    #: None adapts it to the tasks.
+    prefetch: int | None = None
+    processes: int = 1
+    #: After how many jobs and beyond how many bytes a process is replaced.
+    quota: float = math.inf
+    memory: float = math.inf
+    #: The process can be replaced. In a program's own process, no thread can be ended.
+    is_supervised: bool = False
+    #: An earlier process has reached the cluster, so an outage is no wrong setting.
+    is_replacement: bool = False
 
 
 @dataclass(eq=False, slots=True)
@@ -43,62 +60,21 @@ class Activity(NamedTuple):
     waits_for_jobs: bool
 
 
-class Claim(NamedTuple):
-    """Answered by `claimed` or `claim_failed`. `failures`: of the claims before it, to back off by."""
-
-    jobs: int
-    wait: float
-    failures: int
-
-
-class Report(NamedTuple):
-    """Ends claims, and claims up to `jobs` more in the same request. Answered by `reported`."""
-
-    endings: list[Ending]
-    jobs: int
-
-
-class Gather(NamedTuple):
-    """Answered by `gathered` after that time, unless a `Report` comes first."""
-
-    seconds: float
-
-
-class Start(NamedTuple):
-    """Answered by `finished`."""
-
-    work: Work
-
-
-class TimeOut(NamedTuple):
-    """Answered at once by `timed_out`, with the handler's stack."""
-
-    work: Work
-
-
-class End(NamedTuple):
-    """Tells the handler to return."""
-
-    work: Work
-
-
-class Forget(NamedTuple):
-    """The job is being reported, though its handler is still running."""
-
-    work: Work
-
-
-class Retire(NamedTuple):
-    """Asks the supervisor for another process."""
-
-    is_stuck: bool
-
-
-class Nudge(enum.Enum):
-    #: The next tick is due earlier than was planned.
-    TICK = enum.auto()
-    #: Ask the cluster which claims still last. Answered by `lost`, if any don't.
-    CHECK_CLAIMS = enum.auto()
-
-
-Action = Claim | Report | Gather | Start | TimeOut | End | Forget | Retire | Nudge
+Action = (
+    # How many jobs, how long to wait for them, and the failures to back off by. Answered by `claimed` or `claim_failed`.
+    tuple[Literal["claim"], int, float, int]
+    # Ends claims, and claims up to this many more in the same request. Answered by `reported`.
+    | tuple[Literal["report"], list[Ending], int]
+    # Answered by `gathered` after these seconds, unless a report comes first.
+    | tuple[Literal["gather"], float]
+    # Answered by `finished`; and at once by `timed_out`, with the handler's stack.
+    | tuple[Literal["start", "time_out"], Work]
+    # Tells the handler to return; and that its job is being reported though it has not.
+    | tuple[Literal["end", "forget"], Work]
+    # Asks the supervisor for another process, and says whether this one has a stuck task.
+    | tuple[Literal["retire"], bool]
+    # Asks the cluster which claims still last. Answered by `lost`, if any don't.
+    | tuple[Literal["check_claims"]]
+    # The next tick is due earlier than was planned.
+    | tuple[Literal["tick"]]
+)

@@ -56,7 +56,7 @@ class Snapshot:
     death: str = ""
     #: Fences that its session lacked at the supervisor's last heartbeat.
     lost: Collection[int] = ()
-    #: Its programs have ended too, and its jobs are given back.
+    #: Its programs have ended too, and its jobs are abandoned.
     is_gone: bool = False
 
 

@@ -20,8 +20,9 @@ from jobboard._core import durations
 from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes
+from jobboard._worker.actions import Settings
 from jobboard._worker.child import Supervision
-from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE, WorkerSettings
+from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE
 from jobboard._worker.prefetch import UNSET
 from jobboard._worker.processes import Command
 from jobboard._worker.signals import handling_stops, share_own_stops
@@ -111,9 +112,9 @@ def work(
     if (role := processes.role()) is None:
         _export_credentials(options, again is not None and os.name == "posix")
     command = Command(again or (), os.getcwd(), dict(os.environ), processes.inherited())
-    lifetime = options.max_jobs_per_process or math.inf, options.max_memory or math.inf
-    until_idle = options.until_idle is not None
-    settings = WorkerSettings(options.processes, options.concurrency, options.ttl, options.grace, until_idle, *lifetime)
+    quota, memory = options.max_jobs_per_process or math.inf, options.max_memory or math.inf
+    times = options.ttl, options.grace, options.until_idle
+    settings = Settings(options.concurrency, *times, processes=options.processes, quota=quota, memory=memory)
     if role is None and again is not None and (os.name == "posix" or options.processes > 1):
         set_up_logs()
         if os.name != "posix":
@@ -154,8 +155,8 @@ def work(
 
     with handling_stops(stop):
         if role is not None:
-            worker._supervision = Supervision(role, command, app._connection(), settings)
-        elif min(lifetime) != math.inf:
+            worker._supervision = Supervision(role, command, settings)
+        elif min(quota, memory) != math.inf:
             raise InvalidArgument("--max-jobs-per-process and --max-memory need a supervisor, which this worker can't have")
         worker.run()
     return 0

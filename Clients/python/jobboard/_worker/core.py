@@ -1,4 +1,4 @@
-"""A worker's decisions: what to claim, start, give back and report, and when it is done.
+"""A worker's decisions: what to claim, start, abandon and report, and when it is done.
 
 Each public method takes an event and the time, and returns actions. Nothing here reads a clock, waits or locks.
 """
@@ -8,15 +8,14 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass
 
 from jobboard._core import calls
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.outbox import Outbox
 from jobboard._worker import watch
-from jobboard._worker.actions import Action, Activity, Claim, Forget, Gather, Nudge, Report, Retire, Start, Work
+from jobboard._worker.actions import Action, Activity, Settings, Work
 from jobboard._worker.logs import log
-from jobboard._worker.prefetch import AdaptivePrefetch, Prefetch
+from jobboard._worker.prefetch import Prefetch
 from jobboard._worker.solitude import Solitude
 from jobboard._worker.turns import Turn
 from jobboard.errors import CertificateError, JobboardError, SessionExpired
@@ -29,33 +28,16 @@ MOST_CLAIMS = 1000
 _TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2
 
 
-@dataclass(frozen=True)
-class Settings:
-    concurrency: int
-    #: None adapts it to the tasks.
-    prefetch: int | None
-    ttl: float
-    grace: float
-    until_idle: float | None
-    is_supervised: bool = False
-    #: How many jobs the process may claim in all.
-    quota: float = math.inf
-    #: An earlier process has reached the cluster, so an outage is no wrong setting.
-    is_replacement: bool = False
-
-
 class WorkerCore:
     """A job has a slot from the request that may claim it until its ending is sent."""
 
     def __init__(self, settings: Settings, now: float) -> None:
         self._settings, self._quota, size = settings, settings.quota, settings.concurrency
         # Jobs that are being reported and their replacements are in the session at the same time.
-        self.prefetch = (
-            AdaptivePrefetch(size, MOST_CLAIMS // 2 - size) if settings.prefetch is None else Prefetch(settings.prefetch)
-        )
+        self.prefetch = Prefetch(settings.prefetch, size, MOST_CLAIMS // 2 - size)
         self._most_replacements = MOST_CLAIMS - size - (settings.prefetch or 0)
         self.solitude, self.outbox = Solitude(), Outbox("report jobs")
-        self._watch = watch.Watch(size, settings.grace, settings.is_supervised, now)
+        self._watch = watch.Watch(settings, now)
         self.waiting: deque[Work] = deque()
         #: By the `id` of their job, since a cluster that was re-created hands out the same fences again.
         self.running: dict[int, Work] = {}
@@ -63,8 +45,8 @@ class WorkerCore:
         self.stuck: set[Work] = set()
         #: By board and uuid: the run that keeps another of its job from starting.
         self._current: dict[tuple[str, str], Work] = {}
-        self._claim: Claim | None = None
-        self._report: Report | None = None
+        #: How many jobs the claim and the report in flight may bring, and how long the claim waits for them.
+        self._claiming, self._replacing, self._claim_wait = 0, 0, 0.0
         #: The claim in flight was sent without any job, and none has been reported since: it sees all follow-ups.
         self._is_idle = False
         self._is_gathering = self._is_retired = self.is_over = False
@@ -78,8 +60,8 @@ class WorkerCore:
     def tick(self, activities: Mapping[Work, Activity], blocked: float, turn: Turn, now: float) -> list[Action]:
         """Due at `next_tick`. `turn` answers `wishes`; the others are for `Watch.look`."""
         for action in self._watch.look(list(self.running.values()), activities, blocked, now):
-            if isinstance(action, Forget):
-                self._give_up(action.work)
+            if action[0] == "forget":
+                self._give_up(action[1])
             else:
                 self._actions.append(action)
         self.solitude.turn = turn
@@ -88,7 +70,7 @@ class WorkerCore:
             self.solitude.excuse()
         if late := [work for work in self.waiting if now >= self._due(work)]:
             self.prefetch.overshot(now)
-            self._give_back(late)
+            self._abandon(late)
         self.next_tick = min(now + _TICK, self._due(self.waiting[0]) if self.waiting else math.inf)
         return self._advance(now)
 
@@ -113,7 +95,7 @@ class WorkerCore:
     def claimed(self, works: list[Work], now: float) -> list[Action]:
         if self._failures:
             log.info("the cluster answers again")
-        self._claim, self._failures, self._has_started = None, 0, True
+        self._claiming, self._failures, self._has_started = 0, 0, True
         if self._is_idle and not works and self._settings.until_idle is not None:
             self.stop(now + self._settings.grace)
         # The claim has looked for the next suspect.
@@ -122,7 +104,7 @@ class WorkerCore:
         return self._take(works, now)
 
     def claim_failed(self, error: JobboardError, is_registered: bool, now: float) -> list[Action]:
-        self._claim, self._has_started = None, self._has_started or is_registered
+        self._claiming, self._has_started = 0, self._has_started or is_registered
         if not self._is_stopping:
             if not _may_pass(error, self._has_started) or (self._is_idle and self._settings.until_idle is not None):
                 return self.fail(error, now)
@@ -149,14 +131,15 @@ class WorkerCore:
     def timed_out(self, work: Work, verdict: Abandon, now: float) -> list[Action]:
         return [watch.end(work, verdict, now)]
 
-    def outgrown(self, now: float) -> list[Action]:
-        """The process uses too much memory."""
-        self._retire(is_stuck=False)
+    def measured(self, memory: int, now: float) -> list[Action]:
+        if memory > self._settings.memory and not self._is_stopping:
+            log.info("this process uses %d MiB, more than --max-memory; replacing it", memory >> 20)
+            self._retire(is_stuck=False)
         return self._advance(now)
 
     def gathered(self, now: float) -> list[Action]:
         self._is_gathering = False
-        if self.outbox.waiting and self._report is None and not self.is_over:
+        if self.outbox.waiting and not (self.outbox.sent or self.is_over):
             self._send(now)
         return self._advance(now)
 
@@ -164,9 +147,8 @@ class WorkerCore:
         self, errors: Mapping[Ending, JobboardError], instead: Iterable[Ending], works: list[Work], now: float
     ) -> list[Action]:
         """`instead`: what to report for endings that were refused."""
-        assert self._report is not None
-        self.prefetch.replaced(self._report.jobs, len(works), now - self._report_sent, now)
-        self._report = None
+        self.prefetch.replaced(self._replacing, len(works), now - self._report_sent, now)
+        self._replacing = 0
         self.outbox.settle(errors)
         self.outbox.waiting += instead
         return self._take(works, now)
@@ -192,16 +174,16 @@ class WorkerCore:
             work.claimed = self._last_job = now
         self.waiting += works
         if self._is_retired:
-            self._give_back(works)
+            self._abandon(works)
         self._start(now)
         if urgent := [work for work in works if work.is_urgent]:
             self.prefetch.rest(now)
-            self._give_back(work for work in urgent if work in self.waiting and work.job is not self.solitude.suspect)
+            self._abandon(work for work in urgent if work in self.waiting and work.job is not self.solitude.suspect)
         if self._quota <= 0:
             self._retire(is_stuck=False)
         if self.waiting and (due := self._due(self.waiting[0])) < self.next_tick:
             self.next_tick = due
-            self._actions.append(Nudge.TICK)
+            self._actions.append(("tick",))
         return self._advance(now)
 
     def _advance(self, now: float, may_claim: bool = True) -> list[Action]:
@@ -209,12 +191,12 @@ class WorkerCore:
         if not self.is_over:
             if self.waiting:
                 self._start(now)
-            if self.outbox.waiting and self._report is None:
+            if self.outbox.waiting and not self.outbox.sent:
                 if not (self.running or self.outbox.pause):
                     self._send(now)
                 elif not self._is_gathering:
                     self._is_gathering = True
-                    self._actions.append(Gather(self.outbox.pause or _GATHERING))
+                    self._actions.append(("gather", self.outbox.pause or _GATHERING))
             if self._is_stopping:
                 self._drain(now)
             elif may_claim:
@@ -224,8 +206,8 @@ class WorkerCore:
 
     def _start(self, now: float) -> None:
         waiting, solitude = self.waiting, self.solitude
-        if self.deadline != math.inf:
-            self._give_back(waiting)
+        if self.deadline != math.inf or self.is_over:
+            self._abandon(waiting)
         while waiting and solitude.turn is Turn.SHARED and len(self.running) < self._settings.concurrency:
             if solitude.is_needed_by(waiting[0].job):
                 solitude.begin(waiting[0].job, now)
@@ -249,9 +231,9 @@ class WorkerCore:
             self.outbox.waiting.append(Abandon(job, delay=1))
         else:
             self.running[id(job)] = work
-            self._actions.append(Start(work))
+            self._actions.append(("start", work))
 
-    def _give_back(self, works: Iterable[Work]) -> None:
+    def _abandon(self, works: Iterable[Work]) -> None:
         for work in list(works):
             self.waiting.remove(work)
             self.outbox.waiting.append(Abandon(work.job))
@@ -278,46 +260,45 @@ class WorkerCore:
             return self._let_run_again(work)
         self.stuck.add(work)
         self._retract(work, work.verdict or Abandon(job))
-        return self._actions.append(Forget(work))
+        return self._actions.append(("forget", work))
 
     def _retire(self, *, is_stuck: bool) -> None:
         """Another process takes over, and this one has as long as its runs need."""
         if is_stuck:
-            self._give_back(self.waiting)
+            self._abandon(self.waiting)
         if is_stuck or not self._is_stopping:
             self._is_retired = True
-            self._actions.append(Retire(is_stuck))
+            self._actions.append(("retire", is_stuck))
 
     def _room(self, extra: int) -> int:
         if self._is_stopping or self.solitude.turn is not Turn.SHARED:
             return 0
         taken = len(self.running) + len(self.waiting) + len(self.outbox.waiting)
-        reserved = (self._claim.jobs if self._claim else 0) + (self._report.jobs if self._report else 0)
-        return int(max(min(self._settings.concurrency + extra - taken, self._quota) - reserved, 0))
+        return int(max(min(self._settings.concurrency + extra - taken, self._quota) - self._claiming - self._replacing, 0))
 
     def _send(self, now: float) -> None:
         endings = self.outbox.take()
-        self._report = Report(endings, min(self._room(self.prefetch.extra(now, is_replacing=True)), self._most_replacements))
+        self._replacing = min(self._room(self.prefetch.extra(now, is_replacing=True)), self._most_replacements)
         self._report_sent, self._is_gathering, self._is_idle = now, False, False
-        self._actions.append(self._report)
+        self._actions.append(("report", endings, self._replacing))
 
     def _claim_more(self, now: float) -> None:
         if self.solitude.turn is Turn.ALONE and self._is_empty:
             # Suspects come in a row, so it keeps the turn for the next job. A claim that waits shows that there is none.
-            if self._claim is None:
-                self._ask(Claim(1, 0, self._failures), is_idle=False)
-            elif self._claim.wait:
+            if not self._claiming:
+                self._claim(1, 0, is_idle=False)
+            elif self._claim_wait:
                 self.solitude.end()
-        elif self._claim is None and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
+        elif not self._claiming and (count := self._room(self.prefetch.extra(now, is_replacing=False))):
             wait = self._settings.until_idle
             if wait is not None and not self._is_empty:
                 # The idle time can only start with the next claim, so a wait beside running jobs grows with their age.
                 wait = min(max((now - self._last_job) / 2, 0.02), 1)
-            self._ask(Claim(count, calls.WAIT_SLICE if wait is None else wait, self._failures), self._is_empty)
+            self._claim(count, calls.WAIT_SLICE if wait is None else wait, self._is_empty)
 
-    def _ask(self, claim: Claim, is_idle: bool) -> None:
-        self._claim, self._is_idle = claim, is_idle
-        self._actions.append(claim)
+    def _claim(self, count: int, wait: float, is_idle: bool) -> None:
+        self._claiming, self._claim_wait, self._is_idle = count, wait, is_idle
+        self._actions.append(("claim", count, wait, self._failures))
 
     def _drain(self, now: float) -> None:
         if (self.running or self.waiting) and now < self.deadline:
@@ -329,7 +310,7 @@ class WorkerCore:
         least = self._drained + _LAST_REPORTS
         if not self.outbox or now >= (least + self._settings.ttl if self.deadline == math.inf else max(least, self.deadline)):
             self.is_over = True
-            self._actions.append(Nudge.TICK)
+            self._actions.append(("tick",))
 
 
 def _may_pass(error: JobboardError, has_started: bool) -> bool:

@@ -21,7 +21,7 @@ _MOST = 16
 
 
 class Crashed(Abandon):
-    """Gives a job back with the mark. Pass it through `marked` before reporting it."""
+    """Abandons a job with the mark. Pass it through `marked` before reporting it."""
 
     def __init__(self, claim: Claim | Job, cause: str, *, is_guilty: bool, delay: float | None = None) -> None:
         super().__init__(claim, delay=delay, failure=cause if is_guilty else None)

@@ -22,9 +22,9 @@ from jobboard._client import Client, Session
 from jobboard._context import Context
 from jobboard._core.endings import Abandon, Ending
 from jobboard._worker import processes, stacks
+from jobboard._worker.actions import Settings
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
-from jobboard._worker.pool import WorkerSettings
 from jobboard._worker.processes import Command, Process, Role
 from jobboard._worker.run import Run
 from jobboard._worker.signals import handling_stops
@@ -57,10 +57,8 @@ class _Channel:
         left = memoryview(len(data).to_bytes(8, "big") + data)
         with self._sending:
             while left:
-                try:
+                with suppress(TimeoutError):
                     left = left[self.socket.send(left) :]
-                except TimeoutError:
-                    continue
 
     def receive(self) -> Any:
         """Returns None if nothing has come after a moment. Raises OSError once the other side is gone."""
@@ -102,10 +100,6 @@ class _Cell:
             raise ConnectionResetError
         return message
 
-    def cause(self) -> str:
-        self.process.wait(5)
-        return self.process.cause()
-
     def close(self, timeout: float = 0) -> None:
         self.channel.socket.close()
         self.process.wait(timeout)
@@ -116,7 +110,7 @@ class _Cell:
 
 
 class Isolation:
-    def __init__(self, command: Command, settings: WorkerSettings) -> None:
+    def __init__(self, command: Command, settings: Settings) -> None:
         self._command, self._settings, self._is_closed = command, settings, False
         self._changed = threading.Condition()
         self._idle: list[_Cell] = []
@@ -141,7 +135,7 @@ class Isolation:
             return ending
         finally:
             cell.jobs, cell.idle_since = cell.jobs + 1, time.monotonic()
-            is_reusable = memory is not None and memory <= self._settings.memory and cell.jobs < self._settings.jobs
+            is_reusable = memory is not None and memory <= self._settings.memory and cell.jobs < self._settings.quota
             if memory is None:
                 self._interrupt(cell, run)
             elif not is_reusable:
@@ -158,10 +152,7 @@ class Isolation:
                 if run.context.lost or (run.job.max_run and time.monotonic() - run.claimed > _LONGEST_WAIT):
                     return None
                 if (cell := self._take_idle()) is not None:
-                    if not cell.is_ready:
-                        break
-                    self._busy += 1
-                    return cell
+                    break
                 # Starts take the processor, and a short job may free a process meanwhile.
                 if self._starting < (os.cpu_count() or 1) and (run.rules.isolated or self._busy < _MOST_FOR_SUSPECTS):
                     break
@@ -187,29 +178,25 @@ class Isolation:
     def _start(self, cell: _Cell, run: Run) -> _Cell | None:
         """Waits until the process has imported the app."""
         try:
-            while cell.receive() is None:
-                now = time.monotonic()
-                if now - cell.started > _LONGEST_START:
-                    break
+            while not cell.is_ready and cell.receive() is None:
+                if (now := time.monotonic()) - cell.started > _LONGEST_START:
+                    raise TimeoutError(f"the app was not imported within {_LONGEST_START} s")
                 if run.context.lost or (run.job.max_run and now - run.claimed > _SLOW_START):
                     # If it were killed, an app that is slow to import could never run such a job.
                     cell.idle_since = now
                     with self._changed:
                         self._idle.insert(0, cell)
                     return None
-            else:
-                cell.is_ready = True
-                return cell
-        except OSError:
-            cause = cell.cause()
+        except OSError as error:
+            cause = str(error) if isinstance(error, TimeoutError) else cell.process.cause()
             # A service manager sends it to all processes, and a starting one has no handler yet.
             is_stopped = cell.process.status == -signal.SIGTERM
             cell.close()
             if is_stopped:
                 return None
             raise OSError(cause) from None
-        cell.close()
-        raise OSError(f"the app was not imported within {_LONGEST_START} s")
+        cell.is_ready = True
+        return cell
 
     def _converse(self, cell: _Cell, run: Run) -> tuple[Ending, int | None]:
         """Returns the ending, and the process's memory unless it must be killed."""
@@ -231,7 +218,7 @@ class Isolation:
             ending.claim = job
             return ending, memory
         except OSError:
-            run.log_failure(cause := cell.cause())
+            run.log_failure(cause := cell.process.cause())
             return Crashed(job, cause, is_guilty=True, delay=run.rules.delay(job.failures)), None
 
     def _interrupt(self, cell: _Cell, run: Run) -> None:

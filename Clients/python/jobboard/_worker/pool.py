@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 import signal
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
 from typing import Any, Literal
 
 from jobboard._core.calls import backoff
+from jobboard._worker.actions import Settings
 from jobboard._worker.blame import Exit, Record, Snapshot, State, Verdict
 from jobboard._worker.logs import log
 from jobboard._worker.turns import Turns
@@ -19,20 +19,8 @@ INVALID, UNAVAILABLE, NO_ACCESS = 2, 5, 6
 Action = tuple[Literal["start", "send", "order", "stand_in", "end"], int, Any]
 
 
-@dataclass(frozen=True)
-class WorkerSettings:
-    processes: int
-    concurrency: int
-    ttl: float
-    grace: float
-    until_idle: bool
-    #: After how many jobs and beyond how many bytes a process is replaced.
-    jobs: float = math.inf
-    memory: float = math.inf
-
-
 class Pool:
-    def __init__(self, settings: WorkerSettings) -> None:
+    def __init__(self, settings: Settings) -> None:
         self._settings, self._turns = settings, Turns()
         self._records: dict[int, Record] = {}
         #: Fewer than the settings say once some have found the boards idle.
@@ -119,7 +107,7 @@ class Pool:
             # A crash among runs is theirs, and they run alone from now on.
             if (cause and not last.runs) or (last.exit == Exit.CLEAN and code > 0):
                 self._pause(now)
-        elif self._settings.until_idle and record.started >= self._last_return:
+        elif self._settings.until_idle is not None and record.started >= self._last_return:
             self._wanted -= 1
 
     def _pause(self, now: float) -> None:

@@ -22,49 +22,19 @@ UNSET: Any = Unset()
 
 
 class Prefetch:
-    """The number that the user has set."""
-
-    def __init__(self, size: int) -> None:
-        self.size, self._rests_until = size, -math.inf
-
-    @property
-    def is_possible(self) -> bool:
-        return self.size > 0
-
-    def extra(self, now: float, *, is_replacing: bool) -> int:
-        """`is_replacing`: the claim goes with a report, and doesn't wait."""
-        return self.size if now >= self._rests_until else 0
-
-    def longest_wait(self, job: Job) -> float:
-        """`max_run` counts from the claim."""
-        return 1 if job.max_run else math.inf
-
-    def ran(self, wait: float, duration: float) -> None: ...
-
-    def replaced(self, asked: int, got: int, round_trip: float, now: float) -> None: ...
-
-    def overshot(self, now: float) -> None:
-        """Jobs have waited too long."""
-        self.rest(now)
-
-    def rest(self, now: float, seconds: float = 10) -> None:
-        self._rests_until = max(self._rests_until, now + seconds)
-
-
-class AdaptivePrefetch(Prefetch):
     """Grows while tasks are shorter than a round trip, the boards have enough jobs, and those start soon after their claim.
 
-    `room`: the most that the session allows.
+    `fixed`: the number that the user has set instead. `room`: the most that the session allows.
     """
 
-    def __init__(self, concurrency: int, room: int) -> None:
-        super().__init__(0)
+    def __init__(self, fixed: int | None, concurrency: int, room: int) -> None:
+        self._fixed, self.size = fixed, 0
         self._step, self._most = min(concurrency, 8), max(min(room, _MOST), 0)
         #: Moving averages, in seconds.
         self._task, self._round_trip = math.inf, 0.0
         #: The longest since the last claim.
         self._wait = 0.0
-        self._rest = _FIRST_REST
+        self._rest, self._rests_until = _FIRST_REST, -math.inf
 
     @property
     def are_tasks_short(self) -> bool:
@@ -72,14 +42,19 @@ class AdaptivePrefetch(Prefetch):
 
     @property
     def is_possible(self) -> bool:
-        return self.size > 0 or self.are_tasks_short
+        return (self.size > 0 or self.are_tasks_short) if self._fixed is None else self._fixed > 0
 
     def extra(self, now: float, *, is_replacing: bool) -> int:
-        # Nothing is known about the jobs that end a wait.
-        return self.size if is_replacing else 0
+        """`is_replacing`: the claim goes with a report, and doesn't wait. Nothing is known about the jobs that end a wait."""
+        if self._fixed is None:
+            return self.size if is_replacing else 0
+        return self._fixed if now >= self._rests_until else 0
 
     def longest_wait(self, job: Job) -> float:
-        return LONGEST_WAIT
+        if self._fixed is None:
+            return LONGEST_WAIT
+        # `max_run` counts from the claim.
+        return 1 if job.max_run else math.inf
 
     def ran(self, wait: float, duration: float) -> None:
         # One long task must not count against hundreds of later ones.
@@ -101,10 +76,12 @@ class AdaptivePrefetch(Prefetch):
         self._round_trip += (round_trip - self._round_trip) / 8 if self._round_trip else round_trip
 
     def overshot(self, now: float) -> None:
-        if now >= self._rests_until:
+        """Jobs have waited too long."""
+        if self._fixed is not None:
+            self.rest(now)
+        elif now >= self._rests_until:
             self._rest = min(2 * self._rest, _LONGEST_REST) if now < self._rests_until + _RELAPSE else _FIRST_REST
             self.rest(now, self._rest)
 
     def rest(self, now: float, seconds: float = 10) -> None:
-        self.size = 0
-        super().rest(now, seconds)
+        self.size, self._rests_until = 0, max(self._rests_until, now + seconds)

@@ -156,6 +156,7 @@ class Process:
 
     def cause(self) -> str:
         """Why it has ended, with the stack if it has left one. Call it before `kill`."""
+        self.wait(5)
         status = self.status or 0
         if status >= 0:
             return f"the process exited with code {status}"

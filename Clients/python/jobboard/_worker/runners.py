@@ -38,10 +38,9 @@ class Runners:
         self._spare = self._asleep = 0
         #: A thread is about to look for work, since it was woken or has finished some.
         self._is_waking = self._is_finishing = False
-        self._forgotten: set[Work] = set()
         self.loop: Loop | None = None
         self._loop_lock, self._suspect_lock = threading.Lock(), threading.Lock()
-        self._is_closed, self._warned = False, -math.inf
+        self._is_closed, self._has_stuck_run, self._warned = False, False, -math.inf
 
     def start(self, work: Work) -> None:
         run: Run = work.run
@@ -102,12 +101,14 @@ class Runners:
             return ending
         # One suspect at a time, or the same jobs would crash together until all are trashed.
         while not self._suspect_lock.acquire(timeout=0.1):
-            if run.context.lost or self._forgotten or run.job.max_run:
+            if run.context.lost or self._has_stuck_run or run.job.max_run:
                 return Abandon(run.job, delay=1)
         try:
             with self._lock:
                 run.is_alone = False
-                self._supervision.status.move_here(id(run), time.monotonic() + (run.rules.timeout or math.inf))
+                self._supervision.status.enter(
+                    id(run), run.job.fence or 0, time.monotonic() + (run.rules.timeout or math.inf), True
+                )
             return run.call(self._event_loop)
         finally:
             self._suspect_lock.release()
@@ -118,15 +119,14 @@ class Runners:
             self._finish(work, ending)
 
     def _finish(self, work: Work, ending: Ending) -> None:
-        if self._supervision is not None and work not in self._forgotten:
+        if self._supervision is not None:
             self._supervision.status.remove(id(work.run))
-        self._forgotten.discard(work)
         self._done(work, ending)
 
     def forget(self, work: Work) -> None:
         if self._supervision is not None:
             self._supervision.status.remove(id(work.run))
-            self._forgotten.add(work)
+            self._has_stuck_run = True
 
     def activity(self, work: Work) -> Activity:
         run: Run = work.run

@@ -10,14 +10,14 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 from typing import Any
 
-from jobboard._client import Client
+from jobboard._client import Client, Session
 from jobboard._core.ledger import Ledger
 from jobboard._worker.blame import Exit, Running, Snapshot, State
+from jobboard._worker.core import MOST_CLAIMS
 from jobboard._worker.turns import Turn, Wish
 
-MOST_RUNS = 1000
 _PULSE, _STATE, _EXIT, _EXPIRES, _SERIAL, _VOUCHED, _VOUCHED_SERIAL, _TICKET, _QUIET, _ORDER, _TEXT_BYTES, _FIRST_RUN = range(12)
-_NUMBERS = _FIRST_RUN + 3 * MOST_RUNS
+_NUMBERS = _FIRST_RUN + 3 * MOST_CLAIMS
 _BYTES = 1 << 20
 
 
@@ -40,8 +40,8 @@ class SharedStatus:
         self._memory = mmap.mmap(file, _BYTES)
         self._numbers = memoryview(self._memory)[: 8 * _NUMBERS].cast("d")
         #: Each has a run's fence, negated if it is isolated; its deadline; and the fence again if the task has ended the claim.
-        self._places = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MOST_RUNS), 3)
-        self._free = list(self._places)
+        self._offsets = range(_FIRST_RUN, _FIRST_RUN + 3 * min(runs, MOST_CLAIMS), 3)
+        self._free = list(self._offsets)
         self._taken: dict[int, int] = {}
         self._ledger: Ledger | None = None
         self._wish = Wish()
@@ -60,12 +60,13 @@ class SharedStatus:
         self.pulse()
         self._numbers[_EXIT] = how
 
-    def publish(self, client: Client, who: str, ledger: Ledger | None) -> None:
-        if ledger is self._ledger or ledger is None:
+    def publish(self, client: Client, session: Session) -> None:
+        state = session._keeper.get().state
+        if (ledger := state.ledger) is self._ledger or ledger is None:
             return
         numbers, self._ledger = self._numbers, ledger
         serial = int(numbers[_SERIAL]) + 1
-        access = Access(list(client.urls), vars(client._cluster.security.credentials), who, ledger.token, serial)
+        access = Access(list(client.urls), vars(client._cluster.security.credentials), state.who, ledger.token, serial)
         text = json.dumps(asdict(access)).encode()
         numbers[_TEXT_BYTES] = 0
         self._memory[8 * _NUMBERS : 8 * _NUMBERS + len(text)] = text
@@ -80,32 +81,28 @@ class SharedStatus:
         return turn
 
     def enter(self, key: int, fence: int, deadline: float, is_here: bool) -> None:
-        """A run begins, in this process or another."""
-        place = self._taken[key] = self._free.pop()
-        self._numbers[place + 1] = deadline
-        self._numbers[place] = fence if is_here else -fence
-
-    def move_here(self, key: int, deadline: float) -> None:
-        if (place := self._taken.get(key)) is not None:
-            self._numbers[place + 1] = deadline
-            self._numbers[place] = abs(self._numbers[place])
+        """A run begins, in this process or another, or moves here."""
+        offset = self._taken[key] = self._taken.get(key) or self._free.pop()
+        self._numbers[offset + 1] = deadline
+        self._numbers[offset] = fence if is_here else -fence
 
     def note_ending(self, fence: int) -> None:
         """A task ends its own claim. It needs no lock, since the note names the fence."""
-        for place in self._places:
-            if abs(self._numbers[place]) == fence:
-                self._numbers[place + 2] = fence
+        for offset in self._offsets:
+            if abs(self._numbers[offset]) == fence:
+                self._numbers[offset + 2] = fence
 
     def remove(self, key: int) -> None:
-        self._free.append(place := self._taken.pop(key))
-        self._numbers[place] = 0
+        if offset := self._taken.pop(key, None):
+            self._free.append(offset)
+            self._numbers[offset] = 0
 
     # The supervisor's side.
 
     def read(self) -> Snapshot:
         numbers = self._numbers
-        places = (numbers[place : place + 3].tolist() for place in self._places if numbers[place])
-        runs = [Running(abs(int(fence)), deadline, fence > 0, abs(fence) == ended) for fence, deadline, ended in places if fence]
+        rows = (numbers[offset : offset + 3].tolist() for offset in self._offsets if numbers[offset])
+        runs = [Running(abs(int(fence)), deadline, fence > 0, abs(fence) == ended) for fence, deadline, ended in rows if fence]
         expires = max(numbers[_EXPIRES], numbers[_VOUCHED] if numbers[_VOUCHED_SERIAL] == numbers[_SERIAL] else 0)
         wish = Wish(int(numbers[_TICKET]), int(numbers[_QUIET]))
         return Snapshot(State(int(numbers[_STATE])), Exit(int(numbers[_EXIT])), numbers[_PULSE], expires, runs, wish)

@@ -50,11 +50,7 @@ def _unblock() -> None:
     signal.pthread_sigmask(signal.SIG_SETMASK, _forking.mask)
 
 
-def _start_child() -> None:
-    # A handler can't pass the signal on: in the child of a thread, Python 3.13.0 runs it only if a system call is interrupted.
-    _restore()
-    _unblock()
-
-
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(before=_block, after_in_parent=_unblock, after_in_child=_start_child)
+    # A handler can't pass the signal on: in the child of a thread, Python 3.13.0 runs it only if a system call is interrupted.
+    os.register_at_fork(after_in_child=_restore)
+    os.register_at_fork(before=_block, after_in_parent=_unblock, after_in_child=_unblock)

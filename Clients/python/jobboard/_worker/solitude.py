@@ -36,9 +36,7 @@ class Solitude:
         self.suspect, self.until, self.turn = None, math.inf, Turn.WAIT
 
     def excuse(self) -> None:
-        if self.suspect is not None:
-            log.warning(
-                "%s %s has lost several claims, but can't have the worker to itself", self.suspect.name, self.suspect.uuid
-            )
-            self._excused = self.suspect.uuid
+        if (job := self.suspect) is not None:
+            log.warning("%s %s has lost several claims, but can't have the worker to itself", job.name, job.uuid)
+            self._excused = job.uuid
             self.end()

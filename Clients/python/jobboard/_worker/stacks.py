@@ -7,7 +7,6 @@ import re
 import sys
 import threading
 import traceback
-from collections.abc import Iterable, Iterator
 from types import FrameType
 from typing import Any
 
@@ -42,21 +41,19 @@ def of_interrupted(frame: FrameType | None) -> str:
 
 
 def _of_frame(frame: FrameType | None) -> str:
-    return "" if frame is None else _text(reversed(list(traceback.walk_stack(frame))))
+    return "" if frame is None else _text(traceback.extract_stack(frame))
 
 
-def of_coroutine(coroutine: Any) -> str:
-    def frames(awaited: Any) -> Iterator[tuple[FrameType, int]]:
-        while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
-            yield frame, frame.f_lineno
-            awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+def of_coroutine(awaited: Any) -> str:
+    frames = []
+    while (frame := getattr(awaited, "cr_frame", None) or getattr(awaited, "gi_frame", None)) is not None:
+        frames.append((frame, frame.f_lineno))
+        awaited = getattr(awaited, "cr_await", None) or getattr(awaited, "gi_yieldfrom", None)
+    return _text(traceback.StackSummary.extract(iter(frames)))
 
-    return _text(frames(coroutine))
 
-
-def _text(frames: Iterable[tuple[FrameType, int]]) -> str:
+def _text(summary: traceback.StackSummary) -> str:
     """Without the worker's frames, which come first."""
-    summary = traceback.StackSummary.extract(iter(list(frames)))
     first = max((index + 1 for index, frame in enumerate(summary) if frame.filename == _RUN), default=0)
     lines = traceback.format_list(summary[first:])
     return "".join(["Traceback (most recent call last):\n", *lines]) if lines else ""

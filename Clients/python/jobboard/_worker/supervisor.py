@@ -8,17 +8,118 @@ import pickle
 import select
 import signal
 import sys
+import threading
 import time
+from collections.abc import Collection
 from contextlib import suppress
-from typing import NoReturn
+from dataclasses import replace
+from typing import Any, NoReturn
 
-from jobboard._worker import logs, processes
-from jobboard._worker.pool import Pool, WorkerSettings
-from jobboard._worker.processes import Command
-from jobboard._worker.supervised_process import SupervisedProcess
+from jobboard._client import Client
+from jobboard._core import calls
+from jobboard._core.endings import Abandon
+from jobboard._worker import crashes, logs, outcomes, processes
+from jobboard._worker.actions import Settings
+from jobboard._worker.blame import Exit, Snapshot, State, Verdict
+from jobboard._worker.logs import log
+from jobboard._worker.pool import Pool
+from jobboard._worker.processes import FIRST, REPLACEMENT, Command, Process
+from jobboard._worker.shared_status import Access, SharedStatus
+from jobboard.errors import JobboardError, SessionExpired
+from jobboard.models import Claim
 
 
-def supervise(command: Command, settings: WorkerSettings) -> int:
+class SupervisedProcess:
+    """A worker process as its supervisor sees it. Whatever may take a while happens in a thread."""
+
+    def __init__(self, command: Command, settings: Settings, is_replacement: bool) -> None:
+        file = processes.anonymous_file()
+        try:
+            self._status = SharedStatus(file, settings.concurrency)
+            self.process = Process(command, REPLACEMENT if is_replacement else FIRST, file)
+        finally:
+            os.close(file)
+        self.send, self.order, self._ttl = self.process.send, self._status.order, settings.ttl
+        self._lost: Collection[int] = ()
+        self._beat: threading.Thread | None = None
+        self._ending: threading.Thread | None = None
+        self._client: Client | None = None
+
+    def look(self) -> Snapshot:
+        is_gone, code = self._ending is not None and not self._ending.is_alive(), self.process.status
+        death = "" if code is None or self._ending else self.process.cause()
+        return replace(self._status.read(), code=code, death=death, lost=self._lost, is_gone=is_gone)
+
+    def stand_in(self, running: list[int]) -> None:
+        """Sends a heartbeat for a process that is too busy for it."""
+        if not (self._beat and self._beat.is_alive()) and (access := self._status.access()) is not None:
+            self._beat = threading.Thread(target=self._send_beat, args=(access, running), name="jobboard-heartbeat", daemon=True)
+            self._beat.start()
+
+    def _send_beat(self, access: Access, running: list[int]) -> None:
+        sent = time.monotonic()
+        try:
+            self._lost = set(running).difference(self._request(access, "PUT", self._ttl / 4)["fences"])
+            self._status.vouch(access, sent + self._ttl)
+        except SessionExpired:
+            self._lost = running
+        except JobboardError as error:
+            log.debug("can't send a heartbeat for process %d: %s", self.process.pid, error)
+
+    def end(self, verdict: Verdict) -> None:
+        """Ends the process and its programs, and only then abandons its jobs."""
+        self._ending = threading.Thread(target=self._end, args=(verdict,), name="jobboard-supervisor", daemon=True)
+        self._ending.start()
+
+    def _end(self, verdict: Verdict) -> None:
+        process, seen = self.process, self._status.read()
+        failure = "" if verdict.culprit is None else process.stacks() + outcomes.timeout_text(None)
+        if seen.exit == Exit.CLEAN and seen.state == State.SERVING and process.status is not None:
+            process.close()
+        else:
+            process.send(signal.SIGKILL)
+            process.kill(min(self._ttl / 4, 2), spare_detached=seen.exit == Exit.CLEAN)
+        last = self._status.read()
+        if verdict.cause is not None and last.state != State.STARTING:
+            stack, _, summary = verdict.cause.rpartition("\n")
+            log.error("worker process %d has ended: %s%s", process.pid, summary, stack and f"\n{stack}")
+        try:
+            if last.exit != Exit.CLEAN and (access := self._status.access()) is not None:
+                self._abandon_jobs(access, verdict, last, failure)
+        except SessionExpired:
+            pass
+        except JobboardError as error:
+            log.warning("the jobs of process %d return when its session expires: %s", process.pid, error)
+        if self._client is not None:
+            self._client.close()
+
+    def _abandon_jobs(self, access: Access, verdict: Verdict, last: Snapshot, failure: str) -> None:
+        """Closing the session returns all claims without a failure."""
+        if verdict.cause is not None:
+            if (held := self._request(access, "PUT", self._ttl).get("claims")) is None:
+                # A node of 0.1.0 doesn't name them. They count as lost when the session expires.
+                return
+            client = self._connect(access)
+            claims = {each["fence"]: Claim(each["board"], each["uuid"], access.who, each["fence"]) for each in held}
+            for claim in map(claims.__getitem__, verdict.suspects(last, claims)):
+                if claim.fence == verdict.culprit:
+                    log.error("job %s failed:\n%s", claim.uuid, failure)
+                    client.finish([Abandon(claim, failure=failure)])
+                else:
+                    log.warning("job %s was in that process, and will run alone", claim.uuid)
+                    client.finish([crashes.marked(client, crashes.Crashed(claim, verdict.cause, is_guilty=False))])
+        self._request(access, "DELETE", 10)
+
+    def _connect(self, access: Access) -> Client:
+        self._client = self._client or Client(access.urls, "default", **access.credentials)
+        return self._client
+
+    def _request(self, access: Access, method: str, timeout: float) -> Any:
+        client, request = self._connect(access), calls.Request(method, f"/v1/sessions/{access.token}")
+        return client._transport.run(calls.send(client._cluster, request, timeout=timeout))
+
+
+def supervise(command: Command, settings: Settings) -> int:
     """Tells a `Pool` what happens, and carries out what it decides. Returns the exit code."""
     pool, (received, receiving) = Pool(settings), os.pipe()
     children: dict[int, SupervisedProcess] = {}
@@ -37,7 +138,7 @@ def supervise(command: Command, settings: WorkerSettings) -> int:
             try:
                 children[key] = SupervisedProcess(command, settings, is_replacement=argument)
             except OSError as error:
-                logs.log.error("can't start a worker process: %s", error)
+                log.error("can't start a worker process: %s", error)
         children = {key: child for key, child in children.items() if key not in snapshots or not snapshots[key].is_gone}
         # The first process of a container inherits the programs that tasks leave behind.
         with suppress(ChildProcessError):
@@ -48,7 +149,7 @@ def supervise(command: Command, settings: WorkerSettings) -> int:
     return pool.exit_code
 
 
-def supervise_afresh(command: Command, settings: WorkerSettings) -> NoReturn:
+def supervise_afresh(command: Command, settings: Settings) -> NoReturn:
     """Replaces this process's program, which frees the ports, locks and threads of an app that it has imported."""
     atexit._run_exitfuncs()
     sys.stdout.flush()

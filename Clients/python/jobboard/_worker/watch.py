@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 
 from jobboard._core.endings import Abandon
-from jobboard._worker.actions import Action, Activity, End, Forget, Nudge, TimeOut, Work
+from jobboard._worker.actions import Action, Activity, Settings, Work
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 
@@ -18,23 +18,21 @@ _THREAD_CLEANUP, _COROUTINE_CLEANUP = 1.0, 5.0
 _BLOCKED, _DEADLOCK = 1.0, 2.0
 
 
-def end(work: Work, verdict: Abandon | None, now: float) -> End:
+def end(work: Work, verdict: Abandon | None, now: float) -> Action:
     work.verdict, work.told_to_end = verdict, now
-    return End(work)
+    return "end", work
 
 
 class Watch:
-    """`is_supervised`: the process can be replaced. In a program's own process, no thread can be ended."""
-
-    def __init__(self, concurrency: int, grace: float, is_supervised: bool, now: float) -> None:
-        self._concurrency, self._grace, self._is_supervised = concurrency, grace, is_supervised
+    def __init__(self, settings: Settings, now: float) -> None:
+        self._concurrency, self._grace, self._is_supervised = settings.concurrency, settings.grace, settings.is_supervised
         self._all_waiting_since, self._warned, self._next_check = math.inf, -math.inf, -math.inf
         self._looked = now
 
     def look(self, runs: list[Work], activities: Mapping[Work, Activity], blocked: float, now: float) -> Iterator[Action]:
         """`activities`: of the runs, and of stuck ones. `blocked`: seconds for which the event loop has been.
 
-        `Forget` stands for a run whose handler has had its time to return.
+        "forget" stands for a run whose handler has had its time to return.
         """
         stalled, self._looked, has_long_run = now - self._looked, now, False
         is_blocked = self._is_supervised and blocked > _BLOCKED
@@ -50,13 +48,13 @@ class Watch:
                 has_long_run |= now - work.claimed > _LONG_RUN and now < work.told_to_end
             elif now >= work.told_to_end:
                 if now > self._end_of_cleanup(work, activity, blocked):
-                    yield Forget(work)
+                    yield "forget", work
             elif now - activity.began > work.timeout:
                 if work.is_delayed:
                     yield _suspect(work, "the task exceeded its timeout while its process or the event loop was blocked", now)
                 # A shorter block is over by the next look, or makes the run a delayed one.
                 elif not (self._is_supervised and 0.25 < held_up <= _BLOCKED):
-                    yield TimeOut(work)
+                    yield "time_out", work
             elif is_blocked and work.is_async and activity.began == math.inf and now - work.claimed > work.timeout:
                 # The cluster would fail it at its `max_run`, which counts from the claim.
                 yield end(work, Abandon(work.job), now)
@@ -68,7 +66,7 @@ class Watch:
                 has_long_run |= now - activity.began > _LONG_RUN
         if has_long_run and now >= self._next_check:
             self._next_check = now + _CHECK_INTERVAL
-            yield Nudge.CHECK_CLAIMS
+            yield ("check_claims",)
         self._look_for_deadlock(runs, activities, now)
 
     def _end_of_cleanup(self, work: Work, activity: Activity, blocked: float) -> float:
@@ -90,6 +88,6 @@ class Watch:
             log.warning("all %d slots wait for other jobs (in %s); %s", len(runs), names, advice)
 
 
-def _suspect(work: Work, cause: str, now: float) -> End:
+def _suspect(work: Work, cause: str, now: float) -> Action:
     log.warning("%s %s will run alone: %s", work.job.name, work.job.uuid, cause)
     return end(work, Crashed(work.job, cause, is_guilty=False), now)

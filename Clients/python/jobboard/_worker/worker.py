@@ -1,22 +1,35 @@
+"""A worker, and the threads that tell its core what happens and carry out what it decides."""
+
 from __future__ import annotations
 
 import dataclasses
 import math
+import os
+import socket
+import threading
 import time
-from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
 
 from jobboard import _integrations
 from jobboard._app import App
-from jobboard._core import values
+from jobboard._context import Context
+from jobboard._core import calls, values
 from jobboard._core.claims import Boards
+from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
-from jobboard._worker import logs
-from jobboard._worker.core import MOST_CLAIMS, Settings
+from jobboard._worker import crashes, logs, outcomes
+from jobboard._worker.actions import Action, Settings, Work
+from jobboard._worker.blame import State
+from jobboard._worker.core import MOST_CLAIMS, WorkerCore
+from jobboard._worker.limits import Limits
 from jobboard._worker.prefetch import UNSET, Unset
-from jobboard._worker.worker_loop import WorkerLoop
-from jobboard.errors import InvalidArgument
+from jobboard._worker.run import Run
+from jobboard._worker.runners import Runners
+from jobboard._worker.turns import Turn
+from jobboard.errors import InvalidArgument, JobboardError
+from jobboard.models import Job
 
 if TYPE_CHECKING:
     from jobboard._worker.child import Supervision
@@ -60,8 +73,8 @@ class Worker:
         self._app, self._who = app, who or None
         ahead = None if isinstance(prefetch, Unset) else int(prefetch)
         idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
-        self._settings = Settings(concurrency, ahead, checked_ttl(ttl), values.seconds(grace, "grace"), idle)
-        #: By the monotonic clock: when running handlers are given up.
+        self._settings = Settings(concurrency, checked_ttl(ttl), values.seconds(grace, "grace"), idle, ahead)
+        #: By the monotonic clock: when running handlers are given up. It is polled, since a signal handler can't notify.
         self._deadline = math.inf
         self._has_run = False
         self._supervision: Supervision | None = None
@@ -78,8 +91,173 @@ class Worker:
         self._has_run = True
         logs.name_jobs()
         _integrations.start()
-        settings, supervision = self._settings, self._supervision
+        _WorkerLoop(self).run()
+
+
+class _Errand:
+    """A thread for one kind of request. The caller holds the lock; a request replaces one that has not begun."""
+
+    def __init__(self, lock: threading.Lock, fail: Callable[[BaseException], None]) -> None:
+        self._changed, self._fail = threading.Condition(lock), fail
+        self._next: tuple[Callable[[], None] | None, float] | None = None
+        threading.Thread(target=self._run, name="jobboard-worker", daemon=True).start()
+
+    def put(self, request: Callable[[], None] | None, delay: float = 0) -> None:
+        """None ends the thread."""
+        self._next = request, delay
+        self._changed.notify()
+
+    def _run(self) -> None:
+        while True:
+            with self._changed:
+                while self._next is None:
+                    self._changed.wait()
+                if self._next[1]:
+                    self._changed.wait(self._next[1])
+                request, self._next = self._next[0], None
+            if request is None:
+                return
+            try:
+                request()
+            except BaseException as error:
+                self._fail(error)
+
+
+class _WorkerLoop:
+    def __init__(self, worker: Worker) -> None:
+        settings, supervision = worker._settings, worker._supervision
         if supervision is not None:
-            quota, is_replacement = supervision.settings.jobs, supervision.is_replacement
-            settings = dataclasses.replace(settings, is_supervised=True, quota=quota, is_replacement=is_replacement)
-        WorkerLoop(self._app, self._boards, self._who, settings, supervision, lambda: self._deadline).run()
+            settings = dataclasses.replace(supervision.settings, prefetch=settings.prefetch)
+        self._worker, self._supervision, self._client = worker, supervision, worker._app._connection()
+        self._session = self._client.session(worker._who, ttl=settings.ttl, on_lost=self._lost)
+        self._core, self._lock = WorkerCore(settings, time.monotonic()), threading.Lock()
+        self._is_due = threading.Condition(self._lock)
+        self._runners = Runners(self._lock, self._finished, supervision)
+        self._limits = Limits(self._client, only_rates=settings.prefetch is not None)
+        self._claims, self._reports, self._checks = (_Errand(self._lock, self._fail) for _ in range(3))
+        self._is_registered = False
+
+    def run(self) -> None:
+        core, supervision = self._core, self._supervision
+        try:
+            with self._lock:
+                while not core.is_over:
+                    self._tick()
+                    self._is_due.wait(0 if core.is_over else core.next_tick - time.monotonic())
+        finally:
+            with self._lock:
+                core.is_over = True
+                for errand in (self._claims, self._reports, self._checks):
+                    errand.put(None)
+                # A handler that returns from now on may leave threads and programs behind.
+                is_working = bool(core.running or core.stuck)
+                for work in core.running.values():
+                    work.run.context._is_over = True
+            self._runners.close()
+            if not is_working or supervision is None:
+                self._session.close()
+            if supervision is not None:
+                supervision.leave(is_working)
+        if core.error is not None:
+            raise core.error
+
+    def _step(self, event: Callable[..., list[Action]], *arguments: Any) -> None:
+        """The caller holds the lock."""
+        if (deadline := self._worker._deadline) < self._core.deadline:
+            self._core.stop(deadline)
+        for action in event(*arguments, time.monotonic()):
+            self._perform(action)
+
+    def _tell(self, event: Callable[..., list[Action]], *arguments: Any) -> None:
+        with self._lock:
+            if self._supervision is not None:
+                self._supervision.status.publish(self._client, self._session)
+            self._step(event, *arguments)
+
+    def _perform(self, action: Action) -> None:
+        match action:
+            case "start", work:
+                self._runners.start(work)
+            case "gather", seconds:
+                self._reports.put(lambda: self._tell(self._core.gathered), seconds)
+            case "report", endings, count:
+                self._reports.put(lambda: self._report(endings, count))
+            case "claim", count, wait, failures:
+                self._claims.put(lambda: self._claim(count, wait), calls.backoff(failures) if failures else 0)
+            case ("check_claims",):
+                self._checks.put(self._session._check_claims)
+            case ("tick",):
+                self._is_due.notify()
+            case "time_out", work:
+                self._step(self._core.timed_out, work, work.run.timed_out(work.run.stack(self._runners.loop)))
+            case "end", work:
+                work.run.end(work.verdict)
+            case "forget", work:
+                self._runners.forget(work)
+            case "retire", is_stuck if self._supervision is not None:
+                self._supervision.status.advance(State.STUCK if is_stuck else State.RETIRED)
+
+    def _tick(self) -> None:
+        core, (wants_alone, is_busy) = self._core, self._core.wishes
+        turn = Turn.ALONE if wants_alone else Turn.SHARED
+        if self._supervision is not None:
+            self._supervision.tend(self._client, self._session)
+            turn = self._supervision.status.turn(wants_alone, is_busy)
+        activities = {work: self._runners.activity(work) for work in (*core.running.values(), *core.stuck)}
+        self._step(core.tick, activities, self._runners.blocked_for(), turn)
+
+    def _fail(self, error: BaseException) -> None:
+        self._tell(self._core.fail, error)
+
+    def _lost(self, job: Job) -> None:
+        with self._lock:
+            if (work := self._core.running.get(id(job))) is not None and not work.run.context._has_ended_job:
+                self._step(self._core.lost, job)
+
+    def _finished(self, work: Work, ending: Ending) -> None:
+        run: Run = work.run
+        if run.interrupt is not None:
+            self._step(self._core.fail, run.interrupt)
+        if self._supervision is not None and (memory := self._supervision.measure()):
+            self._step(self._core.measured, memory)
+        # An isolated run takes its slot while its process starts.
+        self._step(self._core.finished, work, ending, work.claimed if run.is_alone else run.began)
+
+    def _works(self, jobs: list[Job]) -> list[Work]:
+        may_wait = self._core.prefetch.is_possible or len(jobs) + len(self._core.running) > self._worker._settings.concurrency
+        runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
+        return [
+            Work(run.job, run, run.rules.timeout or math.inf, run.is_async, may_wait and self._limits.apply_to(run.job))
+            for run in runs
+        ]
+
+    def _claim(self, count: int, wait: float) -> None:
+        try:
+            if not self._is_registered:
+                self._register()
+            jobs = self._session.claim_next(count, wait=wait, boards=self._worker._boards)
+        except JobboardError as error:
+            self._tell(self._core.claim_failed, error, self._is_registered)
+        else:
+            self._tell(self._core.claimed, self._works(jobs))
+
+    def _register(self) -> None:
+        who = self._client._transport.run(calls.worker_name(self._client._cluster, self._worker._who))
+        boards, slots = list(self._worker._boards), self._worker._settings.concurrency
+        details = {"host": socket.gethostname(), "pid": os.getpid(), "boards": boards, "concurrency": slots}
+        self._session.register("worker", who, details, board=boards[0] if len(boards) == 1 else None)
+        self._is_registered = True
+        logs.log.info("%s is serving %s with %d slots", who, ", ".join(boards), slots)
+
+    def _report(self, endings: list[Ending], count: int) -> None:
+        endings = [crashes.marked(self._client, each) if isinstance(each, crashes.Crashed) else each for each in endings]
+        finished = self._session.finish(endings, count, boards=self._worker._boards)
+        instead: list[Ending] = []
+        for ending, error in finished.errors.items():
+            if isinstance(error, self._core.outbox.passing):
+                self._session._keep([ending.claim] if isinstance(ending.claim, Job) else [])
+            elif (other := outcomes.instead(self._client, ending, error)) is not None:
+                instead.append(other)
+            if isinstance(error, calls.DENIED):
+                self._fail(error)
+        self._tell(self._core.reported, finished.errors, instead, self._works(finished.jobs))
