@@ -229,7 +229,7 @@ class World:
         assert self.error_rate, "an innocent job is blamed, at its max_run"
         self.lose(job)
 
-    def hand_over(self, event, works, *arguments):
+    def deliver(self, event, works, *arguments):
         self.owed.update(work.job.fence for work in works)
         self.claims += len(works)
         self.step(event, *arguments, works)
@@ -246,7 +246,7 @@ class World:
 
         def answer():
             self.claiming = None
-            self.hand_over(self.core.claimed, works)
+            self.deliver(self.core.claimed, works)
 
         self.after(self.random.choice([0.001, 0.02]), answer)
 
@@ -261,7 +261,7 @@ class World:
         def answer():
             self.reporting = None
             self.owed -= {ending.claim.fence for ending in endings if ending not in failed}
-            self.hand_over(self.core.reported, works, failed, [])
+            self.deliver(self.core.reported, works, failed, [])
 
         self.after(0.001, answer)
 
