@@ -4,6 +4,7 @@ import asyncio
 import multiprocessing
 import socket
 import threading
+import time
 from contextlib import ExitStack, suppress
 
 import jobboard
@@ -231,3 +232,18 @@ class TestTheOrderOfTries:
         world.histories["b"] = "2.5.8.0.1.1"
         world.calls()
         assert "b" not in self.tries(world, 10, "ac")
+
+
+def test_a_cancel_that_meets_the_client_s_own_timeout_is_not_lost():
+    async def main(url):
+        async with jobboard.AsyncClient(url, timeout=0.5) as client:
+            call = asyncio.ensure_future(client.count())
+            await asyncio.to_thread(lambda: stack.enter_context(silent.accept()[0]).recv(1))
+            # Both are due when the event loop gets its next turn.
+            asyncio.get_running_loop().call_later(0.6, call.cancel)
+            time.sleep(1)
+            with pytest.raises(asyncio.CancelledError):
+                await call
+
+    with ExitStack() as stack, socket.create_server(("127.0.0.1", 0)) as silent:
+        asyncio.run(main(f"127.0.0.1:{silent.getsockname()[1]}"))

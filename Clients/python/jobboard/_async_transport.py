@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import sys
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import suppress
 
@@ -15,6 +16,12 @@ try:
     from yarl import URL
 except ImportError as error:
     raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error
+
+# aiohttp's total timeout swallows a cancel that comes at the same moment.
+if sys.version_info >= (3, 11):
+    from asyncio import timeout as limited
+else:
+    from async_timeout import timeout as limited  # type: ignore[import-not-found, unused-ignore]
 
 
 async def _wait(step: Wait) -> bool:
@@ -102,15 +109,14 @@ class AsyncTransport:
     async def _attempt(self, step: Attempt) -> Reply | NoReply:
         http = await self._connections()
         url = URL(step.node + step.target, encoded=True)
-        timeout = aiohttp.ClientTimeout(total=step.timeout, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
+        timeout = aiohttp.ClientTimeout(total=None, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
         tls = tls_context(step.security.authorities) if url.scheme == "https" else True
         headers = step.security.headers(step.headers)
         # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
         may_repeat = step.method in ("PUT", "DELETE")
+        request = http.request(step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls)
         try:
-            async with http.request(
-                step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls
-            ) as reply:
+            async with limited(step.timeout), request as reply:
                 return Reply.of(reply.status, await reply.read(), reply.headers)
         except aiohttp.ClientConnectorError as error:
             cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
