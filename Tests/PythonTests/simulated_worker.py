@@ -147,15 +147,17 @@ class World:
     def look(self):
         wants_alone, is_busy = self.core.wishes
         if self.now < self.others_until:
-            assert is_busy or not self.core.running
+            assert is_busy or not self.owed, "a claim would be lost with another process's suspect"
             self.turn = Turn.WAIT
         else:
-            self.turn = Turn.ALONE if wants_alone else Turn.SHARED
+            self.turn = self.random.choice([self.turn if self.turn is Turn.ALONE else Turn.NEXT, Turn.ALONE])
+            self.turn = self.turn if wants_alone else Turn.SHARED
         activities = {
             work: Activity(each.began, each.is_isolated, each.is_on_loop and each.began < INF, work is self.blocker, each.waits)
             for work, each in self.handlers.items()
         }
         self.step(self.core.tick, activities, self.now - self.handlers[self.blocker].began if self.blocker else 0, self.turn)
+        assert self.turn is not Turn.WAIT or not self.core.waiting, "a job is held while another process has the turn"
         self.plan_tick(max(self.core.next_tick - self.now, 0.0005))
 
     def end_of_cleanup(self, work):
@@ -164,7 +166,7 @@ class World:
 
     def start(self, work):
         job = work.run
-        assert self.stopped == INF and self.turn is not Turn.WAIT, "a job has started when none may"
+        assert self.stopped == INF and self.turn in (Turn.SHARED, Turn.ALONE), "a job has started when none may"
         for other in self.handlers:
             if other.run is job:
                 # Without a supervisor, nothing can end a thread.

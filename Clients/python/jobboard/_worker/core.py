@@ -76,8 +76,8 @@ class WorkerCore:
 
     @property
     def wishes(self) -> tuple[bool, bool]:
-        """Whether it wants to be alone, and whether it runs jobs or may start one."""
-        return self.solitude.suspect is not None, bool(self.running) or self.solitude.turn is Turn.SHARED
+        """Whether it wants to be alone, and whether it holds claims or may start a job."""
+        return self.solitude.suspect is not None, not self._is_empty or self.solitude.turn is Turn.SHARED
 
     def stop(self, deadline: float) -> None:
         """It takes effect with the next event."""
@@ -163,7 +163,7 @@ class WorkerCore:
 
     def _due(self, work: Work) -> float:
         """When a job that is still waiting goes back to the board."""
-        if work.job is self.solitude.suspect:
+        if work.job is self.solitude.suspect and self.solitude.turn is not Turn.WAIT:
             return work.claimed + (1 if work.job.max_run else math.inf)
         # It would lose its claim with a suspect.
         return work.claimed + (self.prefetch.longest_wait(work.job) if self.solitude.turn is Turn.SHARED else 0)

@@ -29,7 +29,7 @@ class Solitude:
     def begin(self, job: Job, now: float) -> None:
         self.suspect, self.until = job, now + _FIRST_LIMIT * 2 ** min(job.lost_claims - _SUSPICIOUS, 20)
         if self.turn is Turn.SHARED:
-            self.turn = Turn.WAIT
+            self.turn = Turn.NEXT
 
     def end(self) -> None:
         # Another process may be next.

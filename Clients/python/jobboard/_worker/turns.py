@@ -1,7 +1,7 @@
 """How the processes of one worker take turns, so that a job that may have caused a crash is the worker's only job.
 
 Each process shows a `Wish`, and the supervisor answers with an order: `_FREE`, the number of a round in which the process
-must wait, or its negated ticket if it is alone. Either side may see the other's numbers late.
+must wait, 0 if it is next, or its negated ticket if it is alone. Either side may see the other's numbers late.
 """
 
 from __future__ import annotations
@@ -17,8 +17,10 @@ _FREE = 1
 class Turn(enum.Enum):
     #: No process wants to be alone.
     SHARED = enum.auto()
-    #: Start nothing new, and finish what runs.
+    #: Start nothing new, finish what runs, and hold no other claim.
     WAIT = enum.auto()
+    #: Likewise, but no other process is known to be ahead, so this one may hold its suspect.
+    NEXT = enum.auto()
     #: No other process is busy, and none will be until this one has given up its turn.
     ALONE = enum.auto()
 
@@ -33,8 +35,8 @@ class Wish:
     def answer(self, order: int, wants_alone: bool, is_busy: bool) -> Turn:
         self.ticket += wants_alone != self.ticket % 2
         self.quiet = 0 if is_busy else order
-        if wants_alone:
-            return Turn.ALONE if order == -self.ticket else Turn.WAIT
+        if wants_alone and order <= _FREE:
+            return Turn.ALONE if order == -self.ticket else Turn.NEXT
         return Turn.SHARED if order == _FREE else Turn.WAIT
 
 
@@ -56,4 +58,4 @@ class Turns:
             self._round, self._is_granted = self._round + 1, False
         else:
             self._is_granted |= all(key == first or key in jobless or wish.quiet == self._round for key, wish in wishes.items())
-        return {key: -ticket if key == first and self._is_granted else self._round for key in wishes}
+        return dict.fromkeys(wishes, self._round) | {first: -ticket if self._is_granted else 0}
