@@ -1,6 +1,7 @@
 """One node of three is silent, and callers give up sooner than the client would. Their next try succeeds."""
 
 import asyncio
+import mmap
 import multiprocessing
 import socket
 import threading
@@ -32,7 +33,7 @@ def _no_timeouts(monkeypatch):
     monkeypatch.setattr(calls.Request, "attempt", attempt)
     monkeypatch.setattr(calls, "SURVEY_TIME", PATIENCE)
     # Each test begins without the silences of the one before.
-    monkeypatch.setattr(silence, "_times", silence._table("d"))
+    monkeypatch.setattr(silence, "_times", memoryview(mmap.mmap(-1, silence._times.nbytes)).cast("d"))
 
 
 @pytest.fixture(scope="module")
@@ -203,13 +204,14 @@ class TestTheOrderOfTries:
         world.client._transport._attempt = attempt
         return world.calls(count, call=attempt_once)
 
-    def test_after_the_leader_each_follower_gets_time_to_give_it_up(self, world):
+    def test_while_none_answers_the_addresses_take_turns(self, world):
         world.calls()
-        assert self.tries(world, 5, "abc") == "caabb"
+        assert self.tries(world, 5, "abc") == "cabca"
 
-    def test_after_two_followers_the_leader_is_not_next(self, world):
+    def test_a_silence_of_long_ago_does_not_count_against_an_address(self, world):
         world.calls()
-        assert self.tries(world, 3, "abc", lambda client: client.claim_next(wait=HOUR)) == "aba"
+        assert self.tries(world, 3, "ac") == "cab"
+        assert self.tries(world, 3, "b") in ("baa", "bcc")
 
     def test_a_new_leader_that_answers_is_not_left_for_the_frozen_one(self, world):
         world.leader = "1"

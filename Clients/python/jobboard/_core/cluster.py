@@ -80,18 +80,15 @@ class Nodes:
                 return url
             if overdue > _OVERDUE:
                 self.shortcut.failed(url)
-        if not silence.misses(self.current, wait, now):
+        if not silence.last_miss(self.current, wait, now):
             self._detour = None
             return self.current
-        if (url := self._detour) is not None and not silence.misses(url, wait, now):
+        if (url := self._detour) is not None and not silence.last_miss(url, wait, now):
             return url
-        misses = {url: silence.misses(url, wait, now) for url in self.urls if url not in self.pin.strangers}
-        followers, silent = set(filter(self.shortcut.is_follower, misses)), [url for url in misses if misses[url]]
-        if len(silent) > 1 or not followers.issuperset(silent):
-            # The leader may be the cause. A follower gives up on it some time after its first request, so each gets two tries.
-            misses = {url: count // 2 if url in followers else count + 1 for url, count in misses.items()}
-        self._detour = url = min(misses, key=lambda u: (misses[u], u not in followers, u != self.current), default=self.current)
-        return url
+        # One that has answered, or else the one that failed longest ago. A silent leader holds up its followers for a while.
+        others = [url for url in self.urls if url not in self.pin.strangers] or [self.current]
+        self._detour = min(others, key=lambda url: (silence.last_miss(url, wait, now), not self.shortcut.is_follower(url)))
+        return self._detour
 
     def failed(self, url: str, better: str | None = None) -> None:
         self.shortcut.failed(url)
