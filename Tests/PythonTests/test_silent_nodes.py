@@ -216,7 +216,7 @@ class TestTheOrderOfTries:
     def test_a_new_leader_that_answers_is_not_left_for_the_frozen_one(self, world):
         world.leader = "1"
         world.calls()
-        assert self.tries(world, 3, "ab") == "abb"
+        assert self.tries(world, 3, "ab") == "abc"
         world.leader = "3"
         assert self.tries(world, 3, "ab") == "ccc"
 

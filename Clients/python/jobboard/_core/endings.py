@@ -49,8 +49,14 @@ class Ending:
         self._encode(encoded)
 
     def _encode(self, encoded: Mapping[str, bytes | None]) -> None:
-        identity = {"board": self.claim.board, "uuid": self.claim.uuid, "fence": self.claim.fence, "action": self._action}
-        self._encoded, self._item = encoded, values.encode_object({**identity, **self._fields}, encoded)
+        claim, self._encoded = self.claim, encoded
+        if type(claim) is Job and not self._fields and not any(encoded.values()):
+            # The most common ending. The encoder would take several times as long, and these need no escaping.
+            text = f'{{"board":"{claim.board}","uuid":"{claim.uuid}","fence":{claim.fence},"action":"{self._action}"}}'
+            self._item = text.encode()
+        else:
+            identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": self._action}
+            self._item = values.encode_object({**identity, **self._fields}, encoded)
 
     def _add_time_limits(self, cluster: Cluster) -> Call[None]:
         if self._to_limit is not None and (yield from formats.has_format_3(cluster, self.claim)):

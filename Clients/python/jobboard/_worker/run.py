@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextvars
+import functools
 import inspect
 import math
 import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AsyncExitStack, ExitStack, suppress
-from types import TracebackType
+from types import FunctionType, TracebackType
 from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
@@ -27,6 +28,9 @@ if TYPE_CHECKING:
     import asyncio
 
     from jobboard._worker.loop import Loop
+
+#: Asking takes as long as a short task does.
+_is_async = functools.lru_cache(1024)(inspect.iscoroutinefunction)
 
 
 def cause_of(raised: BaseException, wrappers: object = None) -> tuple[BaseException, TracebackType | None]:
@@ -64,7 +68,8 @@ class Run:
                 self.rules = context._rules = app._rules_for(self.job)
         except Exception as error:
             self._error = error
-        self.is_async = inspect.iscoroutinefunction(self._handler)
+        function = self._handler.func if isinstance(self._handler, functools.partial) else None
+        self.is_async = _is_async(function) if type(function) is FunctionType else inspect.iscoroutinefunction(self._handler)
         #: It should have a process to itself.
         self.is_alone = (is_suspect or self.rules.isolated) and self._handler is not None
 
@@ -181,13 +186,16 @@ class Run:
         contextvars.Context().run(write)
 
     def _consumed(self, result: Any) -> Ending:
-        # The user's serializer may raise anything.
-        with self.context._finals.marking():
-            try:
-                kind = self._app._result_type(self.job) if self.rules.convert else None
-                return Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
-            except (InvalidArgument, TooLarge) as error:
-                raise type(error)(f"{outcomes.UNSTORED}: {error if self.rules.convert else _convert.advised(error)}") from None
+        try:
+            kind = self._app._result_type(self.job) if self.rules.convert else None
+            return Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
+        except Exception as error:
+            with self.context._finals.marking():
+                if isinstance(error, InvalidArgument | TooLarge):
+                    cause = error if self.rules.convert else _convert.advised(error)
+                    raise type(error)(f"{outcomes.UNSTORED}: {cause}") from None
+                # From the user's serializer.
+                raise
 
     def _skipped(self) -> Ending:
         if self._kept is not None:
@@ -202,7 +210,8 @@ class Run:
 
     def _succeeded(self, ending: Ending | None) -> Ending:
         """`ending` is None if a middleware has suppressed an exception."""
-        self._warn_of_swallowed(())
+        if self.context._finals:
+            self._warn_of_swallowed(())
         if self.verdict is None:
             log.debug("%s %s finished in %.3f s", self.job.name, self.job.uuid, time.monotonic() - self.began)
         return ending or Consume(self.job)
