@@ -174,10 +174,11 @@ def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cl
         is_released = threading.Event()
         proxies[0].drops = lambda *_: not is_released.wait(PATIENCE)
         client = connect([proxy.url for proxy in proxies], timeout=HOUR)
-        client.count()
+        # A fresh read would go to the leader, which may change.
+        client.count(fresh=False)
         is_released.set()
         wait_for(lambda: client._cluster.nodes.current == proxies[0].url)
-        client.count()
+        client.count(fresh=False)
         assert [len(proxy.requests) for proxy in proxies] == [2, 2, 1]
 
 

@@ -78,13 +78,14 @@ def test_a_mistake_with_a_step_trashes_the_job_at_once(app, job_board):
         "the step 'a' can't be converted": lambda step: step("a", int, returns=threading.Thread),
         "the step 'a': Input should be a valid integer": lambda step: step("a", lambda: "x", returns=int),
     }
-    task = app.task(name="t")(lambda text: mistakes[text](current().step))
+    runs = []
+    task = app.task(name="t")(lambda text: runs.append(text) or mistakes[text](current().step))
     handles = {text: task.post(text) for text in mistakes}
     job_board.run_until_idle(app)
     for text, handle in handles.items():
         with pytest.raises(jobboard.JobFailed, match=text):
             handle.result(0)
-        assert handle.job.claims == 1, text
+    assert sorted(runs) == sorted(mistakes)
 
 
 def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app, proxy, direct, monkeypatch):

@@ -78,12 +78,16 @@ class Link:
         self._bell: _Bell | None = None
         self._failure: Exception | None = None
         self._drainer: threading.Thread | None = None
-        self._pid, self.is_closed = os.getpid(), False
+        self._pid, self._is_closed = os.getpid(), False
         _open.add(self)
 
     @property
     def is_inherited(self) -> bool:
         return self._pid != os.getpid()
+
+    @property
+    def is_open(self) -> bool:
+        return not self._is_closed and not self.is_inherited
 
     @property
     def has_claims(self) -> bool:
@@ -126,7 +130,7 @@ class Link:
         """Celery drops the tasks that it has prefetched only when its connection fails."""
         tag = tag_of(job)
         with self.lock:
-            if self.is_closed or not any(channel.intake.settle(tag, None) for channel in list(self.channels)):
+            if self._is_closed or not any(channel.intake.settle(tag, None) for channel in list(self.channels)):
                 return
             if tag not in _celery.running_tags():
                 self.fail(SessionExpired(f"the claim of {job!r} is lost"))
@@ -177,13 +181,13 @@ class Link:
         end = None if timeout is None else time.monotonic() + timeout
         self._drainer = threading.current_thread()
         while True:
-            if self.is_closed and self._failure is None:
+            if self._is_closed and self._failure is None:
                 raise Disconnected("the connection is closed")
             self.check()
             if self.deliver():
                 return
             with self.lock:
-                if self._failure is None and not self.is_closed and not self._is_due():
+                if self._failure is None and not self._is_closed and not self._is_due():
                     if end is not None and time.monotonic() >= end:
                         raise TimeoutError
                     self._arrival.wait(None if end is None else end - time.monotonic())
@@ -211,7 +215,7 @@ class Link:
 
     def _shut(self) -> bool:
         with self.lock:
-            was_open, self.is_closed = not self.is_closed, True
+            was_open, self._is_closed = not self.is_closed, True
             self.wake()
             self.detach()
             return was_open

@@ -59,13 +59,16 @@ class Transport(base.Transport):
         return Link(self.client, settings)
 
     def verify_connection(self, connection: Link) -> bool:
-        return not connection.is_closed and not connection.is_inherited
+        return connection.is_open
 
     def close_connection(self, connection: Link) -> None:
         connection.close()
 
     def create_channel(self, connection: Link) -> Channel:
         return Channel(connection)
+
+    def close_channel(self, channel: Channel) -> None:
+        channel.close()
 
     def drain_events(self, connection: Link, timeout: float | None = None, **_: Any) -> None:
         connection.drain(timeout)
