@@ -215,7 +215,7 @@ class Link:
 
     def _shut(self) -> bool:
         with self.lock:
-            was_open, self._is_closed = not self.is_closed, True
+            was_open, self._is_closed = not self._is_closed, True
             self.wake()
             self.detach()
             return was_open
