@@ -43,8 +43,12 @@ DIFFERENCES = [
     ),
     Difference(
         "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_an_old_node_is_refused",
-        "KeyError: 3|the backup from node 3 failed|node 3: other generation", ALLOWED,
+        "KeyError: 3|the backup from node 3 failed|node 3: other generation|belongs to another cluster", ALLOWED,
         "a node whose cluster was replaced by a restore now stops, and the test goes on asking it", is_race=True,
+    ),
+    Difference(
+        "0.2.0", "BackupTests/test_runbooks.py::Runbooks::test_a_second_restore_of_one_file", "'watch', '--from'", ALLOWED,
+        "events now survive a restore, so a watch from one of them continues instead of ending with compacted",
     ),
     Difference(
         "0.2.0", "MemberTests/test_members.py::Growing::test_bootstrap_on_new_nodes", "waiting for the second cluster", ALLOWED,
