@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
 from jobboard._worker import solitude
-from jobboard._worker.actions import Activity, Settings, Work
+from jobboard._worker.actions import Activity, Work, WorkerSettings
 from jobboard._worker.core import WorkerCore
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.turns import Turn
@@ -44,7 +44,7 @@ class World:
     def __init__(self, seed):
         self.random = pick = random.Random(seed)
         is_supervised = pick.random() < 0.7
-        self.settings = Settings(
+        self.settings = WorkerSettings(
             concurrency=pick.choice([1, 2, 3, 8]),
             prefetch=pick.choice([None, None, 0, 4]),
             ttl=3,

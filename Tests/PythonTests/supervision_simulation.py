@@ -10,7 +10,7 @@ import signal
 from collections import Counter
 from dataclasses import dataclass, replace
 
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Running, Snapshot, State
 from jobboard._worker.pool import Pool
 from jobboard._worker.turns import Turn, Wish
@@ -153,7 +153,7 @@ class World:
         random.seed(seed)
         self.random, self.now, self.deadline = random.Random(seed), 100.0, math.inf
         choose = self.random.choice
-        self.settings = Settings(3, choose((4, 30)), choose((0, 3, 8)), None, processes=choose((1, 2, 3)))
+        self.settings = WorkerSettings(3, choose((4, 30)), choose((0, 3, 8)), None, processes=choose((1, 2, 3)))
         self.pool, self.processes, self.fences, self.counts = Pool(self.settings), {}, itertools.count(1), Counter()
         self.faults, self.rate = self.random.sample(FAULTS, self.random.randint(1, 6)), choose((0.1, 0.4))
 

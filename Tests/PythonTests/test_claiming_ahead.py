@@ -8,7 +8,7 @@ import jobboard
 import pytest
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard._worker import command, prefetch
-from jobboard._worker.prefetch import Prefetch
+from jobboard._worker.prefetch import AdaptivePrefetch
 from support import HOUR, working
 
 
@@ -20,14 +20,14 @@ def after(ahead, rounds=50, *, task=0.0001, wait=0.0, got=8, now=0):
 
 
 def test_it_needs_short_tasks_short_waits_and_enough_jobs():
-    assert [after(Prefetch(None, 8, 492)), after(Prefetch(None, 8, 20)), after(Prefetch(None, 600, -100))] == [120, 20, 0]
+    assert [after(AdaptivePrefetch(None, *each)) for each in ((8, 492), (8, 20), (600, -100))] == [120, 20, 0]
     for change in ({"task": 0.003}, {"wait": 0.03}, {"got": 0}):
-        after(ahead := Prefetch(None, 8, 492))
+        after(ahead := AdaptivePrefetch(None, 8, 492))
         assert after(ahead, **change) == 0
 
 
 def test_long_tasks_that_keep_coming_between_short_ones_suspend_it_ever_longer():
-    ahead, overshoots = Prefetch(None, 8, 492), 0
+    ahead, overshoots = AdaptivePrefetch(None, 8, 492), 0
     for second in range(600):
         if after(ahead, 2, now=second):
             ahead.overshot(second)
@@ -38,7 +38,7 @@ def test_long_tasks_that_keep_coming_between_short_ones_suspend_it_ever_longer()
 @pytest.fixture
 def eager(monkeypatch):
     """However slow the machine is, tasks count as short."""
-    monkeypatch.setattr(Prefetch, "are_tasks_short", True)
+    monkeypatch.setattr(AdaptivePrefetch, "are_tasks_short", True)
     monkeypatch.setattr(prefetch, "LONGEST_WAIT", HOUR)
 
 

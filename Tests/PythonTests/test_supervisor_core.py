@@ -5,7 +5,7 @@ import signal
 from collections import Counter
 
 import pytest
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Snapshot, State
 from jobboard._worker.pool import Pool
 from jobboard._worker.turns import Wish
@@ -43,7 +43,7 @@ def end(pool, key, last, others=None):
 
 
 def two_processes(until_idle=None):
-    pool = Pool(Settings(8, 30, 30, until_idle, processes=2))
+    pool = Pool(WorkerSettings(8, 30, 30, until_idle, processes=2))
     assert pool.step({}, [], 1) == [("start", 1, False)]
     assert ("start", 2, False) not in pool.step({1: seen(State.STARTING)}, [], 1)
     assert ("start", 2, True) in pool.step({1: seen()}, [], 1)
@@ -52,7 +52,7 @@ def two_processes(until_idle=None):
 
 @pytest.mark.parametrize(("code", "expected"), [(1, 1), (-signal.SIGSEGV, 128 + signal.SIGSEGV)])
 def test_an_app_that_cannot_be_loaded_ends_the_worker(code, expected):
-    pool = Pool(Settings(8, 30, 30, None, processes=2))
+    pool = Pool(WorkerSettings(8, 30, 30, None, processes=2))
     pool.step({}, [], 1)
     assert end(pool, 1, seen(State.STARTING, code=code)) == []
     assert pool.is_over and pool.exit_code == expected

@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 from jobboard._worker import core, solitude, watch
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from simulated_worker import World
 
 
@@ -43,7 +43,7 @@ def test_jobs_that_arrive_after_an_interrupt_do_not_start():
 def test_a_large_process_says_once_that_it_is_replaced(caplog):
     logging.disable(logging.NOTSET)
     caplog.set_level("INFO", "jobboard.worker")
-    worker = core.WorkerCore(Settings(8, 30, 30, None, memory=100, is_supervised=True), 0)
+    worker = core.WorkerCore(WorkerSettings(8, 30, 30, None, memory=100, is_supervised=True), 0)
     assert [("retire", False) in worker.measured(memory, 0) for memory in (100, 101, 102)] == [False, True, False]
     assert caplog.text.count("replacing it") == 1
 

@@ -11,7 +11,7 @@ from jobboard.models import Job
 
 
 @dataclass(frozen=True)
-class Settings:
+class WorkerSettings:
     concurrency: int
     ttl: float
     grace: float

@@ -11,7 +11,7 @@ from jobboard import _integrations
 from jobboard._client import Client, Session
 from jobboard._context import Context
 from jobboard._worker import processes
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, State
 from jobboard._worker.isolation import Isolation
 from jobboard._worker.processes import REPLACEMENT, Command, Role
@@ -21,7 +21,7 @@ from jobboard._worker.shared_status import SharedStatus
 class Supervision:
     """The caller holds the worker's lock, except for `leave`."""
 
-    def __init__(self, role: Role, command: Command, settings: Settings) -> None:
+    def __init__(self, role: Role, command: Command, settings: WorkerSettings) -> None:
         self.settings = dataclasses.replace(settings, is_supervised=True, is_replacement=role.name == REPLACEMENT)
         self.status, self.isolation = SharedStatus(role.channel, settings.concurrency), Isolation(command, settings)
         os.close(role.channel)

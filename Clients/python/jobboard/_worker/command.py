@@ -20,7 +20,7 @@ from jobboard._core import durations
 from jobboard._core.calls import DENIED, TRANSIENT
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE, _load_authorities, _load_token
 from jobboard._worker import isolation, logs, processes
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.child import Supervision
 from jobboard._worker.pool import INVALID, NO_ACCESS, UNAVAILABLE
 from jobboard._worker.prefetch import UNSET
@@ -114,7 +114,7 @@ def work(
     command = Command(again or (), os.getcwd(), dict(os.environ), processes.inherited())
     quota, memory = options.max_jobs_per_process or math.inf, options.max_memory or math.inf
     times = options.ttl, options.grace, options.until_idle
-    settings = Settings(options.concurrency, *times, processes=options.processes, quota=quota, memory=memory)
+    settings = WorkerSettings(options.concurrency, *times, processes=options.processes, quota=quota, memory=memory)
     if role is None and again is not None and (os.name == "posix" or options.processes > 1):
         set_up_logs()
         if os.name != "posix":

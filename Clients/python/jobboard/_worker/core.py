@@ -13,9 +13,9 @@ from jobboard._core import calls
 from jobboard._core.endings import Abandon, Ending
 from jobboard._core.outbox import Outbox
 from jobboard._worker import watch
-from jobboard._worker.actions import Action, Activity, Settings, Work
+from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.logs import log
-from jobboard._worker.prefetch import Prefetch
+from jobboard._worker.prefetch import AdaptivePrefetch
 from jobboard._worker.solitude import Solitude
 from jobboard._worker.turns import Turn
 from jobboard.errors import CertificateError, JobboardError, SessionExpired
@@ -31,10 +31,10 @@ _TICK, _GATHERING, _LAST_REPORTS = 0.1, 0.002, 2
 class WorkerCore:
     """A job has a slot from the request that may claim it until its ending is sent."""
 
-    def __init__(self, settings: Settings, now: float) -> None:
+    def __init__(self, settings: WorkerSettings, now: float) -> None:
         self._settings, self._quota, size = settings, settings.quota, settings.concurrency
         # Jobs that are being reported and their replacements are in the session at the same time.
-        self.prefetch = Prefetch(settings.prefetch, size, MOST_CLAIMS // 2 - size)
+        self.prefetch = AdaptivePrefetch(settings.prefetch, size, MOST_CLAIMS // 2 - size)
         self._most_replacements = MOST_CLAIMS - size - (settings.prefetch or 0)
         self.solitude, self.outbox = Solitude(), Outbox("report jobs")
         self._watch = watch.Watch(settings, now)

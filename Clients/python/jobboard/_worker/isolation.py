@@ -22,7 +22,7 @@ from jobboard._client import Client, Session
 from jobboard._context import Context
 from jobboard._core.endings import Abandon, Ending
 from jobboard._worker import processes, stacks
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 from jobboard._worker.processes import Command, Process, Role
@@ -110,7 +110,7 @@ class _Cell:
 
 
 class Isolation:
-    def __init__(self, command: Command, settings: Settings) -> None:
+    def __init__(self, command: Command, settings: WorkerSettings) -> None:
         self._command, self._settings, self._is_closed = command, settings, False
         self._changed = threading.Condition()
         self._idle: list[_Cell] = []

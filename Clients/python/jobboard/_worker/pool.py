@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Literal
 
 from jobboard._core.calls import backoff
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Record, Snapshot, State, Verdict
 from jobboard._worker.logs import log
 from jobboard._worker.turns import Turns
@@ -20,7 +20,7 @@ Action = tuple[Literal["start", "send", "order", "stand_in", "end"], int, Any]
 
 
 class Pool:
-    def __init__(self, settings: Settings) -> None:
+    def __init__(self, settings: WorkerSettings) -> None:
         self._settings, self._turns = settings, Turns()
         self._records: dict[int, Record] = {}
         #: Fewer than the settings say once some have found the boards idle.

@@ -21,7 +21,7 @@ class Unset(float):
 UNSET: Any = Unset()
 
 
-class Prefetch:
+class AdaptivePrefetch:
     """Grows while tasks are shorter than a round trip, the boards have enough jobs, and those start soon after their claim.
 
     `fixed`: the number that the user has set instead. `room`: the most that the session allows.

@@ -19,7 +19,7 @@ from jobboard._client import Client
 from jobboard._core import calls
 from jobboard._core.endings import Abandon
 from jobboard._worker import crashes, logs, outcomes, processes
-from jobboard._worker.actions import Settings
+from jobboard._worker.actions import WorkerSettings
 from jobboard._worker.blame import Exit, Snapshot, State, Verdict
 from jobboard._worker.logs import log
 from jobboard._worker.pool import Pool
@@ -32,7 +32,7 @@ from jobboard.models import Claim
 class SupervisedProcess:
     """A worker process as its supervisor sees it. Whatever may take a while happens in a thread."""
 
-    def __init__(self, command: Command, settings: Settings, is_replacement: bool) -> None:
+    def __init__(self, command: Command, settings: WorkerSettings, is_replacement: bool) -> None:
         file = processes.anonymous_file()
         try:
             self._status = SharedStatus(file, settings.concurrency)
@@ -119,7 +119,7 @@ class SupervisedProcess:
         return client._transport.run(calls.send(client._cluster, request, timeout=timeout))
 
 
-def supervise(command: Command, settings: Settings) -> int:
+def supervise(command: Command, settings: WorkerSettings) -> int:
     """Tells a `Pool` what happens, and carries out what it decides. Returns the exit code."""
     pool, (received, receiving) = Pool(settings), os.pipe()
     children: dict[int, SupervisedProcess] = {}
@@ -149,7 +149,7 @@ def supervise(command: Command, settings: Settings) -> int:
     return pool.exit_code
 
 
-def supervise_afresh(command: Command, settings: Settings) -> NoReturn:
+def supervise_afresh(command: Command, settings: WorkerSettings) -> NoReturn:
     """Replaces this process's program, which frees the ports, locks and threads of an app that it has imported."""
     atexit._run_exitfuncs()
     sys.stdout.flush()

@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator, Mapping
 
 from jobboard._core.endings import Abandon
-from jobboard._worker.actions import Action, Activity, Settings, Work
+from jobboard._worker.actions import Action, Activity, Work, WorkerSettings
 from jobboard._worker.crashes import Crashed
 from jobboard._worker.logs import log
 
@@ -24,7 +24,7 @@ def end(work: Work, verdict: Abandon | None, now: float) -> Action:
 
 
 class Watch:
-    def __init__(self, settings: Settings, now: float) -> None:
+    def __init__(self, settings: WorkerSettings, now: float) -> None:
         self._concurrency, self._grace, self._is_supervised = settings.concurrency, settings.grace, settings.is_supervised
         self._all_waiting_since, self._warned, self._next_check = math.inf, -math.inf, -math.inf
         self._looked = now

@@ -20,7 +20,7 @@ from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
 from jobboard._core.values import Duration
 from jobboard._worker import crashes, logs, outcomes
-from jobboard._worker.actions import Action, Settings, Work
+from jobboard._worker.actions import Action, Work, WorkerSettings
 from jobboard._worker.blame import State
 from jobboard._worker.core import MOST_CLAIMS, WorkerCore
 from jobboard._worker.limits import Limits
@@ -73,7 +73,7 @@ class Worker:
         self._app, self._who = app, who or None
         ahead = None if isinstance(prefetch, Unset) else int(prefetch)
         idle = None if until_idle is None else values.seconds(until_idle, "until_idle")
-        self._settings = Settings(concurrency, checked_ttl(ttl), values.seconds(grace, "grace"), idle, ahead)
+        self._settings = WorkerSettings(concurrency, checked_ttl(ttl), values.seconds(grace, "grace"), idle, ahead)
         #: By the monotonic clock: when running handlers are given up. It is polled, since a signal handler can't notify.
         self._deadline = math.inf
         self._has_run = False
@@ -91,7 +91,7 @@ class Worker:
         self._has_run = True
         logs.name_jobs()
         _integrations.start()
-        _WorkerLoop(self).run()
+        WorkerLoop(self).run()
 
 
 class _Errand:
@@ -123,7 +123,7 @@ class _Errand:
                 self._fail(error)
 
 
-class _WorkerLoop:
+class WorkerLoop:
     def __init__(self, worker: Worker) -> None:
         settings, supervision = worker._settings, worker._supervision
         if supervision is not None:
