@@ -69,7 +69,8 @@ class Project:
 
     @property
     def output(self):
-        return (self.folder / "output").read_text()
+        (path := self.folder / "output").touch()
+        return path.read_text()
 
 
 @pytest.fixture

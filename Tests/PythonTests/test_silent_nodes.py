@@ -165,7 +165,9 @@ def test_a_post_that_was_given_up_at_a_frozen_leader_takes_effect_once(cluster):
         with frozen(cluster, leader):
             assert [interrupted(lambda: client.post("x", uuid=uuid), seconds) for seconds in (SHORT, LONG)] == [False, True]
         with jobboard.Client(urls[0], "once", timeout=HOUR) as thawed:
-            assert thawed.count() == 1 and [event.event for event in thawed.events(0).events] == ["POSTED"]
+            assert thawed.count() == 1
+            # Events come from the node's own copy, which has to catch up.
+            assert [event.event for event in wait_for(lambda: thawed.events(0).events)] == ["POSTED"]
 
 
 def test_a_node_that_is_only_slow_gets_no_further_request_and_stays_the_first(cluster, connect):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import sys
 from collections.abc import AsyncGenerator, AsyncIterator
 from contextlib import suppress
 
@@ -16,12 +15,6 @@ try:
     from yarl import URL
 except ImportError as error:
     raise ImportError("the asyncio interface needs aiohttp: pip install aiohttp") from error
-
-# aiohttp's total timeout swallows a cancel that comes at the same moment.
-if sys.version_info >= (3, 11):
-    from asyncio import timeout as limited
-else:
-    from async_timeout import timeout as limited  # type: ignore[import-not-found, unused-ignore]
 
 
 async def _wait(step: Wait) -> bool:
@@ -107,16 +100,25 @@ class AsyncTransport:
             await self.run(call)
 
     async def _attempt(self, step: Attempt) -> Reply | NoReply:
-        http = await self._connections()
+        # In a task of its own: a timeout in the caller's task would swallow a cancel that comes at the same moment.
+        task = asyncio.create_task(self._exchange(await self._connections(), step))
+        try:
+            await asyncio.wait([task], timeout=step.timeout)
+            return task.result() if task.done() else NoReply("timed out", was_sent=True)
+        finally:
+            task.cancel()
+
+    async def _exchange(self, http: aiohttp.ClientSession, step: Attempt) -> Reply | NoReply:
         url = URL(step.node + step.target, encoded=True)
         timeout = aiohttp.ClientTimeout(total=None, connect=step.connect_timeout * 0.99, ceil_threshold=step.timeout + 1)
         tls = tls_context(step.security.authorities) if url.scheme == "https" else True
         headers = step.security.headers(step.headers)
         # aiohttp repeats a PUT or DELETE whose connection breaks, so an earlier copy may have been sent.
         may_repeat = step.method in ("PUT", "DELETE")
-        request = http.request(step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls)
         try:
-            async with limited(step.timeout), request as reply:
+            async with http.request(
+                step.method, url, data=step.body, headers=headers, timeout=timeout, allow_redirects=False, ssl=tls
+            ) as reply:
                 return Reply.of(reply.status, await reply.read(), reply.headers)
         except aiohttp.ClientConnectorError as error:
             cause = error.certificate_error if isinstance(error, aiohttp.ClientConnectorCertificateError) else error.os_error
