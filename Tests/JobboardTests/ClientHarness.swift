@@ -22,6 +22,7 @@ final class ClientHarness {
     var presented: [Presented] = []
     /// The term that the node claims to lead in its hello.
     var term: UInt64 = 1
+    var knowsExchanges = false
 
     init(nodes: [String] = ["a:1", "b:1", "c:1"], configure: (inout Machine.Configuration) -> Void = { _ in }) {
         var configuration = Machine.Configuration()
@@ -55,7 +56,8 @@ final class ClientHarness {
     @discardableResult
     func greet(leader: String? = nil, cluster: String = "test", members: [String] = []) -> Actions<Int> {
         let connection = self.connection
-        let hello = ClientHello(cluster: cluster, node: 1, leader: leader, term: term, members: members)
+        let plain = ClientHello(cluster: cluster, node: 1, leader: leader, term: term, members: members)
+        let hello = knowsExchanges ? plain.knowingExchanges : plain
         return play {
             _ = $0.connected(connection, now: $1)
             $0.greeted(hello, on: connection, now: $1, actions: &$2)

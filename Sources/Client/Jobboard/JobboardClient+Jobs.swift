@@ -126,6 +126,18 @@ extension JobboardClient {
             timeout: timeout)
     }
 
+    /// Gives back a claimed job whose work has not begun. The claim then does not count in the job's `claims`. Before format 4,
+    /// this is a plain `abandon`.
+    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`.
+    @discardableResult
+    public func abandonUnstarted(
+        _ id: JobID, worker: String, fence: UInt64?, delay: Duration? = nil, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        try await change(
+            .abandonUnstarted(credential(id, worker, fence, board), delayMilliseconds: delay?.clampedMilliseconds),
+            timeout: timeout)
+    }
+
     /// Finishes a claimed job: it leaves the board for good. With its fence the call can be repeated at any time: while the job
     /// is remembered, the answer is the same if the follow-up jobs have the same ids. The first result stays.
     /// - Parameters:
@@ -192,7 +204,7 @@ extension Reply {
         }
     }
 
-    fileprivate func outcome() throws(JobboardError) -> Outcome {
+    func outcome() throws(JobboardError) -> Outcome {
         guard case .outcome(let outcome) = try response() else { throw JobboardClient.unexpectedResponse }
         return outcome
     }

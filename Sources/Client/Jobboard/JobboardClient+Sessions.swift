@@ -79,7 +79,7 @@ extension JobboardClient {
     /// Throws if a claim under an idempotency key got the answer of one that was made for another session, or with a lease.
     /// The heartbeats of this session would not keep it, and it may be gone already. Nodes can't tell the two requests apart,
     /// since the key's digest must not cover a token.
-    private func check(_ job: Job, isOwnedBy session: JobSession, timeout: Duration?) async throws(JobboardError) {
+    func check(_ job: Job, isOwnedBy session: JobSession, timeout: Duration?) async throws(JobboardError) {
         guard idempotencyKey != nil else { return }
         var number = session.number
         // A gateway knows only the token.

@@ -16,7 +16,8 @@ package import WireFormat
 /// If its addresses lead to several clusters, it stays with one and logs a warning. It moves to another only if that one has
 /// replaced its own, by a restore or at the same addresses.
 ///
-/// Any number of tasks can use one client at the same time. Their calls share one connection and are sent in batches.
+/// Any number of tasks can use one client at the same time. Their calls share one connection, and small ones that are made at
+/// the same time share one command in the log. Each still has its own result, timeout and cancellation.
 ///
 /// If the task that makes a call is cancelled, the call ends at once with the error `cancelled`. A write that was already sent
 /// may still take effect; `outcome` is then `unknown`. If it was a claim, the client gives the claimed jobs back.

@@ -79,6 +79,15 @@ extension InMemoryJobBoard {
         return try change(.abandon(credential, delayMilliseconds: delay?.clampedMilliseconds, failure: failure))
     }
 
+    /// Gives back a claimed job whose work has not begun; see `JobboardClient`.
+    @discardableResult
+    public func abandonUnstarted(
+        _ id: JobID, worker: String, fence: UInt64?, delay: Duration? = nil, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        let credential = ClaimCredential(board: board ?? name, job: id, who: worker, fence: fence)
+        return try change(.abandonUnstarted(credential, delayMilliseconds: delay?.clampedMilliseconds))
+    }
+
     /// Finishes a claimed job; see `JobBoard`.
     @discardableResult
     public func consume(
@@ -178,3 +187,5 @@ extension InMemoryJobBoard {
         return try answer.get()
     }
 }
+
+extension InMemoryJobBoard: UnstartedJobBoard {}

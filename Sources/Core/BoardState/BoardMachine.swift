@@ -141,6 +141,8 @@ package struct BoardMachine: Sendable {
         _modify { yield &rare.deferred }
     }
 
+    var hasDeferredWork: Bool { !rare.deferred.isEmpty }
+
     /// Starts a block of the log: advances the log time, which never goes back, and fires up to `timersPerBlock` due timers.
     package mutating func beginBlock(at time: JobTimestamp, events: inout [JobEvent]) {
         spareSessions(until: time)
@@ -158,28 +160,35 @@ package struct BoardMachine: Sendable {
     /// `isChecked`: `precheck` or `validate` of a machine with the same limits has accepted the command, so its texts need not be
     /// validated again.
     package mutating func apply(_ call: SessionCommand, isChecked: Bool = false, events: inout [JobEvent]) -> Outcome {
-        let applied = carryOut(call, isChecked: isChecked, events: &events)
+        let applied = carryOut(call, Manner(isChecked: isChecked, answers: true), events: &events)
         return outcome(of: applied)
     }
 
     /// The same for a command whose outcome is not needed.
     package mutating func replay(_ call: SessionCommand, events: inout [JobEvent]) {
-        _ = carryOut(call, isChecked: false, events: &events)
+        _ = carryOut(call, Manner(isChecked: false, answers: false), events: &events)
+    }
+
+    /// What a node may skip when it applies a command. It makes no difference to the state.
+    struct Manner {
+        var isChecked: Bool
+        var answers: Bool
     }
 
     @inline(__always)
-    private mutating func carryOut(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) -> Applied {
-        defer { if !rare.deferred.isEmpty { continueDeferredWork(into: &events) } }
+    private mutating func carryOut(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) -> Applied {
+        // An exchange does this after each of its operations.
+        defer { if hasDeferredWork, !call.command.isExchange { continueDeferredWork(into: &events) } }
         do throws(JobboardError) {
-            guard call.command.needsSession else { return try perform(call, isChecked: isChecked, events: &events) }
-            return applyInSession(call, try sessionSlot(of: call), isChecked: isChecked, events: &events)
+            guard call.command.needsSession else { return try perform(call, manner, events: &events) }
+            return applyInSession(call, try sessionSlot(of: call), manner, events: &events)
         } catch {
             return .other(.refused(error))
         }
     }
 
     private mutating func applyInSession(
-        _ call: SessionCommand, _ slot: SessionSlot, isChecked: Bool, events: inout [JobEvent]
+        _ call: SessionCommand, _ slot: SessionSlot, _ manner: Manner, events: inout [JobEvent]
     ) -> Applied {
         guard sessions.admit(slot, call.sequence, acknowledgedBelow: call.acknowledgedBelow, now: now) else {
             rearmSession(slot)
@@ -190,10 +199,7 @@ package struct BoardMachine: Sendable {
         }
         let applied: Applied
         do throws(JobboardError) {
-            applied =
-                try call.key == nil
-                ? perform(call, isChecked: isChecked, events: &events)
-                : performOnce(call, isChecked: isChecked, events: &events)
+            applied = try call.key == nil ? perform(call, manner, events: &events) : performOnce(call, manner, events: &events)
         } catch {
             applied = .other(.refused(error))
         }
@@ -207,8 +213,12 @@ package struct BoardMachine: Sendable {
     }
 
     @inline(__always)
-    mutating func perform(_ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]) throws(JobboardError) -> Applied {
-        commit(try plan(call, isChecked: isChecked), events: &events)
+    mutating func perform(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) throws(JobboardError) -> Applied {
+        guard case .exchange(let operations) = call.command else {
+            return commit(try plan(call, isChecked: manner.isChecked), events: &events)
+        }
+        try check(call.command)
+        return exchange(operations, answers: manner.answers, events: &events)
     }
 
     /// Adds an event with the next position for the job in its current state.

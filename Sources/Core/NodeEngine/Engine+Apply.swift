@@ -48,13 +48,13 @@ extension Engine {
         // The fast path: an outcome is an answer and needs no further decision, unless it is a claim's.
         if !Self.haveClaims(writes) {
             state.begin(entry)
-            writes.lendEach { effects.append(.reply($0.client, carryOut($0.call))) }
+            writes.lendEach { effects.append(.reply($0.client, carryOut($0.call, $0.original))) }
             return state.end(entry)
         }
         var responses: [Response] = []
         responses.reserveCapacity(writes.count)
         state.begin(entry)
-        writes.lendEach { responses.append(carryOut($0.call)) }
+        writes.lendEach { responses.append(carryOut($0.call, $0.original)) }
         let events = state.end(entry)
         for write in writes { leader.claims.applied(write) }
         for (write, response) in zip(writes, responses) {
@@ -69,9 +69,15 @@ extension Engine {
 
     /// Applies a command of the current entry.
     @inline(__always)
-    private mutating func carryOut(_ call: SessionCommand) -> Response {
+    private mutating func carryOut(_ call: SessionCommand, _ original: Write.Original?) -> Response {
+        if let original, let answer = answerGivenBefore(to: original.request) {
+            _ = state.carryOut(call)
+            return answer
+        }
         let isReplayed = call.key != nil && state.machine.repeatsAnother(RepeatedRequest(call))
-        let outcome = state.carryOut(call, isChecked: true)
+        var outcome = state.carryOut(call, isChecked: true)
+        // A single command has met the budgets when it was admitted.
+        if case .exchanged = outcome { outcome = countRefusal(outcome, of: call) }
         return .answer(outcome, isReplayed: isReplayed)
     }
 

@@ -147,7 +147,7 @@ package struct Engine: Sendable {
         case .session(let local, let token, let ttl, let resumed):
             present(local, token, ttlMilliseconds: ttl, resumed: resumed, client)
         case .write(let call, let sending):
-            if call.command.opensSession {
+            if call.command.opensSession, sending.session == nil {
                 let error = JobboardError(.invalidArgument, "a session must be opened with its token")
                 return effects.append(.reply(client, .failed(error)))
             }
@@ -161,7 +161,7 @@ package struct Engine: Sendable {
             takeWrite(
                 Write(
                     client: client, call: call, deadline: turn.now.monotonic + UInt64(wait), waits: wait > 0,
-                    isRepeated: sending.isRepeated))
+                    isRepeated: sending.isRepeated, callerSession: sending.session.map(settings.sessionKey)))
         case .read(let query, let fresh):
             takeRead(.query(query), client, fresh: fresh || query.needsLeader)
         case .waitForClaimable(let board, let milliseconds):

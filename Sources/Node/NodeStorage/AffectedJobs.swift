@@ -55,8 +55,8 @@ package struct AffectedJobs: Sendable, Equatable {
 
     /// Records the jobs that an entry after the missing ones names.
     private mutating func note(_ entry: Entry, _ state: AppliedState, _ blockDecoder: BlockDecoder) {
-        for call in (try? AppliedState.commands(in: entry, blockDecoder: blockDecoder)) ?? [] {
-            let facts = call.command.facts
+        let calls = (try? AppliedState.commands(in: entry, blockDecoder: blockDecoder)) ?? []
+        for facts in calls.flatMap(\.command.operations).map(\.facts) {
             if let job = facts.job { named(job, state) }
             known.formUnion(facts.newJobs.map(\.id))
         }

@@ -20,6 +20,8 @@ package struct Actions<Waiter> {
         package var number: UInt64
         package var request: Request
         package var caller: Caller?
+        /// The request is known to have no `refusal`.
+        package var isChecked = false
     }
 
     package struct Completion {

@@ -38,6 +38,15 @@ package final class Call<Waiter> {
     /// The last node that was asked said that another part of the cluster has the board.
     var isElsewhere = false
     var addressed = AddressedTerm()
+    /// The exchange that carries this call, with its number. The call itself is not sent meanwhile.
+    var carrier: (call: Call, number: UInt64)?
+    /// For an exchange that the state machine has made: the calls in it, and how many of them are open.
+    var members: [UInt64] = []
+    var openMembers = 0
+    /// The size of a call that may go into an exchange; see `Command.sharedBytes`.
+    var sharedBytes: Int?
+    /// How many commands the call stands for.
+    private(set) var width = 1
 
     /// Makes this a new call.
     func begin(
@@ -47,6 +56,8 @@ package final class Call<Waiter> {
         (self.work, self.key, keyKeptUntil, self.waiter, self.ticket) = (work, key, keptUntil, waiter, ticket)
         (self.deadline, self.waitUntil, self.order, lane) = (deadline, waitUntil, order, work.wait > 0 ? .waiting : .prompt)
         (caller, phase, identity, uncertain, isElsewhere, addressed) = (nil, .queued, nil, false, false, AddressedTerm())
+        (sharedBytes, width) = (key == nil ? work.sharedBytes : nil, 1)
+        if case .write(.exchange(let operations)) = work { width = min(max(1, operations.count), Int(SessionLane.window)) }
     }
 
     /// Whether its last copy was sent at least this many nanoseconds ago.
@@ -61,6 +72,8 @@ package final class Call<Waiter> {
         }
     }
 
+    var isShared: Bool { sharedBytes != nil || !members.isEmpty }
+
     /// Whether this is the state machine's own request for a session.
     var isOpening: Bool {
         if case .openSession = work { true } else { false }
@@ -68,7 +81,9 @@ package final class Call<Waiter> {
 
     /// The outcome to report if the call ends without an answer.
     var effect: JobboardError.Outcome {
-        work.changes && (uncertain || isOnWire) ? .unknown : .notApplied
+        if let carrier { return carrier.call.effect }
+        if case .numbered(_, let given) = work, given.isRepeated { return .unknown }
+        return work.changes && (uncertain || isOnWire) ? .unknown : .notApplied
     }
 }
 
@@ -76,6 +91,8 @@ package final class Call<Waiter> {
 package enum Work: Sendable {
     /// A command that the node answers at once.
     case write(Command)
+    /// A command in the session of a gateway's caller, with that caller's number.
+    indirect case numbered(Command, CallerNumber)
     /// Claims jobs; if none is claimable, the node parks the request.
     indirect case claimNext(ClaimNext, wait: Int64)
     indirect case read(Query, fresh: Bool)
@@ -93,7 +110,7 @@ package enum Work: Sendable {
     /// How long the node may park the request.
     var wait: Int64 {
         switch self {
-        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
+        case .write, .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .openSession: 0
         case .claimNext(_, let wait), .waitForClaimable(_, let wait), .waitForEnd(_, _, let wait): wait
         }
     }
@@ -104,6 +121,7 @@ package enum Work: Sendable {
         switch self {
         case .write(let command): command.facts.answer == .session ? nil : command
         case .claimNext(let claim, _): .claimNext(claim)
+        case .numbered: nil
         case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd, .openSession:
             nil
         }
@@ -112,29 +130,54 @@ package enum Work: Sendable {
     /// Whether an answer shows that the node can reach a quorum.
     var provesQuorum: Bool {
         switch self {
-        case .write, .claimNext, .heartbeat, .openSession: true
+        case .write, .numbered, .claimNext, .heartbeat, .openSession: true
         case .read(_, let fresh): fresh
         case .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
     }
 
-    /// The name under which the request claims jobs; nil if it claims none.
-    var claimant: String? {
+    /// Whether the request claims jobs that its caller can't ask for again.
+    var claims: Bool {
         switch self {
-        case .claimNext(let claim, _): claim.who
-        case .write(.claim(_, _, let who, _, _)): who
-        case .write, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd,
+        case .claimNext: true
+        case .write(let command): command.operations.contains { if case .claimed = $0.facts.answer { true } else { false } }
+        case .numbered, .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd,
             .openSession:
-            nil
+            false
         }
     }
+
+    /// The request as an operation of an exchange.
+    var operation: Command? {
+        switch self {
+        case .write(let command): command
+        case .claimNext(let claim, wait: 0): .claimNext(claim)
+        default: nil
+        }
+    }
+
+    /// A command that no node would decode must fail alone.
+    fileprivate var sharedBytes: Int? { operation.flatMap { $0.refusal == nil ? $0.sharedBytes : nil } }
 
     /// Whether the request can change the state of the cluster.
     var changes: Bool {
         switch self {
-        case .write, .claimNext, .openSession: true
+        case .write, .numbered, .claimNext, .openSession: true
         case .read, .heartbeat, .transferLeadership, .raiseFormat, .changeMembers, .waitForClaimable, .waitForEnd: false
         }
+    }
+}
+
+/// How a gateway's caller numbers a request in a session of its own.
+package struct CallerNumber: Sendable, Equatable {
+    package var session: SessionToken
+    package var number: UInt64
+    package var acknowledgedBelow: UInt64
+    /// The caller has sent this request before, perhaps to another gateway.
+    package var isRepeated: Bool
+
+    package init(session: SessionToken, number: UInt64, acknowledgedBelow: UInt64, isRepeated: Bool) {
+        (self.session, self.number, self.acknowledgedBelow, self.isRepeated) = (session, number, acknowledgedBelow, isRepeated)
     }
 }
 
@@ -167,6 +210,7 @@ package struct CallTable<Waiter> {
     mutating func recycle() {
         while let call = ended.popLast() {
             (call.work, call.caller, call.waiter) = (.openSession(.prompt), nil, nil)
+            if !call.members.isEmpty { call.members = [] }
             spare.append(call)
         }
     }

@@ -11,6 +11,10 @@ extension ClientStateMachine {
         attempts.inquiry = nil
         guard let call = calls.find(number), call.isOnWire else { return awaitAnswer(now: now) }
         switch response {
+        case .outcome(.refused(let error)) where error.code == .unsupported && call.needsFormatFour:
+            formatIsTooOld(number, now: now)
+        case .failed(let error) where error.code == .unsupported && error.outcome == .notApplied && call.needsFormatFour:
+            formatIsTooOld(number, now: now)
         case .elsewhere(let elsewhere):
             takeBack(number)
             redirected(elsewhere, number, now: now)
@@ -115,6 +119,11 @@ extension ClientStateMachine {
     /// The cluster no longer knows the session. A command that certainly had no effect is sent again under a new session, and so
     /// is one with an idempotency key, by which its effect is recognised. For any other command the outcome stays unknown.
     private mutating func sessionLost(_ number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
+        if case .numbered(_, let given) = calls[number].work {
+            let outcome: JobboardError.Outcome = given.isRepeated || calls[number].uncertain ? .unknown : .notApplied
+            let error = JobboardError(.sessionExpired, "the session has expired or was closed; open a new one", outcome: outcome)
+            return finish(number, .failed(error), actions: &actions)
+        }
         guard let identity = calls[number].identity else {
             let error = JobboardError(.internal, "session expired for a request that has no session")
             return finish(number, .failed(error), actions: &actions)
@@ -138,8 +147,11 @@ extension ClientStateMachine {
         if call.work.provesQuorum { worked() }
         // The common case first: the `switch` below copies both of its operands.
         if case .write = call.work, call.waiter != nil { return finish(number, .response(response), actions: &actions) }
-        if call.waiter == nil, let who = call.work.claimant, case .outcome(.claimed(let jobs)) = response {
-            return giveBack(jobs, claimedBy: who, for: remove(number).caller, now: now)
+        if !call.members.isEmpty, case .outcome(.exchanged(let outcomes)) = response, outcomes.count == call.members.count {
+            return distribute(outcomes, of: number, now: now, actions: &actions)
+        }
+        if call.waiter == nil, call.members.isEmpty, call.work.claims, case .outcome(let outcome) = response {
+            return giveBack(outcome.claimedJobs, for: remove(number).caller, now: now)
         }
         switch (call.work, response) {
         case (.openSession(let lane), .outcome(.sessionOpened)):
@@ -176,7 +188,7 @@ extension ClientStateMachine {
 
     /// Gives the next copy a new sequence number, which makes it a new request. Allowed only if no earlier copy can still take
     /// effect.
-    private mutating func renumber(_ number: UInt64) {
+    mutating func renumber(_ number: UInt64) {
         guard let identity = calls[number].identity else { return }
         lanes[calls[number].lane.rawValue].settled(identity)
         calls[number].identity = nil
@@ -200,10 +212,10 @@ extension ClientStateMachine {
     }
 
     /// Gives back jobs that were claimed for a caller that has gone.
-    private mutating func giveBack(_ jobs: [Job], claimedBy who: String, for caller: Caller?, now: Moment) {
+    mutating func giveBack(_ jobs: [Job], for caller: Caller?, now: Moment) {
         for job in jobs {
-            let credential = ClaimCredential(board: job.board, job: job.id, who: who, fence: job.fence)
-            let command = Command.abandon(credential, delayMilliseconds: nil, failure: nil)
+            let credential = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "", fence: job.fence)
+            let command = Command.abandonUnstarted(credential, delayMilliseconds: nil)
             let number = file(.write(command), timeout: configuration.orphanedClaimTimeout, waiter: nil, now: now)
             calls[number].caller = caller
         }

@@ -59,18 +59,33 @@ extension ClientStateMachine {
         }
         let before = (promptOnWire, waitingOnWire)
         for name in SessionLane.Name.allCases { unpark(name) }
+        if !gathered.isEmpty, !mayShare(health, now: now) {
+            queue.prepend(contentsOf: gathered)
+            gathered.removeAll()
+        }
         var early: [UInt64] = []
         var heartbeatDue = Moment.never
         while promptOnWire < configuration.maximumOnWire, let number = queue.popFirst() {
             guard let call = calls.find(number), !call.isOnWire else { continue }
-            // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive.
-            guard call.addressed.allows(health.term) else {
+            if !call.members.isEmpty, !call.uncertain {
+                dissolve(number, alone: false)
+                continue
+            }
+            if call.sharedBytes != nil, call.identity == nil, !call.uncertain, mayShare(health, now: now) {
+                gathered.append(number)
+                continue
+            }
+            // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive. Nor
+            // would an older follower's refusal of an exchange.
+            guard call.addressed.allows(health.term), call.members.isEmpty || health.term > 0 || health.exchangesFrom < .never
+            else {
                 early.append(number)
                 continue
             }
             send(call, number, to: health.term, now: now, actions: &actions)
             if case .heartbeat = call.work { heartbeatDue = min(heartbeatDue, answerDue(toHeartbeat: call, now: now)) }
         }
+        sendGathered(to: health.term, now: now, actions: &actions)
         if !early.isEmpty {
             queue.prepend(contentsOf: early)
             if case .ready(let node, _) = state {
@@ -94,6 +109,16 @@ extension ClientStateMachine {
     mutating func file(
         _ work: Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
     ) -> UInt64 {
+        let number = open(work, key: key, timeout: timeout, ticket: ticket, waiter: waiter, now: now)
+        queue.append(number)
+        return number
+    }
+
+    /// Adds a call to the table alone.
+    @inline(__always)
+    mutating func open(
+        _ work: Work, key: IdempotencyKey? = nil, timeout: Int64, ticket: UInt64 = 0, waiter: Waiter?, now: Moment
+    ) -> UInt64 {
         let waitUntil = now.adding(work.wait)
         let deadline = timeout == .max ? .never : waitUntil.adding(timeout)
         earliestDeadline = min(earliestDeadline, deadline)
@@ -101,14 +126,13 @@ extension ClientStateMachine {
         call.begin(
             work, key: key, keptUntil: key == nil ? nil : now.adding(configuration.keyTime), waiter: waiter, ticket: ticket,
             deadline: deadline, waitUntil: waitUntil, order: nextOrder)
-        let number = calls.insert(call)
         nextOrder += 1
-        queue.append(number)
-        return number
+        return calls.insert(call)
     }
 
     /// Ends a call and passes the reply to its caller, if it still has one.
     mutating func finish(_ number: UInt64, _ reply: consuming Reply, actions: inout Actions<Waiter>) {
+        if !calls[number].members.isEmpty { return endExchange(number, reply, actions: &actions) }
         if let waiter = remove(number).waiter { actions.completions.append(.init(waiter: waiter, reply: reply)) }
     }
 
@@ -118,6 +142,10 @@ extension ClientStateMachine {
         let call = calls.remove(number)
         takeOffWire(call)
         if let identity = call.identity { lanes[call.lane.rawValue].settled(identity) }
+        if let carrier = call.carrier.take() {
+            carrier.call.openMembers -= 1
+            if carrier.call.openMembers == 0 { remove(carrier.number) }
+        }
         return call
     }
 
@@ -125,12 +153,11 @@ extension ClientStateMachine {
     /// But with an idempotency key the caller can ask for them again.
     mutating func dismiss(_ number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
         callerLeft(now: now)
-        let wasOnWire = calls[number].isOnWire
         if case .onWire(_, let wait) = calls[number].phase, wait > 0 {
             actions.sends.append(.init(number: 0, request: .cancel(number)))
         }
         calls[number].waiter = nil
-        guard calls[number].work.claimant != nil, calls[number].key == nil, wasOnWire || calls[number].uncertain else {
+        guard calls[number].work.claims, calls[number].key == nil, calls[number].effect == .unknown else {
             remove(number)
             return
         }
@@ -148,7 +175,8 @@ extension ClientStateMachine {
     mutating func takeOffWire(_ call: Call<Waiter>) {
         guard case .onWire(_, let wait) = call.phase else { return }
         call.phase = .queued
-        if wait > 0 { waitingOnWire -= 1 } else { promptOnWire -= 1 }
+        if wait > 0 { waitingOnWire -= 1 } else { promptOnWire -= call.width }
+        if call.isShared { sharedOnWire -= call.width }
     }
 
     private mutating func unpark(_ name: SessionLane.Name) {
@@ -158,14 +186,15 @@ extension ClientStateMachine {
         lanes[name.rawValue].parked.removeFirst(ready)
     }
 
-    private mutating func send(
+    mutating func send(
         _ call: Call<Waiter>, _ number: UInt64, to term: UInt64, now: Moment, actions: inout Actions<Waiter>
     ) {
         let wait = min(call.waitUntil.left(at: now), configuration.waitSlice)
         guard let request = request(call, number, to: term, wait: wait, now: now) else { return }
         call.phase = .onWire(since: now, wait: wait)
-        if wait > 0 { waitingOnWire += 1 } else { promptOnWire += 1 }
-        actions.sends.append(.init(number: number, request: request, caller: call.caller))
+        if wait > 0 { waitingOnWire += 1 } else { promptOnWire += call.width }
+        if call.isShared { sharedOnWire += call.width }
+        actions.sends.append(.init(number: number, request: request, caller: call.caller, isChecked: call.isShared))
     }
 
     /// The request to send now; nil if the call must wait for its session.
@@ -173,9 +202,14 @@ extension ClientStateMachine {
         let milliseconds = UInt32((wait + 999_999) / 1_000_000)
         switch call.work {
         case .write(let command):
-            guard let numbered = identified(call, number, command, now: now) else { return nil }
+            guard let numbered = identified(call, number, toSend(command, of: call, now: now), now: now) else { return nil }
             call.addressed.sent(to: term)
             return .write(numbered, Sending(term: term, isRepeated: call.uncertain))
+        case .numbered(let command, let given):
+            call.addressed.sent(to: term)
+            return .write(
+                SessionCommand(session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: command),
+                Sending(term: term, isRepeated: call.uncertain || given.isRepeated, session: given.session))
         case .claimNext(let claim, _):
             guard let numbered = identified(call, number, .claimNext(claim), now: now) else { return nil }
             call.addressed.sent(to: term)
@@ -201,7 +235,7 @@ extension ClientStateMachine {
             identity = nil
         }
         if identity == nil {
-            identity = lanes[lane.rawValue].identify()
+            identity = lanes[lane.rawValue].identify(width: call.width)
             call.identity = identity
         }
         guard let identity else {

@@ -18,7 +18,7 @@ extension ClientStateMachine {
             return leave(node, because: cause, now: now, actions: &actions)
         }
         if configuration.learnsNodes { directory.learned(members: hello.members, fromLeader: hello.term > 0) }
-        state = .ready(node, Health(term: hello.term))
+        state = .ready(node, Health(hello, now: now))
         attempts.inquiry = nil
         directory.handshakeSucceeded(at: node, naming: hello.leader)
         directory.reached(node, naming: hello.leader, now: now)
@@ -26,7 +26,7 @@ extension ClientStateMachine {
         let isRelayed = hello.term > 0 && hello.leader == directory.unreachableLeader
         if let leader = hello.leader, leader != node, !isRelayed, configuration.followsLeader, directory.trusts(leader, now: now)
         {
-            state = .ready(node, Health(term: hello.term, move: leader))
+            state = .ready(node, Health(hello, now: now, move: leader))
         } else {
             presentSessions(actions: &actions)
         }

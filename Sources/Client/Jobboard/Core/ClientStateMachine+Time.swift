@@ -87,14 +87,16 @@ extension ClientStateMachine {
 
     private mutating func endOverdueCalls(now: Moment, actions: inout Actions<Waiter>) {
         var next = Moment.never
-        for number in calls.numbers(where: { _ in true }) {
+        // An exchange ends with its last member.
+        for number in calls.numbers(where: { _ in true }) where calls.contains(number) {
             guard calls[number].deadline <= now else {
                 next = min(next, calls[number].deadline)
                 continue
             }
             if let waiter = calls[number].waiter {
+                let isElsewhere = (calls[number].carrier?.call ?? calls[number]).isElsewhere
                 var error = JobboardError(
-                    calls[number].isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble.text)",
+                    isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble.text)",
                     outcome: calls[number].effect)
                 error.cause = attempts.trouble
                 actions.completions.append(.init(waiter: waiter, reply: .failed(error)))
@@ -107,6 +109,7 @@ extension ClientStateMachine {
         earliestDeadline = next
         let open = calls
         queue.removeAll { !open.contains($0) }
+        gathered.removeAll { !open.contains($0) }
         for lane in lanes.indices { lanes[lane].parked.removeAll { !open.contains($0) } }
     }
 }

@@ -1,6 +1,7 @@
 import Primitives
 import DequeModule
 package import BoardRules
+import WireFormat
 
 /// The client's logic without its sockets: which node to connect to, which calls are open, what to send again and when to give
 /// up.
@@ -79,9 +80,12 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         var move: String?
         /// The term that the node leads; 0 if it leads none.
         var term: UInt64
+        /// From when exchanges and unstarted claims may be sent; never to a node of an older version.
+        var exchangesFrom: Moment
 
-        init(term: UInt64, move: String? = nil) {
-            self.term = term
+        init(_ hello: ClientHello, now: Moment, move: String? = nil) {
+            term = hello.term
+            exchangesFrom = hello.knowsExchanges ? now : .never
             self.move = move
         }
     }
@@ -96,15 +100,20 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
     var calls = CallTable<Waiter>()
     /// The numbers of the calls to send. Calls that have ended are skipped.
     var queue: Deque<UInt64> = []
+    /// The same for the calls that will share the next exchange.
+    var gathered: Deque<UInt64> = []
     var lanes = [SessionLane(), SessionLane()]
     /// The number of the next session. Numbers are never reused.
     var nextSession: UInt64 = 1
     /// Makes the token of a session, which must be random and impossible to guess.
     let newToken: @Sendable () -> SessionToken
     var nextOrder: UInt64 = 1
-    /// Calls on the wire: those that the node should answer at once, and those that it may park.
+    /// Calls on the wire: those that the node should answer at once, and those that it may park. An exchange counts as its
+    /// operations.
     var promptOnWire = 0
     var waitingOnWire = 0
+    /// Those of the former that are in a shared exchange, or could have been.
+    var sharedOnWire = 0
     /// A lower bound of all calls' deadlines.
     var earliestDeadline = Moment.never
     /// Set while the client is closing: the time at which it closes even if claims were not given back.

@@ -82,11 +82,13 @@ package struct SessionLane: Sendable {
         return Int(Self.window - (nextSequence - acknowledgedBelow))
     }
 
-    /// An identity for a new command; nil if there is no session or the window is full.
-    package mutating func identify() -> Identity? {
-        guard case .open(let session) = state, room > 0 else { return nil }
-        defer { nextSequence += 1 }
+    /// An identity for a new command; nil if there is no session or the window is full. An exchange takes a number for each
+    /// operation, since the window also limits the answers that the session must keep.
+    package mutating func identify(width: Int = 1) -> Identity? {
+        guard case .open(let session) = state, room >= width else { return nil }
+        defer { nextSequence += UInt64(width) }
         answered.append(false)
+        if width > 1 { answered.append(contentsOf: repeatElement(true, count: width - 1)) }
         return Identity(session: session, sequence: nextSequence)
     }
 

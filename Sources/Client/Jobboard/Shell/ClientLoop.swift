@@ -185,7 +185,7 @@ final class ClientLoop: NodeConversation {
 
     /// Adds a request to `frames`, or returns why it can't be sent.
     private func encode(_ send: Actions<Waiter>.Send) -> JobboardError? {
-        if let refusal = send.request.refusal { return refusal }
+        if !send.isChecked, let refusal = send.request.refusal { return refusal }
         let start = frames.count
         ClientCodec.append(send.request, number: send.number, for: send.caller, to: &frames)
         guard frames.count - start - Framing.prefixLength > Framing.maximumClientFrame else { return nil }

@@ -5,6 +5,8 @@ extension JobLoop {
     /// What the board is told about a job.
     enum Report: Sendable {
         case verdict(JobboardWorker.Verdict)
+        /// The job's handler has not begun.
+        case unstarted
         /// The job must not run again, for this reason.
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
@@ -16,7 +18,7 @@ extension JobLoop {
 
     /// Gives back a job without running its handler.
     func giveBack(_ job: Job) async {
-        _ = await carryOut(.verdict(.abandon()), job)
+        _ = await carryOut(.unstarted, job)
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
@@ -69,7 +71,7 @@ extension JobLoop {
         case .trash(let reason):
             guard error.code == .unsupported else { return nil }
             return Report.verdict(.abandon(failure: reason))
-        case .verdict(.abandon): return nil
+        case .verdict(.abandon), .unstarted: return nil
         }
     }
 
@@ -128,6 +130,9 @@ extension JobLoop {
             let text: String? = failure.map { Self.shortened($0) }
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)
+        case .unstarted:
+            guard let board = board as? any UnstartedJobBoard else { return try await perform(.verdict(.abandon()), job) }
+            try await board.abandonUnstarted(job.id, worker: worker, fence: fence, delay: nil, board: job.board, timeout: nil)
         case .postpone(let outcome, let checkpoints, let refusal):
             try await checkpoints.save(outcome: outcome.json)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)

@@ -101,6 +101,11 @@ package struct BoardLimits: Sendable, Equatable {
     package var pageBytes = 1 << 20
     /// A claim of several jobs ends when its answer reaches this many bytes.
     package var claimBytes = 4 << 20
+    /// The maximum number of operations in an exchange.
+    package var exchangeOperations = 2048
+    /// An exchange refuses its remaining operations once its answer, or the part that a session keeps, has this many bytes.
+    package var exchangeBytes = 1 << 20
+    package var exchangeKeptBytes = 256 << 10
     /// The maximum size of all jobs in an answer (`Job.answerBytes`), so that it fits into a frame. New jobs in one post, and
     /// jobs that are claimed or listed together, always take less.
     package var answerBytes = Self.frameBytes - 64

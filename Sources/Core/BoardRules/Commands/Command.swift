@@ -18,6 +18,8 @@ package enum Command: Sendable, Equatable {
     /// `checkpoint`: JSON text that stays with the job; empty to remove it.
     indirect case extend(ClaimCredential, leaseMilliseconds: UInt32?, progress: [UInt8]? = nil, checkpoint: [UInt8]? = nil)
     indirect case abandon(ClaimCredential, delayMilliseconds: UInt64?, failure: String?)
+    /// Gives back a job whose work has not begun, so that the claim does not count.
+    indirect case abandonUnstarted(ClaimCredential, delayMilliseconds: UInt64?)
     case consume(ClaimCredential, result: [UInt8]?, followUps: [NewJob])
     /// Moves a job to the trash: an unclaimed one, or one that the caller has claimed.
     indirect case trash(ClaimCredential, reason: String?)
@@ -62,6 +64,10 @@ package enum Command: Sendable, Equatable {
     indirect case planArchive(ArchivePart, ArchivePlan)
     /// Only a leader proposes it.
     indirect case stepStoredPurge(StoredPurgeStep)
+    /// Independent operations, applied in order. Each has its own outcome. See `Docs/Design/Exchanges.md`.
+    case exchange([Command])
+    /// Only in an exchange, in place of an operation that the node does not accept.
+    indirect case refuse(JobboardError)
 }
 
 extension Command {
@@ -75,10 +81,12 @@ extension Command {
             case .claim(_, _, _, _, let key): key
             case .claimNext(let want): want.session
             case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
+            // Its operations have their own.
+            case .exchange: nil
             // No default: a command that is left out would put its token in the log.
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .refuse:
                 nil
             }
         }
@@ -95,7 +103,7 @@ extension Command {
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse:
                 break
             }
         }
@@ -115,6 +123,8 @@ package struct ClaimNext: Sendable, Equatable {
     package var name: String?
     /// Owns the claims, which then have no lease.
     package var session: SessionKey?
+    /// Only in an exchange: `count` includes the jobs of the claims before it, back to the last one without this flag.
+    package var fillsUp = false
 
     package init(
         board: String, who: String, count: UInt32 = 1, leaseMilliseconds: UInt32? = nil, priorities: JobPriorities = [],

@@ -14,6 +14,8 @@ package struct CommandFacts: Sendable {
         case consumed(Int)
         case done
         case bulk
+        /// An outcome for each operation.
+        case exchanged
     }
 
     /// What the command adds to, which has a maximum size.
@@ -75,6 +77,8 @@ extension Command {
             CommandFacts(
                 credential, textBytes: failure?.utf8.count, fixedGrowth: delay == nil && failure == nil ? 0 : StateCost.rareFields
             )
+        case .abandonUnstarted(let credential, let delay):
+            CommandFacts(credential, fixedGrowth: delay == nil ? 0 : StateCost.rareFields)
         case .consume(let credential, let result, let followUps):
             CommandFacts(consuming: credential, result, followUps)
         case .trash(let credential, let reason):
@@ -116,6 +120,10 @@ extension Command {
         case .expireSession: CommandFacts(answer: .session)
         case .flow(let board, let command): command.facts(on: board)
         case .stepSchedule(let step): CommandFacts(answer: .done, board: step.board)
+        // For anything else, ask its operations.
+        case .exchange(let operations):
+            CommandFacts(answer: .exchanged, fixedGrowth: operations.reduce(0) { $0 + $1.facts.growth })
+        case .refuse: CommandFacts(answer: .done)
         }
     }
 
@@ -125,7 +133,7 @@ extension Command {
         case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
-            .revive, .cancel, .purgeFinished, .flow:
+            .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse:
             false
         }
     }
@@ -198,11 +206,18 @@ package struct RepeatedRequest: Sendable, Equatable {
     package let board: String?
     package let who: String?
     package let key: IdempotencyKey?
+    /// The same for each operation of an exchange.
+    package let operations: [RepeatedRequest]
 
     package init(_ call: SessionCommand) {
         (session, sequence, acknowledgedBelow) = (call.session, call.sequence, call.acknowledgedBelow)
-        let facts = call.command.facts
-        (answer, board, who) = (facts.answer, facts.board, facts.who)
-        key = facts.answer == .session ? nil : call.key
+        if case .exchange(let commands) = call.command {
+            operations = commands.map { RepeatedRequest(SessionCommand(operation: $0)) }
+            (answer, board, who, key) = (.exchanged, operations.first?.board, nil, call.key)
+        } else {
+            let facts = call.command.facts
+            (answer, board, who, operations) = (facts.answer, facts.board, facts.who, [])
+            key = facts.answer == .session ? nil : call.key
+        }
     }
 }

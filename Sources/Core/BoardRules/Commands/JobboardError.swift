@@ -90,6 +90,8 @@ public struct JobboardError: Error, Sendable {
         public static let forgotten = Reason(rawValue: "forgotten")
         /// For `unavailable`: no node that can be reached has the part of the archive that the request needs.
         public static let archive = Reason(rawValue: "archive")
+        /// For `overloaded`: the operations before this one have filled the answer to an exchange.
+        package static let exchangeFull = Reason(rawValue: "exchange_full")
         /// For `not_found`: the node lacks some of the finished jobs that other nodes may have on disk. The client asks those.
         package static let askOthers = Reason(rawValue: "ask_others")
         /// The same for a parent, which is known to have existed.

@@ -15,15 +15,20 @@ package enum Outcome: Sendable, Equatable {
     /// A bulk operation as it stands: it has begun, or was cancelled.
     indirect case bulk(BulkOperation)
     indirect case refused(JobboardError)
+    /// One for each operation of an exchange.
+    case exchanged([Outcome])
+    /// Only in an exchange: all jobs of a post are new and `isTakenVerbatim`. The first has this position, and the others follow.
+    case created(position: UInt64, time: JobTimestamp)
 }
 
 extension Outcome {
     /// The number of jobs in the outcome.
     package var jobCount: Int {
         switch self {
-        case .sessionOpened, .sessionClosed, .done, .bulk, .refused: 0
+        case .sessionOpened, .sessionClosed, .done, .bulk, .refused, .created: 0
         case .posted(let jobs, _), .claimed(let jobs): jobs.count
         case .changed: 1
+        case .exchanged(let outcomes): outcomes.reduce(0) { $0 + $1.jobCount }
         }
     }
 
@@ -34,6 +39,8 @@ extension Outcome {
         case .posted(let jobs, _), .claimed(let jobs): jobs.reduce(64) { $0 + $1.answerBytes }
         case .changed(let job): job.answerBytes
         case .bulk(let operation): operation.cost
+        case .created: 32
+        case .exchanged(let outcomes): outcomes.reduce(64) { $0 + $1.answerBytes }
         }
     }
 }

@@ -6,6 +6,10 @@ package final class StoredRefusal: Sendable {
         case cancelComplete = 1
         /// The board, and the number of its pinned jobs.
         case tooManyPins = 2
+        /// From format 4 on, like the next one.
+        case exchangeFull = 3
+        /// The board.
+        case buildingNameIndex = 4
     }
 
     package static let mostValues = 4
@@ -26,6 +30,12 @@ package final class StoredRefusal: Sendable {
                     .quotaExceeded,
                     "board \(value(0)) keeps \(value(1)) complete jobs for unfinished dependants, which is its limit; "
                         + "finish or cancel those first")
+            case .exchangeFull:
+                JobboardError(
+                    .overloaded, "the exchange's answer is full; send this operation again (budget exchange_answer_bytes)",
+                    reason: .exchangeFull)
+            case .buildingNameIndex:
+                JobboardError(.overloaded, "board \(value(0)) is building its index of names; try again shortly")
             }
         error.stored = self
         return error

@@ -50,6 +50,8 @@ public struct JobEvent: Sendable, Equatable {
     public var flow: BoardFlow? { rare?.flow }
     /// The text of the failure, or the reason why the job was trashed or the board paused.
     public var failure: String? { rare?.failure }
+    /// The `failure` of an `abandoned` event whose claim was given back before its work began.
+    public static let unstarted = "unstarted"
     /// The bulk operation that caused the event, or that began or ended with it; nil for other events.
     public package(set) var bulk: UInt64? {
         get { rare?.bulk }

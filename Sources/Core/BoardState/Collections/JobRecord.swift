@@ -114,6 +114,8 @@ struct JobRecord: Sendable {
         if claimCount < .max { claimCount += 1 }
     }
 
+    mutating func uncountClaim() { if claimCount > 0 { claimCount -= 1 } }
+
     mutating func extendLease(until end: JobTimestamp) { setClaimEnd(.lease(until: end)) }
 
     private mutating func setClaimEnd(_ end: ClaimEnd) {

@@ -67,6 +67,9 @@ extension BoardMachine {
         "cancel, max_run, checkpoints, parents and bulk operations with dependants need format 3; "
             + "upgrade all nodes and run 'jobboard upgrade finalize'")
 
+    package static let needsFormatFour = JobboardError(
+        .unsupported, "exchanges and unstarted claims need format 4; upgrade all nodes and run 'jobboard upgrade finalize'")
+
     mutating func enterFormatThree() {
         (lastPositionOfOldFormats, deletions.storedAfter) = (lastPosition, lastPosition)
         for board in boards.indexes.unorderedIndexes { noteSharedChange(of: board) }

@@ -181,6 +181,10 @@ extension Mixer {
             combine(job.end)
             for id in followUps { combine(id) }
         case .done: combine(7 as UInt64)
+        case .exchanged(let kept):
+            combine(10 as UInt64)
+            combine(UInt64(kept.count))
+            for outcome in kept { combine(outcome) }
         case .bulk(let id):
             combine(8 as UInt64)
             combine(id)

@@ -8,6 +8,8 @@ enum Applied {
     /// Not a slot, since the job may be forgotten already.
     case changed(Job)
     case other(Outcome)
+    /// Without outcomes if no one asked for them.
+    indirect case exchanged([Outcome], kept: [RetainedOutcome])
 
     static var nothingClaimed: Applied { .other(.claimed([])) }
 }
@@ -23,6 +25,7 @@ extension BoardMachine {
         case .claimed(let first, let others): .claimed(jobs(first, others))
         case .changed(let job): .changed(job)
         case .other(let outcome): outcome
+        case .exchanged(let outcomes, _): .exchanged(outcomes)
         }
     }
 
@@ -41,6 +44,7 @@ extension BoardMachine {
             .claimed(slots[first].claimed, others.isEmpty ? [] : others.map { slots[$0].claimed })
         case .changed(let job): job.changed
         case .other(let outcome): outcome.retained
+        case .exchanged(_, let kept): .exchanged(kept)
         }
     }
 }

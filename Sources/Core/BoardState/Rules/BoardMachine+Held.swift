@@ -49,7 +49,10 @@ extension BoardMachine {
     /// Gives the job back. It keeps its position in the posting order and becomes claimable at once, or after the delay. A
     /// failure without a delay causes a backoff, and one too many trashes the job. So does an expiry time that has passed
     /// meanwhile.
-    mutating func abandon(_ slot: Slot, delayMilliseconds: UInt64?, failure: String?, events: inout [JobEvent]) -> Job {
+    mutating func abandon(
+        _ slot: Slot, delayMilliseconds: UInt64?, failure: String?, isUnstarted: Bool = false, events: inout [JobEvent]
+    ) -> Job {
+        if isUnstarted { slots[slot].uncountClaim() }
         let (owner, fence) = (slots.owner(of: slot), slots[slot].fence)
         var delay = delayMilliseconds
         if let failure {
@@ -72,7 +75,8 @@ extension BoardMachine {
             changeRare(of: slot) { $0.notBefore = moment }
         }
         becomeReadyOrWait(slot)
-        emit(failure == nil ? .abandoned : .failed, slot, owner: owner, fence: fence, failure: failure, into: &events)
+        let text = isUnstarted ? JobEvent.unstarted : failure
+        emit(failure == nil ? .abandoned : .failed, slot, owner: owner, fence: fence, failure: text, into: &events)
         expireIfOverdue(slot, into: &events)
         return job(in: slot).withoutBody
     }

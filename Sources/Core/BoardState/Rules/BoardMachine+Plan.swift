@@ -18,6 +18,13 @@ extension BoardMachine {
             return .extend(try held(credential), leaseMilliseconds: lease, progress: progress, checkpoint: checkpoint)
         case .abandon(let credential, let delay, let failure):
             return .abandon(try held(credential), delayMilliseconds: delay, failure: failure)
+        case .abandonUnstarted(let credential, let delay):
+            return .abandonUnstarted(try held(credential), delayMilliseconds: delay)
+        case .refuse(var error):
+            // The log has its text alone.
+            error.stored = nil
+            throw error
+        case .exchange: preconditionFailure("an exchange has a plan for each operation")
         case .consume(let credential, let result, let followUps):
             if let job = consumedBefore(credential, followUps) { return .noOp(.changed(job)) }
             let slot = try held(credential)
@@ -102,6 +109,8 @@ extension BoardMachine {
             return .changed(extend(slot, leaseMilliseconds: lease, progress: progress, events: &events))
         case .abandon(let slot, let delay, let failure):
             return .changed(abandon(slot, delayMilliseconds: delay, failure: failure, events: &events))
+        case .abandonUnstarted(let slot, let delay):
+            return .changed(abandon(slot, delayMilliseconds: delay, failure: nil, isUnstarted: true, events: &events))
         case .consume(let slot, let result, let followUps, let steps):
             return .changed(consume(slot, result: result, followUps: followUps, steps, events: &events))
         case .trash(let slot, let reason): return .changed(trash(slot, because: reason, into: &events))

@@ -16,6 +16,17 @@ extension BoardMachine {
     package func precheck(_ call: SessionCommand) -> Prospect {
         do throws(JobboardError) {
             if call.command.needsSession, try isRepeated(call) { return .answered }
+            guard case .exchange(let operations) = call.command else { return prospect(of: call) }
+            try check(call.command)
+            return prospect(of: operations, key: call.key)
+        } catch {
+            return .none(.refused(error))
+        }
+    }
+
+    /// The same for a new command that is not an exchange, whatever its session.
+    package func prospect(of call: SessionCommand) -> Prospect {
+        do throws(JobboardError) {
             switch try plan(call, isChecked: false) {
             case .noOp(let outcome):
                 // A key is remembered only through the log. So an answer that uses it up, such as to a post of jobs that exist,

@@ -14,12 +14,14 @@ extension BoardMachine {
     /// same.
     ///
     /// Refusals, and claims that found nothing, don't use the key up.
-    mutating func performOnce(
-        _ call: SessionCommand, isChecked: Bool, events: inout [JobEvent]
-    ) throws(JobboardError) -> Applied {
+    mutating func performOnce(_ call: SessionCommand, _ manner: Manner, events: inout [JobEvent]) throws(JobboardError) -> Applied
+    {
         let request = RepeatedRequest(call)
-        if let earlier = try outcomeToRepeat(request) { return .other(answer(earlier, again: request)) }
-        let applied = try perform(call, isChecked: isChecked, events: &events)
+        if let earlier = try outcomeToRepeat(request) {
+            guard case .exchanged(let kept) = earlier else { return .other(answer(earlier, again: request)) }
+            return .exchanged(outcomes(kept, again: request.operations), kept: kept)
+        }
+        let applied = try perform(call, manner, events: &events)
         guard let key = call.key, let retained = retained(of: applied) else { return applied }
         var saved = SavedKey(name: key.name, content: key.content, applied: now, outcome: retained)
         saved.board = shareholder(of: request)
@@ -54,18 +56,24 @@ extension BoardMachine {
 
     /// Whether the key can be kept until other requests may need it.
     package func hasCapacityForKey(of request: RepeatedRequest) -> Bool {
-        let jobs =
-            switch request.answer {
-            case .posted(let count), .claimed(let count): min(count, max(limits.postJobs, Int(limits.claimCount)))
-            case .consumed(let followUps): 1 + min(followUps, limits.postJobs)
-            case .changed, .done, .bulk, .session: 1
-            }
+        let jobs = mostKeptJobs(of: request)
         let each = if case .claimed = request.answer { StateCost.retainedClaim } else { StateCost.retainedJob }
         if idempotencyKeys.hasCapacity(jobs: jobs, each: each, at: now, limits) { return true }
         let own = idempotencyKeys.bytesByBoard[shareholder(of: request)] ?? 0
         let (all, bytes) = (idempotencyKeys.count, StateCost.idempotencyKey + max(0, jobs - 1) * each)
         return hasShare(of: limits.idempotencyBytes, all: idempotencyKeys.bytes, own: own, adding: bytes)
             && hasShare(of: limits.idempotencyKeys, all: all, own: own / StateCost.idempotencyKey, adding: 1)
+    }
+
+    private func mostKeptJobs(of request: RepeatedRequest) -> Int {
+        switch request.answer {
+        case .posted(let count), .claimed(let count): min(count, max(limits.postJobs, Int(limits.claimCount)))
+        case .consumed(let followUps): 1 + min(followUps, limits.postJobs)
+        case .changed, .done, .bulk, .session: 1
+        // An operation takes about as much as two jobs.
+        case .exchanged:
+            min(request.operations.reduce(1) { $0 + 2 + mostKeptJobs(of: $1) }, limits.sessionBytes / StateCost.retainedJob)
+        }
     }
 
     /// Whether the request gets the answer of another one, in another session or with another number, that had the same key.
@@ -89,14 +97,15 @@ extension BoardMachine {
 
 extension RetainedOutcome {
     /// Whether this can be the outcome of the request, judged by the kind and the number of jobs.
-    fileprivate func mayAnswer(_ request: RepeatedRequest) -> Bool {
+    func mayAnswer(_ request: RepeatedRequest) -> Bool {
         switch (self, request.answer) {
         case (.refused, _), (.done, .done), (.bulk, .bulk): true
         case (.changed(_, let followUps), .changed): followUps.isEmpty
         case (.changed(_, let followUps), .consumed(let count)): followUps.count == count
         case (.claimed(_, let others), .claimed(let most)): others.count < most
         case (.posted(_, let others), .posted(let count)): others.count + 1 == count
-        case (.changed, _), (.claimed, _), (.posted, _), (.done, _), (.bulk, _): false
+        case (.exchanged(let kept), .exchanged): kept.count <= request.operations.count
+        case (.changed, _), (.claimed, _), (.posted, _), (.done, _), (.bulk, _), (.exchanged, _): false
         }
     }
 }

@@ -13,6 +13,7 @@ extension BoardMachine {
 
     /// Throws `invalid_argument` or `too_large`.
     func check(_ command: Command) throws(JobboardError) {
+        if format < .four, command.needsFormatFour { throw Self.needsFormatFour }
         if format < .three, command.needsFormatThree { throw Self.needsFormatThree }
         if format < .two, command.needsFormatTwo { throw Self.flowNeedsFormatTwo }
         switch command {
@@ -21,8 +22,13 @@ extension BoardMachine {
                 throw Self.outside("the session's time to live", limits.sessionTTLMilliseconds)
             }
         case .closeSession, .closeOwningSession, .expireSession, .cancelBulk, .stepBulk, .stepSchedule, .planArchive,
-            .stepStoredPurge:
+            .stepStoredPurge, .refuse:
             break
+        // Each operation is checked in its turn, so that a bad one refuses only itself.
+        case .exchange(let operations):
+            guard (1...limits.exchangeOperations).contains(operations.count) else {
+                throw Self.outside("the number of operations in an exchange", 1...UInt32(limits.exchangeOperations), unit: "")
+            }
         case .openOwningSession(_, let who, let ttl):
             try check(who: who)
             guard limits.owningTTLMilliseconds.contains(ttl) else {
@@ -54,6 +60,9 @@ extension BoardMachine {
             try check(credential)
             try check(delay: delay, "the delay")
             try check(text: failure ?? "", "the text of a failure")
+        case .abandonUnstarted(let credential, let delay):
+            try check(credential)
+            try check(delay: delay, "the delay")
         case .consume(let credential, let result, let followUps):
             try check(credential)
             if let result { try check(json: result, "the result") }

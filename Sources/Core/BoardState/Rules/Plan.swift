@@ -14,6 +14,7 @@ enum Plan {
     case claimNext(ClaimNext, BoardIndex, OwningSlot?)
     case extend(Slot, leaseMilliseconds: UInt32?, progress: [UInt8]?, checkpoint: [UInt8]?)
     case abandon(Slot, delayMilliseconds: UInt64?, failure: String?)
+    case abandonUnstarted(Slot, delayMilliseconds: UInt64?)
     case consume(Slot, result: [UInt8]?, followUps: [NewJob], [BoardMachine.PostStep])
     case trash(Slot, reason: String?)
     case restore(Slot)

@@ -15,6 +15,7 @@ extension BoardMachine {
         case .done: return .done
         case .bulk(let id): return bulk[id].map { .bulk($0) } ?? .refused(BulkOperation.forgotten(id, outcome: .applied))
         case .refused(let error): return .refused(error)
+        case .exchanged(let kept): return .exchanged(outcomes(kept, again: request.operations))
         }
     }
 

@@ -13,6 +13,7 @@ struct KeptAnswers: Sendable {
         case done
         case bulk(UInt64)
         case refused
+        case exchanged
     }
 
     /// The part that few outcomes have.
@@ -22,6 +23,7 @@ struct KeptAnswers: Sendable {
         case claimed([RetainedOutcome.Claimed])
         case followUps([JobID])
         indirect case refused(JobboardError)
+        case exchanged([RetainedOutcome])
     }
 
     private struct Entry: Sendable {
@@ -55,7 +57,8 @@ struct KeptAnswers: Sendable {
         case (.done, _): .done
         case (.bulk(let id), _): .bulk(id)
         case (.refused, .refused(let error)): .refused(error)
-        case (.refused, _): preconditionFailure("the refusal of request \(entry.sequence) is not there")
+        case (.exchanged, .exchanged(let kept)): .exchanged(kept)
+        case (.refused, _), (.exchanged, _): preconditionFailure("the outcome of request \(entry.sequence) is not there")
         }
     }
 
@@ -70,6 +73,7 @@ struct KeptAnswers: Sendable {
         case .done: Entry(more: .nothing, sequence: sequence, first: .done)
         case .bulk(let id): Entry(more: .nothing, sequence: sequence, first: .bulk(id))
         case .refused(let error): Entry(more: .refused(error), sequence: sequence, first: .refused)
+        case .exchanged(let kept): Entry(more: .exchanged(kept), sequence: sequence, first: .exchanged)
         }
     }
 

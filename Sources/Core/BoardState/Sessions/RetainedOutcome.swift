@@ -56,6 +56,8 @@ package enum RetainedOutcome: Sendable, Equatable {
     /// The id of a bulk operation that was begun or cancelled.
     case bulk(UInt64)
     indirect case refused(JobboardError)
+    /// One for each operation that was carried out before the answer was full; `done` for a claim that found no job.
+    case exchanged([RetainedOutcome])
 
     var isRefusal: Bool {
         if case .refused = self { true } else { false }
@@ -70,17 +72,19 @@ package enum RetainedOutcome: Sendable, Equatable {
         case .done, .bulk: StateCost.retained
         case .refused(let error):
             2 * StateCost.retained + error.textBytes
+        case .exchanged(let kept): kept.indices.reduce(StateCost.retained) { $0 + kept[$1].cost }
         }
     }
 }
 
 extension Outcome {
-    /// The part that a session keeps; nil when a session is opened or closed, and for a claim that found no job.
+    /// The part that a session keeps; nil when a session is opened or closed, and for a claim that found no job. That of an
+    /// exchange is in `Applied`.
     ///
     /// A property and not an initializer, since an initializer would copy the outcome for each command.
     var retained: RetainedOutcome? {
         switch self {
-        case .sessionOpened, .sessionClosed: return nil
+        case .sessionOpened, .sessionClosed, .exchanged, .created: return nil
         case .posted(let jobs, let duplicates):
             guard !jobs.isEmpty else { return nil }
             let rest = jobs.count == 1 ? [] : zip(jobs, duplicates).dropFirst().map { $0.posted(isDuplicate: $1) }
@@ -164,6 +168,10 @@ extension Outcome {
         case (.claimed(let jobs), .claimed(let others)): jobs.elementsEqual(others) { $0.hasSameClaim(as: $1) }
         case (.changed(let job), .changed(let other)): job.hasSameClaim(as: other) && job.followUps == other.followUps
         case (.bulk(let operation), .bulk(let other)): operation.id == other.id
+        case (.exchanged(let outcomes), .exchanged(let others)): outcomes.elementsEqual(others) { $0.isSameAnswer(as: $1) }
+        case (.created(let position, _), .posted(let jobs, let duplicates)),
+            (.posted(let jobs, let duplicates), .created(let position, _)):
+            !duplicates.contains(true) && jobs.indices.allSatisfy { jobs[$0].position == position + UInt64($0) }
         default: self == other
         }
     }

@@ -125,18 +125,22 @@ struct TimeRewind {
     }
 
     private func moved(_ key: SavedKey) -> SavedKey {
+        var key = key
+        (key.applied, key.outcome) = (moved(key.applied), moved(key.outcome))
+        return key
+    }
+
+    private func moved(_ outcome: RetainedOutcome) -> RetainedOutcome {
         func claim(_ old: RetainedOutcome.Claimed) -> RetainedOutcome.Claimed {
             RetainedOutcome.Claimed(id: old.id, position: old.position, fence: old.fence, end: moved(old.end))
         }
-        var key = key
-        key.applied = moved(key.applied)
-        switch key.outcome {
-        case .claimed(let first, let others): key.outcome = .claimed(claim(first), others.map(claim))
+        switch outcome {
+        case .claimed(let first, let others): return .claimed(claim(first), others.map(claim))
         case .changed(var job, let followUps):
             job.end = job.end.map { moved($0) }
-            key.outcome = .changed(job, followUps)
-        case .posted, .done, .bulk, .refused: break
+            return .changed(job, followUps)
+        case .exchanged(let kept): return .exchanged(kept.map { moved($0) })
+        case .posted, .done, .bulk, .refused: return outcome
         }
-        return key
     }
 }

@@ -24,13 +24,23 @@ extension Engine {
     /// Refuses a write that has to wait for the archive. Claims never do.
     mutating func refusesForArchive(_ write: Write) -> Bool {
         switch write.call.command {
-        case .post, .consume:
-            let error = JobboardError(.overloaded, "the nodes' disks are behind with storing finished jobs; try again shortly")
-            refuse(write.client, error, over: .journalQueueBytes)
+        case let command where command.feedsArchive: refuse(write.client, Self.archiveIsBehind, over: .journalQueueBytes)
         // Without a plan, it would skip the archive.
         case .startBulk(let want) where want.purgesComplete && awaitsArchivePlan: reply(.failed(Self.noPlanYet), to: write.client)
         default: return false
         }
         return true
+    }
+
+    static let archiveIsBehind = JobboardError(
+        .overloaded, "the nodes' disks are behind with storing finished jobs; try again shortly")
+}
+
+extension Command {
+    var feedsArchive: Bool {
+        switch self {
+        case .post, .consume: true
+        default: false
+        }
     }
 }

@@ -3,9 +3,9 @@ import BoardRules
 /// What clients may make the cluster remember of them, and on how many boards.
 extension Budget {
     static let sessions = [
-        presentedSessions, clusterSessions, sessionAnswers, sessionBytes, retainedBytes, owningSessions, sessionClaims,
-        watchedSessions, entities, entityBytes, idempotencyKeys, idempotencyBytes, boards, boardsWithSettings, rememberedJobs,
-        timedKeys, groups, schedules, jobs, memory,
+        presentedSessions, clusterSessions, httpSessions, sessionAnswers, sessionBytes, retainedBytes, owningSessions,
+        sessionClaims, watchedSessions, entities, entityBytes, idempotencyKeys, idempotencyBytes, boards, boardsWithSettings,
+        rememberedJobs, timedKeys, groups, schedules, jobs, memory,
     ]
 
     package static let owningSessions = Budget(
@@ -39,6 +39,11 @@ extension Budget {
         "sessions", per: .cluster, BoardLimits().sessions, .count,
         meaning: "Open sessions. A session that is never used expires after a minute.",
         whenExceeded: "New sessions are refused as `overloaded`.")
+
+    package static let httpSessions = Budget(
+        "http_sessions", per: .cluster, BoardLimits().sessions / 2, .count,
+        meaning: "Open sessions of any kind up to which HTTP callers get one for their exchanges.",
+        whenExceeded: "The session is refused as `overloaded`; the libraries use idempotency keys instead.")
 
     package static let sessionAnswers = Budget(
         "session_answers", per: .session, BoardLimits().sessionWindow, .count,

@@ -6,18 +6,27 @@ import WireFormat
 extension Engine {
     /// Refuses a request because it would exceed a budget, and counts that.
     mutating func refuse(_ client: ClientReference, _ error: JobboardError, over budget: Budget) {
+        let error = counted(error, over: budget)
+        effects.append(.reply(client, .failed(error)))
+    }
+
+    mutating func counted(_ error: JobboardError, over budget: Budget) -> JobboardError {
         report.refused(over: budget)
-        effects.append(.reply(client, .failed(error.naming(budget))))
+        return error.naming(budget)
     }
 
     /// Counts refusals by the rules of the state that are due to a budget, and adds the budget's name.
     mutating func countRefusal(_ outcome: Outcome, of call: SessionCommand) -> Outcome {
+        if case .exchanged(let outcomes) = outcome { return .exchanged(countRefusals(outcomes, of: call.command.operations)) }
         guard case .refused(let error) = outcome else { return outcome }
-        guard error.code == .overloaded else { return .refused(withRemedy(error)) }
+        return .refused(countRefusal(error, of: call))
+    }
+
+    mutating func countRefusal(_ error: JobboardError, of call: SessionCommand) -> JobboardError {
+        guard error.code == .overloaded else { return withRemedy(error) }
         let lacksKey = call.key != nil && !state.machine.hasCapacityForKey(of: RepeatedRequest(call))
         let budget = lacksKey ? .idempotencyKeys : exceededBudget(by: call.command.facts)
-        report.refused(over: budget)
-        return .refused(error.naming(budget))
+        return counted(error, over: budget)
     }
 
     private func exceededBudget(by facts: CommandFacts) -> Budget {

@@ -57,6 +57,9 @@ struct MemoryHeadroom: Sendable {
         return isOfSmallBoard ? total + growth <= Self.part(limit, 950) : !isShort && total + growth <= Self.part(limit, 900)
     }
 
+    /// Counts the growth of a command that is accepted whatever the limit.
+    mutating func reserve(_ growth: UInt64) { inFlight += growth }
+
     /// A command that can add `growth` bytes was applied, or will not be.
     mutating func settled(_ growth: UInt64) {
         invariant(growth <= inFlight, "more memory is settled than was in flight")

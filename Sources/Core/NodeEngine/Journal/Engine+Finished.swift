@@ -81,7 +81,12 @@ extension Engine {
             end(scan, matching: jobs, newest: read.found, next: next)
         case .write(var write, let term):
             guard leader.term == term else { return redirectToLeader(read.client) }
-            write.call.command.resolve(with: found.filter { state.machine.deletion(of: $0.job, at: time) == nil })
+            let jobs = found.filter { state.machine.deletion(of: $0.job, at: time) == nil }
+            var count: Int16 = 0
+            write.call.command.changeOperations { [last = write.lookedUp] operation in
+                count += 1
+                if count == last { operation.resolve(with: jobs) }
+            }
             takeWrite(write)
         }
     }
@@ -153,31 +158,36 @@ extension Engine {
 
     // MARK: Writes
 
-    /// A write was refused with `not_found`. Returns true if the leader looks for the jobs on its disk, and then takes it again.
+    /// A write names jobs that are not in memory. Returns true if the leader looks for them on its disk, and then takes it
+    /// again. The operations of an exchange take turns.
     mutating func looksUpJobs(of write: Write) -> Bool {
-        guard !write.isLookedUp, state.machine.hasForgottenJobs, mayFindFinished else { return false }
-        let facts = write.call.command.facts
-        guard let board = facts.board else { return false }
-        var (ids, seen) = ([JobID](), Set(facts.newJobs.map(\.id)))
-        if case .purge(_, let id) = write.call.command { ids = [id] }
-        for id in facts.newJobs.lazy.flatMap(\.after) where ids.count < Self.mostLookups && seen.insert(id).inserted {
-            if state.machine.lastEvent(of: id, on: board) == nil { ids.append(id) }
+        guard state.machine.hasForgottenJobs, mayFindFinished else { return false }
+        var posted: [String: Set<JobID>] = [:]
+        for (offset, operation) in write.call.command.operations.enumerated() {
+            let facts = operation.facts
+            guard let board = facts.board else { continue }
+            posted[board, default: []].formUnion(facts.newJobs.map(\.id))
+            guard offset >= write.lookedUp else { continue }
+            var (ids, seen) = ([JobID](), Set<JobID>())
+            if case .purge(_, let id) = operation { ids = [id] }
+            for id in facts.newJobs.lazy.flatMap(\.after) where ids.count < Self.mostLookups && seen.insert(id).inserted {
+                if posted[board]?.contains(id) != true, state.machine.lastEvent(of: id, on: board) == nil { ids.append(id) }
+            }
+            guard !ids.isEmpty else { continue }
+            var write = write
+            write.lookedUp = Int16(offset + 1)
+            let search = FinishedSearch(board: board, keys: ids.map { .job(.init(id: $0)) }, isOutline: true)
+            find(search, for: .write(write, term: leader.term), write.client)
+            return true
         }
-        guard !ids.isEmpty else { return false }
-        var write = write
-        write.isLookedUp = true
-        let search = FinishedSearch(board: board, keys: ids.map { .job(.init(id: $0)) }, isOutline: true)
-        find(search, for: .write(write, term: leader.term), write.client)
-        return true
+        return false
     }
 
     /// Names the positions of a post's complete dependencies, since the board may forget those before the entry is applied.
     ///
     /// `mutating`, or its caller would copy the engine's 5 KiB for each write.
     mutating func resolveCompleteParents(of command: inout Command, _ facts: CommandFacts) {
-        guard facts.newJobs.indices.contains(where: { facts.newJobs[$0].extras?.values.after.isEmpty == false }),
-            state.machine.storesFinished, let board = facts.board
-        else { return }
+        guard facts.newJobs.haveDependencies, state.machine.storesFinished, let board = facts.board else { return }
         let jobs = facts.newJobs.flatMap(\.after).compactMap { state.machine.job($0, on: board) }
         command.resolve(with: jobs.filter { $0.state == .complete }.map { FinishedJob($0, consumed: 0) })
     }

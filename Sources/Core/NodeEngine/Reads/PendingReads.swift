@@ -192,8 +192,8 @@ extension Read.Kind {
         case .query(.bulkPreview(let want, _)): 256 + want.textBytes
         case .query, .heartbeat: 256
         case .settled(let outcome): max(256, outcome.answerBytes)
-        case .repeated(let settled): max(1024, settled.outcome.answerBytes)
-        case .again: 1024
+        case .repeated(let settled): max(1024, settled.outcome.answerBytes) + 256 * settled.request.operations.count
+        case .again(let request): 1024 + 256 * request.operations.count
         case .park(let kind, _): ParkedWaits.bytes(of: kind)
         case .watch(let board, _, let filter): Watches.bytes(of: board, filter)
         }

@@ -12,6 +12,7 @@ private enum OutcomeTag: UInt8 {
     case done = 7
     case bulk = 8
     case storedRefusal = 9
+    case exchanged = 10
 }
 
 extension ByteWriter {
@@ -116,6 +117,10 @@ extension ByteWriter {
             if let fence = job.fence { varint(fence) }
             if let end = job.end { claimEnd(end) }
             if !followUps.isEmpty { jobIDs(followUps) }
+        case .exchanged(let kept):
+            u8(OutcomeTag.exchanged.rawValue)
+            varint(UInt64(kept.count))
+            for outcome in kept { retained(outcome) }
         case .done: u8(OutcomeTag.done.rawValue)
         case .bulk(let id):
             u8(OutcomeTag.bulk.rawValue)
@@ -248,7 +253,7 @@ extension ByteReader {
         return key
     }
 
-    private mutating func retainedOutcome() throws(WireError) -> RetainedOutcome {
+    private mutating func retainedOutcome(isOperation: Bool = false) throws(WireError) -> RetainedOutcome {
         let tag: OutcomeTag = try tag("outcome")
         switch tag {
         case .posted:
@@ -271,6 +276,13 @@ extension ByteReader {
                 id: try jobID(), position: try varint(), state: try self.tag("job state"),
                 fence: try flags.has(0) ? varint() : nil, end: try flags.has(1) ? claimEnd() : nil)
             return .changed(job, try flags.has(2) ? jobIDs() : [])
+        case .exchanged:
+            guard !isOperation else { throw WireError("an exchange within an exchange") }
+            var kept: [RetainedOutcome] = []
+            for _ in 0..<(try count(minimumSize: 1, maximum: AnswerBounds.operations)) {
+                kept.append(try retainedOutcome(isOperation: true))
+            }
+            return .exchanged(kept)
         case .done: return .done
         case .bulk: return .bulk(try varint())
         case .refused:

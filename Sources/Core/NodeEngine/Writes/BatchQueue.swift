@@ -57,12 +57,15 @@ struct Batch: Sendable {
     var claimedJobs = 0
     /// The most bytes that its writes can add to the state.
     var growth: UInt64 = 0
+    /// Its commands, with each exchange counted as its operations.
+    var operations = 0
 
     var byteCount: Int { payload.count }
 
     fileprivate mutating func add(_ write: Write, _ command: borrowing ByteWriter, growth: UInt64) {
         command.append(to: &payload)
         claimedJobs += write.call.command.mostJobs
+        if case .exchange(let all) = write.call.command { operations += all.count } else { operations += 1 }
         writes.append(write)
         self.growth += growth
     }
@@ -86,6 +89,7 @@ extension Command {
         case .resume(_, .some, _): BoardLimits().namesAtOnce
         case .closeOwningSession: BoardLimits().sessionClaims
         case .configure: BoardLimits().forgottenAtOnce
+        case .exchange(let operations): operations.indices.reduce(0) { $0 + operations[$1].mostJobs }
         default: 0
         }
     }

@@ -8,6 +8,8 @@ extension Engine {
     /// leads. If an earlier copy may be in flight, its outcome comes first.
     mutating func answerNoOp(_ write: Write, _ outcome: Outcome) {
         let outcome = countRefusal(outcome, of: write.call)
+        // A further copy of an exchange is sent only if this answer is lost, and is then logged.
+        if case .exchanged = outcome, !write.isRepeated { return answerSettled(write, outcome) }
         remember(outcome, of: write.call)
         answerSettled(write, outcome)
     }

@@ -17,8 +17,9 @@ extension Engine {
             return takeRead(.settled(.refused(refusal)), write.client)
         }
         if case .claimNext(let want) = write.call.command, admitClaim(write, want, waited: waited) { return }
+        if write.call.command.isExchange { return takeExchange(write) }
         let facts = write.call.command.facts
-        if refusesForQueueLimit(write, facts, waited: waited) { return }
+        if refusesForQueueLimit(write, bodyBytes: facts.bodyBytes, waited: waited) { return }
         resolveCompleteParents(of: &write.call.command, facts)
         // A write that would change nothing is answered like a read and costs no log entry.
         switch state.machine.precheck(write.call) {
@@ -32,21 +33,32 @@ extension Engine {
         if facts.table == .schedules, let refusal = refusal(ofTimingIn: write.call.command) {
             return answerNoOp(write, .refused(refusal))
         }
+        let growth = UInt64(facts.growth)
+        if let refusal = reserveRoom(for: facts, growth: growth) { return answerNoOp(write, .refused(refusal)) }
+        queue(write, growth: growth)
+    }
+
+    /// Why disks or memory can't take the command. If they can, its growth counts as in flight.
+    @inline(__always)
+    mutating func reserveRoom(for facts: CommandFacts, growth: UInt64) -> JobboardError? {
         // During a leadership transfer the write waits for the next leader's decision. The rare condition is tested first,
         // since the replica's computed properties copy the replica.
         if headroom.disk.isShort, !replica.isTransferringLeadership,
             let refusal = headroom.diskRefusal(of: facts, own: replica.headroom)
         {
-            return answerNoOp(write, .refused(refusal))
+            return refusal
         }
-        let growth = UInt64(facts.growth)
         let isSmall =
             !headroom.memory.hasRoomForPost(of: growth, isOfSmallBoard: false)
             && facts.board.map(state.machine.isSmall(board:)) == true
-        if let refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall) {
-            report.refused(over: .memory)
-            return answerNoOp(write, .refused(refusal))
-        }
+        let refusal = headroom.memory.refusal(of: facts, growth: growth, isOfSmallBoard: isSmall)
+        if refusal != nil { report.refused(over: .memory) }
+        return refusal
+    }
+
+    /// Queues an accepted write for the log. Its growth must count as in flight.
+    @inline(__always)
+    mutating func queue(_ write: Write, growth: UInt64) {
         guard leader.writes.add(write, growth: growth) else {
             headroom.memory.settled(growth)
             return refuse(write.client, Self.tooManyWaiting, over: .waitingBytes)
@@ -58,9 +70,8 @@ extension Engine {
     /// Replaces the connection's number of the session by the cluster's.
     private mutating func identify(_ write: inout Write) -> JobboardError? {
         write.isIdentified = true
-        if let secret = write.call.command.owningSession {
-            write.call.command.owningSession = settings.sessionKey(SessionToken(high: secret.high, low: secret.low))
-        }
+        hashTokens(in: &write.call.command)
+        if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }
             return JobboardError(.sessionExpired, "the session has expired or was closed; open a new one")

@@ -35,8 +35,10 @@ package struct NoOpAnswers: Sendable {
             case .refused(let error) where !error.isOfRequestSession: self = .refused(error.code, error.reason)
             case .done: self = .done
             case .sessionOpened, .sessionClosed: self = .session
+            // Nothing was done, so all of it can be sent again.
+            case .exchanged: self = .refused(.overloaded, nil)
             // An operation that has ended stays so: to cancel it later would have no effect either.
-            case .posted, .claimed, .changed, .bulk, .refused: return nil
+            case .posted, .claimed, .changed, .bulk, .refused, .created: return nil
             }
         }
     }

@@ -49,7 +49,7 @@ struct PendingWrites: Sendable {
     mutating func add(_ write: Write, growth: UInt64) -> Bool {
         let limits = limits
         return batches.add(write, growth: growth, limit: limits.waitingBytes) {
-            $0.byteCount >= limits.batchBytes || $0.writes.count >= limits.batchCommands || $0.claimedJobs >= limits.claimedJobs
+            $0.byteCount >= limits.batchBytes || $0.operations >= limits.batchCommands || $0.claimedJobs >= limits.claimedJobs
         }
     }
 

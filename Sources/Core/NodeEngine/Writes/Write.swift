@@ -14,6 +14,16 @@ struct Write: Sendable {
     var isIdentified = false
     /// Refuse to open the session if it does not exist.
     var resumes = false
-    /// The leader has looked on its disk for the jobs that the command names.
-    var isLookedUp = false
+    /// For this many of the command's operations, the leader has looked on its disk for the jobs that they name.
+    var lookedUp: Int16 = 0
+    /// The hash of `Sending.session`.
+    var callerSession: SessionKey?
+    /// An exchange as it was before the leader refused some of its operations, which an earlier copy may carry out after all.
+    var original: Original?
+
+    final class Original: Sendable {
+        let request: RepeatedRequest
+
+        init(_ call: SessionCommand) { request = RepeatedRequest(call) }
+    }
 }

@@ -80,13 +80,15 @@ extension Query {
 }
 
 extension Command {
-    fileprivate var accessRule: AccessRule {
+    package var accessRule: AccessRule {
         switch self {
-        case .openSession, .closeSession: AccessRule("connect", .all, .own)
+        // `Grant.screen` checks the operations of an exchange.
+        case .openSession, .closeSession, .exchange, .refuse: AccessRule("connect", .all, .own)
         case .post(let board, _): AccessRule("post jobs", .post, .board(board))
         case .claim(let board, _, let who, _, _): AccessRule("claim jobs", .work, .board(board), who: who)
         case .claimNext(let want): AccessRule("claim jobs", .work, .board(want.board), who: want.who)
-        case .extend(let claim, _, _, _), .abandon(let claim, _, _), .consume(let claim, _, _):
+        case .extend(let claim, _, _, _), .abandon(let claim, _, _), .abandonUnstarted(let claim, _),
+            .consume(let claim, _, _):
             AccessRule("work on jobs", .work, .board(claim.board), who: claim.who)
         // With a fence, the board itself checks that the caller holds the job.
         case .trash(let claim, _):

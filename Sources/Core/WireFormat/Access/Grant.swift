@@ -38,12 +38,24 @@ package struct Grant: Sendable, Equatable {
         return forbidden("\(rule.action) as this worker: its name must start with \"\(whoPrefix ?? "")\"")
     }
 
+    /// Replaces each operation that is not allowed by its refusal, and returns the first of those.
+    package func screen(_ operations: inout [Command]) -> JobboardError? {
+        var first: JobboardError?
+        for offset in operations.indices {
+            guard let error = refusal(of: operations[offset].accessRule) else { continue }
+            (operations[offset], first) = (.refusing(error), first ?? error)
+        }
+        return first
+    }
+
     /// Whether `redacted` can change an answer.
     package var isRestricted: Bool { !mayRead || boards != nil }
 
     /// The answer without what only `read` may see, and without what belongs to other boards.
-    /// - Parameter posted: the jobs of the request, if it was a post.
-    package func redacted(_ response: Response, posted: [NewJob] = []) -> Response {
+    /// - Parameters:
+    ///   - posted: the jobs of the request, if it was a post.
+    ///   - operations: those of the request, if it was an exchange.
+    package func redacted(_ response: Response, posted: [NewJob] = [], operations: [Command] = []) -> Response {
         guard !mayRead else { return boards.map { Self.confined(response, to: $0) } ?? response }
         switch response {
         case .job(let job) where job.state != .claimed || !owns(job.owner ?? ""):
@@ -59,8 +71,8 @@ package struct Grant: Sendable, Equatable {
         // Without `work`, this is the answer to a cancel.
         case .outcome(.changed(let job)) where !roles.contains(.work): return .outcome(.changed(Self.forPoster(job, sent: nil)))
         case .replayed(.changed(let job)) where !roles.contains(.work): return .replayed(.changed(Self.forPoster(job, sent: nil)))
-        case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted))
-        case .replayed(let outcome): return .replayed(Self.redacted(outcome, posted))
+        case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted, operations))
+        case .replayed(let outcome): return .replayed(Self.redacted(outcome, posted, operations))
         default: return response
         }
     }
@@ -80,7 +92,7 @@ package struct Grant: Sendable, Equatable {
 
     /// The answer to a repeated request has the job's present fields, which others may have set since. A request that is
     /// repeated within its session is not marked as replayed, so every outcome is treated as a repeated one.
-    private static func redacted(_ outcome: Outcome, _ posted: [NewJob]) -> Outcome {
+    private static func redacted(_ outcome: Outcome, _ posted: [NewJob], _ operations: [Command] = []) -> Outcome {
         switch outcome {
         case .posted(let jobs, let duplicates):
             let visible = jobs.indices.map { forPoster(jobs[$0], sent: duplicates[$0] || $0 >= posted.count ? nil : posted[$0]) }
@@ -89,7 +101,10 @@ package struct Grant: Sendable, Equatable {
             // A new claim has no progress, so any is a later one's.
             return .claimed(jobs.map { withoutResult($0.progress == nil ? $0 : changing($0) { $0.progress = nil }) })
         case .changed(let job): return job.state == .complete ? outcome : .changed(withoutResult(job))
-        case .sessionOpened, .sessionClosed, .done, .bulk, .refused: return outcome
+        case .exchanged(let outcomes):
+            return .exchanged(
+                outcomes.indices.map { redacted(outcomes[$0], $0 < operations.count ? operations[$0].facts.newJobs : []) })
+        case .sessionOpened, .sessionClosed, .done, .bulk, .refused, .created: return outcome
         }
     }
 

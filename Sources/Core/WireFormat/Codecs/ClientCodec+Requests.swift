@@ -54,9 +54,10 @@ extension ClientCodec {
             writer.pair(high: token.high, low: token.low)
             writer.varint(UInt64(ttlMilliseconds))
         case .write(let call, let sending):
-            writer.varint(flag(sending.isRepeated, 0))
+            writer.varint(flag(sending.isRepeated, 0) | flag(sending.session != nil, 1))
             writer.varint(sending.term)
             writer.varint(UInt64(sending.waitMilliseconds))
+            if let token = sending.session { writer.pair(high: token.high, low: token.low) }
             CommandCodec.append(call, to: &writer)
         case .read(let query, let fresh):
             writer.bool(fresh)
@@ -178,9 +179,13 @@ extension ClientCodec {
             return .session(
                 local: local, SessionToken(high: high, low: low), ttlMilliseconds: try reader.varint32(), resumed: flags.has(0))
         case .write:
-            let flags = try reader.flags(known: 0b1)
-            let sending = Sending(
+            let flags = try reader.flags(known: 0b11)
+            var sending = Sending(
                 term: try reader.varint(), isRepeated: flags.has(0), waitMilliseconds: try reader.varint32())
+            if flags.has(1) {
+                let (high, low) = try reader.pair()
+                sending.session = SessionToken(high: high, low: low)
+            }
             return .write(try CommandCodec.decodeOne(&reader), sending)
         case .job, .owner, .jobs, .count, .boards, .board, .sessions, .entities, .history, .explain, .explainClaim, .status,
             .digest, .bulkOperations, .bulkPreview, .caller, .backup, .maintenance, .flow:

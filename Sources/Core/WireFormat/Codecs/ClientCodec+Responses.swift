@@ -25,6 +25,9 @@ extension ClientCodec {
         case sessions = 21
         case entities = 22
         case replayed = 23
+        case exchanged = 24
+        /// Only in an exchange.
+        case created = 25
         case done = 30
         case board = 31
         case history = 40
@@ -53,7 +56,7 @@ extension ClientCodec {
         switch response {
         case .outcome(let outcome): append(outcome, to: &writer)
         case .replayed(let outcome):
-            writer.u8(tag(.outcome(outcome)).rawValue)
+            writer.u8(tag(of: outcome).rawValue)
             append(outcome, to: &writer)
         case .job(let job): writer.answered(job)
         case .owner(let owner): writer.optionalString(owner)
@@ -110,16 +113,24 @@ extension ClientCodec {
         return (number, response)
     }
 
+    private static func tag(of outcome: Outcome) -> Tag {
+        switch outcome {
+        case .sessionOpened: .sessionOpened
+        case .sessionClosed: .sessionClosed
+        case .posted: .posted
+        case .claimed: .claimed
+        case .changed: .changed
+        case .done: .done
+        case .bulk: .bulk
+        case .refused: .refused
+        case .exchanged: .exchanged
+        case .created: .created
+        }
+    }
+
     private static func tag(_ response: Response) -> Tag {
         switch response {
-        case .outcome(.sessionOpened): .sessionOpened
-        case .outcome(.sessionClosed): .sessionClosed
-        case .outcome(.posted): .posted
-        case .outcome(.claimed): .claimed
-        case .outcome(.changed): .changed
-        case .outcome(.done): .done
-        case .outcome(.bulk): .bulk
-        case .outcome(.refused): .refused
+        case .outcome(let outcome): tag(of: outcome)
         case .replayed: .replayed
         case .job: .job
         case .owner: .owner
@@ -159,6 +170,8 @@ extension ClientCodec {
         case .done: return .outcome(.done)
         case .bulk: return .outcome(.bulk(try reader.bulkOperation()))
         case .refused: return .outcome(.refused(try reader.error()))
+        case .exchanged: return .outcome(try decodeExchanged(&reader))
+        case .created: throw WireError("an operation's outcome without an exchange")
         case .replayed: return .replayed(try decodeReplayed(&reader))
         case .job: return .job(try reader.answeredJob())
         case .owner: return .owner(try reader.optionalString())
@@ -198,8 +211,30 @@ extension ClientCodec {
         case .changed: return .changed(try reader.answeredJob())
         case .done: return .done
         case .bulk: return .bulk(try reader.bulkOperation())
+        case .exchanged: return try decodeExchanged(&reader)
         default: throw WireError("an answer of kind \(tag.rawValue) is replayed, and had no effect")
         }
+    }
+
+    private static func decodeExchanged(_ reader: inout ByteReader) throws(WireError) -> Outcome {
+        let count = try reader.count(minimumSize: 2, maximum: AnswerBounds.operations)
+        var outcomes: [Outcome] = []
+        outcomes.reserveCapacity(count)
+        for _ in 0..<count {
+            let tag: Tag = try reader.tag("outcome")
+            switch tag {
+            case .created: outcomes.append(.created(position: try reader.varint(), time: try reader.timestamp()))
+            case .posted: outcomes.append(try decodePosted(&reader))
+            case .claimed: outcomes.append(.claimed(try reader.jobs()))
+            case .changed: outcomes.append(.changed(try reader.answeredJob()))
+            // An item, so that a later version can add fields to an error.
+            case .refused:
+                var item = try reader.item()
+                outcomes.append(.refused(try item.error()))
+            default: throw .newer("an operation's outcome of kind \(tag.rawValue)")
+            }
+        }
+        return .exchanged(outcomes)
     }
 
     private static func decodeAlive(_ reader: inout ByteReader) throws(WireError) -> Response {
@@ -235,6 +270,18 @@ extension ClientCodec {
         case .bulk(let operation): writer.bulkOperation(operation)
         case .refused(let error):
             writer.error(error)
+        case .created(let position, let time):
+            writer.varint(position)
+            writer.timestamp(time)
+        case .exchanged(let outcomes):
+            writer.varint(UInt64(outcomes.count))
+            for outcome in outcomes {
+                let tag = tag(of: outcome)
+                writer.u8(tag.rawValue)
+                let item = tag == .refused ? writer.beginFrame() : nil
+                append(outcome, to: &writer)
+                if let item { writer.endFrame(item) }
+            }
         }
     }
 

@@ -21,6 +21,7 @@ package enum CommandCodec {
         case restore = 10
         case purge = 11
         case set = 12
+        case exchange = 13
         case pause = 30
         case resume = 31
         case configure = 32
@@ -73,7 +74,13 @@ package enum CommandCodec {
         writer.varint(call.sequence)
         // The difference is small for every correct client. It wraps around, so that any three numbers are decoded unchanged.
         writer.varint(call.sequence &- call.acknowledgedBelow)
-        switch call.command {
+        appendFields(of: call.command, to: &writer)
+    }
+
+    static func appendFields(of command: Command, to writer: inout ByteWriter) {
+        switch command {
+        case .exchange(let operations): append(operations: operations, to: &writer)
+        case .refuse: preconditionFailure("a refusal stands only in an exchange")
         case .openSession(let key, let ttlMilliseconds):
             writer.sessionKey(key)
             writer.varint(UInt64(ttlMilliseconds))
@@ -101,6 +108,9 @@ package enum CommandCodec {
             append(credential, flag(delayMilliseconds != nil, 1) | flag(failure != nil, 2), to: &writer)
             if let delayMilliseconds { writer.varint(delayMilliseconds) }
             if let failure { writer.string(failure) }
+        case .abandonUnstarted(let credential, let delayMilliseconds):
+            append(credential, flag(delayMilliseconds != nil, 1) | flag(true, 3), to: &writer)
+            if let delayMilliseconds { writer.varint(delayMilliseconds) }
         case .consume(let credential, let result, let followUps):
             append(credential, flag(result != nil, 1) | flag(!followUps.isEmpty, 2), to: &writer)
             if let result { writer.byteString(result) }
@@ -181,7 +191,7 @@ package enum CommandCodec {
             session: session, sequence: sequence, acknowledgedBelow: acknowledgedBelow, key: key, command: command)
     }
 
-    private static func tag(_ command: Command) -> Tag {
+    static func tag(_ command: Command) -> Tag {
         switch command {
         case .openSession: .openSession
         case .closeSession: .closeSession
@@ -189,7 +199,8 @@ package enum CommandCodec {
         case .claim: .claim
         case .claimNext: .claimNext
         case .extend: .extend
-        case .abandon: .abandon
+        case .abandon, .abandonUnstarted: .abandon
+        case .exchange, .refuse: .exchange
         case .consume: .consume
         case .trash: .trash
         case .restore: .restore
@@ -213,12 +224,14 @@ package enum CommandCodec {
         }
     }
 
-    private static func decodeCommand(_ tag: Tag, _ reader: inout ByteReader) throws(WireError) -> Command {
+    static func decodeCommand(_ tag: Tag, _ reader: inout ByteReader) throws(WireError) -> Command {
         switch tag {
         case .openSession:
             return .openSession(try reader.sessionKey(), ttlMilliseconds: try reader.varint32())
         case .closeSession:
             return .closeSession
+        case .exchange:
+            return .exchange(try decodeOperations(&reader))
         case .post:
             return .post(board: try reader.name(), jobs: try reader.newJobs())
         case .claim:
@@ -236,8 +249,12 @@ package enum CommandCodec {
                 credential, leaseMilliseconds: try flags.has(1) ? reader.varint32() : nil,
                 progress: try flags.has(2) ? reader.byteString() : nil, checkpoint: try flags.has(3) ? reader.byteString() : nil)
         case .abandon:
-            let flags = try reader.flags(known: 0b111)
+            let flags = try reader.flags(known: 0b1111)
             let credential = try decodeCredential(flags, &reader)
+            if flags.has(3) {
+                guard !flags.has(2) else { throw WireError("a failure of a job that was not started") }
+                return .abandonUnstarted(credential, delayMilliseconds: try flags.has(1) ? reader.varint() : nil)
+            }
             return .abandon(
                 credential, delayMilliseconds: try flags.has(1) ? reader.varint() : nil,
                 failure: try flags.has(2) ? reader.string(maximum: RequestBounds.failureBytes) : nil)

@@ -42,6 +42,7 @@ extension Command {
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result, followUps: followUps.map(\.normalized))
+        case .exchange(let operations): return .exchange(operations.map(\.normalized))
         default: return self
         }
     }
@@ -56,6 +57,7 @@ extension Command {
                 checkpoint: checkpoint.map(JSONSyntax.compacted))
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result.map(JSONSyntax.compacted), followUps: followUps.map(\.compacted))
+        case .exchange(let operations): return .exchange(operations.map(\.compacted))
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.compacted
             return .flow(board: board, .setSchedule(schedule))

@@ -48,8 +48,12 @@ package struct Sending: Sendable, Equatable {
     package var isRepeated: Bool
     /// For `claimNext`: how long to wait at the server for a job.
     package var waitMilliseconds: UInt32
+    /// The session of a gateway's caller, who may use it through any gateway. It replaces the session's number on the
+    /// connection, and is opened and closed by such writes too.
+    package var session: SessionToken?
 
-    package init(term: UInt64, isRepeated: Bool = false, waitMilliseconds: UInt32 = 0) {
+    package init(term: UInt64, isRepeated: Bool = false, waitMilliseconds: UInt32 = 0, session: SessionToken? = nil) {
+        self.session = session
         self.term = term
         self.isRepeated = isRepeated
         self.waitMilliseconds = waitMilliseconds

@@ -19,6 +19,7 @@ enum RequestBounds {
     static let filterTerms = 2 * limits.filterTerms
     /// The maximum number of jobs in one post, and of follow-up jobs in one consume.
     static let newJobs = 2 * limits.postJobs
+    static let operations = limits.exchangeOperations
     /// The maximum number of commands in one block, which is more than a leader puts into one.
     static let commands = 1 << 15
 }
@@ -28,6 +29,7 @@ package enum AnswerBounds {
     private static let limits = BoardLimits()
 
     package static let jobs = max(Int(limits.pageJobs), limits.postJobs, Int(limits.claimCount))
+    package static let operations = limits.exchangeOperations
     /// Also the maximum number of groups, schedules and times in an answer.
     static let boards = Int(limits.pageBoards)
     static let groupRules = limits.groupRules
@@ -67,8 +69,17 @@ extension Request {
                 .invalidArgument, "a filter can have at most \(BoardLimits().filterTerms) conditions, not \(filter.terms.count)")
         }
         guard case .write(let call, _) = self else { return Self.refusal(ofNameOf: longestName) }
-        let facts = call.command.facts
-        if let refusal = Self.refusal(ofNameOf: facts.longestName) { return refusal }
+        return call.command.refusal
+    }
+}
+
+extension Command {
+    /// The error for a command that no node would decode; otherwise nil.
+    package var refusal: JobboardError? {
+        if case .exchange(let operations) = self { return Self.refusal(of: operations) }
+        if case .refuse(let error) = self, error.textBytes > Self.refusalBytes { return error }
+        let facts = facts
+        if let refusal = Request.refusal(ofNameOf: facts.longestName) { return refusal }
         if facts.newJobs.count > RequestBounds.newJobs {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
@@ -83,14 +94,29 @@ extension Request {
         if dependencies > RequestBounds.dependencies {
             return JobboardError(.invalidArgument, "after: at most \(BoardLimits().dependencies) jobs; use after_group for more")
         }
-        if case .flow(_, .setGroup(_, let policy, _)) = call.command, policy.rates.count > RequestBounds.rates {
+        if case .flow(_, .setGroup(_, let policy, _)) = self, policy.rates.count > RequestBounds.rates {
             return JobboardError(.invalidArgument, "rate: a policy can have at most 3 rates")
         }
         guard facts.textBytes > RequestBounds.failureBytes else { return nil }
         return JobboardError(.tooLarge, "a failure message or reason must be at most \(BoardLimits().failureBytes) bytes")
     }
 
-    private static func refusal(ofNameOf bytes: Int) -> JobboardError? {
+    private static func refusal(of operations: [Command]) -> JobboardError? {
+        guard operations.count <= RequestBounds.operations else {
+            return JobboardError(.tooLarge, "an exchange can have at most \(RequestBounds.operations) operations")
+        }
+        var newJobs = 0
+        for offset in operations.indices {
+            if let refusal = operations[offset].refusal { return refusal }
+            newJobs += operations[offset].newJobCount
+        }
+        guard newJobs > RequestBounds.newJobs else { return nil }
+        return JobboardError(.tooLarge, "an exchange can post at most \(RequestBounds.newJobs) jobs, not \(newJobs)")
+    }
+}
+
+extension Request {
+    fileprivate static func refusal(ofNameOf bytes: Int) -> JobboardError? {
         guard bytes > RequestBounds.nameBytes else { return nil }
         return JobboardError(.invalidArgument, "a name must be at most \(BoardLimits().nameBytes) bytes, not \(bytes)")
     }

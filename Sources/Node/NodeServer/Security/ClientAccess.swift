@@ -18,7 +18,7 @@ final class ClientAccess {
     private var forwarded: [Caller: Principal] = [:]
     /// The open requests whose answers can't be redacted by `own` alone, by their numbers: a gateway's for restricted callers,
     /// and posts without `read`.
-    private var restricted: [UInt64: (principal: Principal, posted: [NewJob])] = [:]
+    private var restricted: [UInt64: (principal: Principal, command: Command?)] = [:]
     private var isCountedAsPlain = false
 
     private static let everyone = Principal(.unrestricted, salt: nil)
@@ -102,16 +102,38 @@ final class ClientAccess {
             return Self.refusing(request, error)
         }
         if rule.isAdministrative { audit(request, rule, principal) }
-        if !principal.grant.mayRead, case .write(let call, _) = request, case .post(_, let jobs) = call.command {
-            restricted[number] = (principal, jobs)
+        if let response = screenExchange(&request, for: principal) { return response }
+        if !principal.grant.mayRead, case .write(let call, _) = request, call.command.mayPost {
+            restricted[number] = (principal, call.command)
         } else if forwarding != nil, principal.grant.isRestricted {
-            restricted[number] = (principal, [])
+            restricted[number] = (principal, nil)
         }
         if case .write(var call, let sending) = request, let key = call.key {
             call.key = principal.salted(key)
             request = .write(call, sending)
         }
         return nil
+    }
+
+    /// Applies the rules to each operation of an exchange. Returns its answer if none is allowed.
+    private func screenExchange(_ request: inout Request, for principal: Principal) -> Response? {
+        guard case .write(var call, let sending) = request, case .exchange(var operations) = call.command else { return nil }
+        let refusal = principal.grant.screen(&operations)
+        for operation in operations where operation.accessRule.isAdministrative {
+            audit(.write(SessionCommand(operation: operation), sending), operation.accessRule, principal)
+        }
+        if let refusal {
+            report(.forbidden, refusal.message)
+            call.command = .exchange(operations)
+            request = .write(call, sending)
+        }
+        let outcomes = operations.compactMap { operation -> Outcome? in
+            guard case .refuse(var error) = operation else { return nil }
+            // An earlier copy may have been applied.
+            if sending.isRepeated { error.outcome = .unknown }
+            return .refused(error)
+        }
+        return outcomes.count == operations.count ? .outcome(.exchanged(outcomes)) : nil
     }
 
     /// The boards within which the engine must keep an allowed write, whose board only the state knows; nil for no limit.
@@ -135,7 +157,11 @@ final class ClientAccess {
         switch own {
         case .success(let principal):
             let open = restricted.isEmpty ? nil : restricted.removeValue(forKey: number)
-            return (open?.principal ?? principal).grant.redacted(response, posted: open?.posted ?? [])
+            let grant = (open?.principal ?? principal).grant
+            guard case .exchange(let operations)? = open?.command else {
+                return grant.redacted(response, posted: open?.command?.facts.newJobs ?? [])
+            }
+            return grant.redacted(response, operations: operations)
         case .failure(var error):
             error.outcome = .unknown
             return .failed(error)
@@ -193,5 +219,15 @@ final class ClientAccess {
         if case .board(let board) = rule.scope { metadata[LogKey.board] = "\(board)" }
         for case (let key, let value?) in request.auditedSubject { metadata[key] = "\(value)" }
         door.logger.notice("administrative request", metadata: metadata)
+    }
+}
+
+extension Command {
+    /// Whether its answer may have posted jobs.
+    fileprivate var mayPost: Bool {
+        switch self {
+        case .post, .exchange: true
+        default: false
+        }
     }
 }

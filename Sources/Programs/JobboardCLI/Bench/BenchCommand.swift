@@ -64,6 +64,11 @@ struct BenchCommand: AsyncParsableCommand {
     var held = 0
 
     @Option(
+        help: ArgumentHelp(
+            "Other calls of the first client meanwhile: large (256 KiB jobs) or waiting (claims).", valueName: "load"))
+    var beside: BenchNeighbour?
+
+    @Option(
         help: ArgumentHelp("Kill the leader this many times and measure the outages, instead of throughput.", valueName: "number")
     )
     var failover: Int?
@@ -102,6 +107,7 @@ struct BenchCommand: AsyncParsableCommand {
         if let failover {
             if !(1...1000).contains(failover) { throw ValidationError("--failover must be from 1 to 1000") }
             if localNodes ?? 1 < 3 { throw ValidationError("--failover kills nodes, so it needs --local-nodes 3 or 5") }
+            if beside != nil { throw ValidationError("--failover can't be used with --beside") }
             if ![.cycle, .life].contains(mode) || held > 0 || jobs != nil || repetitions > 1 || seconds != nil || warmUp != nil {
                 throw ValidationError("--failover can't be used with --mode, --held, --jobs, --repeat, --seconds or --warm-up")
             }
@@ -209,6 +215,7 @@ struct BenchCommand: AsyncParsableCommand {
                 let client = measured.clients[offset % measured.clients.count]
                 group.addTask { try await watch.run(client) }
             }
+            if let beside { group.addTask { try await beside.run(measured.clients[0], board: board + "-beside") } }
             defer { group.cancelAll() }
             var series: [BenchSeries] = []
             for inFlight in concurrency.numbers {

@@ -25,15 +25,26 @@ struct AbandonCommand: AsyncParsableCommand, JobCommand {
     @Option(help: ArgumentHelp("Delay before the job can be claimed again.", valueName: "duration"))
     var delay: Duration?
 
+    @Flag(help: "The job's work has not begun, so the claim is not counted. Ignored before format 4.")
+    var unstarted = false
+
     @OptionGroup var idempotency: IdempotencyOptions
     @OptionGroup var board: BoardOptions
     @OptionGroup var cluster: ClusterOptions
     @OptionGroup var output: OutputOptions
 
+    func validate() throws {
+        if unstarted, failure != nil { throw ValidationError("--unstarted can't be used with --failure") }
+    }
+
     func run() async throws {
         let job = try await cluster.withClient(finding: credential.job, board: board.board, key: idempotency.key) {
-            try await $0.abandon(credential.job, worker: credential.who, fence: credential.fence, delay: delay, failure: failure)
-                .withLegacyBody(from: $0, key: idempotency.key, output.format)
+            let (id, who, fence) = (credential.job, credential.who, credential.fence)
+            let job =
+                try await unstarted
+                ? $0.abandonUnstarted(id, worker: who, fence: fence, delay: delay)
+                : $0.abandon(id, worker: who, fence: fence, delay: delay, failure: failure)
+            return await job.withLegacyBody(from: $0, key: idempotency.key, output.format)
         }
         try JobPrinter.printOne(job, output.format)
     }

@@ -1,0 +1,137 @@
+import BoardRules
+import DequeModule
+import WireFormat
+
+// Concurrent calls share exchanges. Each stays a call of its own, with its deadline and cancellation; the exchange is one more
+// call, without a caller, and has the session's number and the retries. See `Docs/Design/Exchanges.md`.
+extension ClientStateMachine {
+    private static var mostOperations: Int { shareMost }
+    private static var mostBytes: Int { 64 << 10 }
+    /// How long single commands are sent after a cluster has refused an exchange for its format.
+    private static var pauseForOldFormat: Int64 { .milliseconds(10_000) }
+
+    /// An exchange is made only if it can be sent at once, so that a call that is cancelled in the queue has no effect.
+    func mayShare(_ health: Health, now: Moment) -> Bool {
+        health.exchangesFrom <= now && health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.mostOperations
+    }
+
+    /// Sends the gathered calls once they are worth an exchange beside those that are under way. So a lone call goes at once,
+    /// and the others wait for one answer at most.
+    mutating func sendGathered(to term: UInt64, now: Moment, actions: inout Actions<Waiter>) {
+        while !gathered.isEmpty, gathered.count * shareFactor >= sharedOnWire, promptOnWire < configuration.maximumOnWire {
+            let most = min(Self.mostOperations, configuration.maximumOnWire - promptOnWire)
+            guard lanes[SessionLane.Name.prompt.rawValue].room >= most else { return }
+            var (members, operations, bytes) = ([UInt64](), [Command](), 0)
+            members.reserveCapacity(min(most, gathered.count))
+            operations.reserveCapacity(min(most, gathered.count))
+            var caller: Caller?
+            while members.count < most, bytes < Self.mostBytes, let number = gathered.first {
+                if let call = calls.find(number), let operation = call.work.operation {
+                    guard members.isEmpty || call.caller == caller else { break }
+                    caller = call.caller
+                    members.append(number)
+                    operations.append(operation)
+                    bytes += call.sharedBytes ?? 0
+                }
+                gathered.removeFirst()
+            }
+            guard let first = members.first else { return }
+            let number = members.count == 1 ? first : openExchange(operations, of: members, for: caller, now: now)
+            send(calls[number], number, to: term, now: now, actions: &actions)
+        }
+    }
+
+    private mutating func openExchange(_ operations: [Command], of members: [UInt64], for caller: Caller?, now: Moment) -> UInt64
+    {
+        let number = open(.write(.exchange(operations)), timeout: .max, waiter: nil, now: now)
+        let call = calls[number]
+        (call.members, call.openMembers, call.caller, call.order) = (members, members.count, caller, calls[members[0]].order)
+        for member in members { calls[member].carrier = (call, number) }
+        return number
+    }
+
+    /// The command as this copy has it.
+    func toSend(_ command: Command, of call: Call<Waiter>, now: Moment) -> Command {
+        if case .abandonUnstarted(let claim, let delay) = command, case .ready(_, let health) = state, now < health.exchangesFrom
+        {
+            return .abandon(claim, delayMilliseconds: delay, failure: nil)
+        }
+        guard call.openMembers < call.members.count else { return command }
+        // A call that has ended is not sent again.
+        let gone = Command.refuse(.cancelled(outcome: .notApplied))
+        return .exchange(zip(call.members, command.operations).map { calls.contains($0) ? $1 : gone })
+    }
+
+    /// Gives each member its outcome.
+    mutating func distribute(_ outcomes: [Outcome], of number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
+        let members = remove(number).members
+        for offset in members.indices {
+            guard let call = calls.find(members[offset]) else { continue }
+            call.carrier = nil
+            var outcome = outcomes[offset]
+            guard let waiter = call.waiter else {
+                if call.work.claims { giveBack(outcome.claimedJobs, for: call.caller, now: now) }
+                remove(members[offset])
+                continue
+            }
+            switch outcome {
+            // It had no effect. Alone, it may wait for what it needs.
+            case .refused(let error) where error.code == .overloaded:
+                call.sharedBytes = nil
+                queue.append(members[offset])
+                continue
+            case .created: if let operation = call.work.operation { outcome = outcome.expanded(for: operation) }
+            default: break
+            }
+            remove(members[offset])
+            actions.completions.append(.init(waiter: waiter, reply: .response(.outcome(outcome))))
+        }
+    }
+
+    /// The exchange has failed as a whole. If it certainly had no effect, each member asks alone and gets its own error.
+    mutating func endExchange(_ number: UInt64, _ reply: Reply, actions: inout Actions<Waiter>) {
+        var error = JobboardClient.unexpectedResponse
+        switch reply {
+        case .response(.outcome(.refused(let refusal))): error = refusal
+        case .failed(let failure):
+            error = failure
+            if calls[number].uncertain { error.outcome = .unknown }
+        case .response: break
+        }
+        guard error.outcome != .notApplied else { return dissolve(number, alone: true) }
+        for member in calls[number].members where calls.contains(member) { finish(member, .failed(error), actions: &actions) }
+    }
+
+    /// Queues the members of an exchange that had no effect, and never will.
+    mutating func dissolve(_ number: UInt64, alone: Bool) {
+        for member in remove(number).members.reversed() {
+            guard let call = calls.find(member) else { continue }
+            call.carrier = nil
+            if alone { call.sharedBytes = nil }
+            if call.waiter == nil, call.work.claims { remove(member) } else { queue.prepend(member) }
+        }
+    }
+
+    /// The call is sent again in the forms that every format has.
+    mutating func formatIsTooOld(_ number: UInt64, now: Moment) {
+        guard case .ready(_, let health) = state else { return }
+        health.exchangesFrom = max(health.exchangesFrom, now.adding(Self.pauseForOldFormat))
+        guard calls[number].members.isEmpty else { return dissolve(number, alone: false) }
+        renumber(number)
+        calls[number].uncertain = false
+        calls[number].addressed.noneIsLeft()
+        requeue(number)
+    }
+}
+
+extension Call {
+    /// Whether the state machine sends it in another form to a cluster of an older format.
+    var needsFormatFour: Bool {
+        if case .write(.abandonUnstarted) = work { true } else { !members.isEmpty }
+    }
+}
+
+// TUNING
+import Glibc
+let shareFactor = getenv("JB_SHARE").map { Int(atoi($0)) } ?? 4
+let shareMost = getenv("JB_MOST").map { Int(atoi($0)) } ?? 128

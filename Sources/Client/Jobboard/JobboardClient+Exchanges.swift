@@ -1,0 +1,48 @@
+package import BoardRules
+
+// For gateways, whose callers put exchanges together themselves. Other calls share them without asking.
+extension JobboardClient {
+    private static var callerSessionMilliseconds: UInt32 { 600_000 }
+
+    /// Carries out independent operations in order, and returns the outcome of each.
+    /// - Parameter number: makes a retry exact even if it comes through another gateway.
+    /// - Throws: `unsupported` before format 4; `session_expired` if the number's session is gone.
+    package func exchange(
+        _ operations: [Command], as number: CallerNumber? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> [Outcome] {
+        let work = number.map { Work.numbered(.exchange(operations), $0) } ?? .write(.exchange(operations))
+        guard case .exchanged(var outcomes) = try await ask(work, timeout: timeout).outcome(), outcomes.count == operations.count
+        else { throw Self.unexpectedResponse }
+        for offset in outcomes.indices {
+            if case .refused(let error) = outcomes[offset] { outcomes[offset] = .refused(error.reworded) }
+            guard idempotencyKey != nil, case .claimed(let jobs) = outcomes[offset], let job = jobs.first else { continue }
+            if let secret = operations[offset].owningSession {
+                let token = SessionToken(high: secret.high, low: secret.low)
+                try await check(job, isOwnedBy: JobSession(number: 0, worker: "", ttl: .zero, token: token), timeout: timeout)
+            } else {
+                try checkLease(of: job)
+            }
+        }
+        return outcomes
+    }
+
+    /// Opens a session in which a caller numbers its exchanges.
+    /// - Throws: `overloaded` if the cluster has too many; `unsupported` before format 4.
+    package func openCallerSession() async throws(JobboardError) -> SessionToken {
+        let token = SessionToken(high: .random(in: 0...(.max)), low: .random(in: 0...(.max)))
+        let command = Command.openSession(SessionKey(high: 0, low: 0), ttlMilliseconds: Self.callerSessionMilliseconds)
+        let number = CallerNumber(session: token, number: 0, acknowledgedBelow: 0, isRepeated: false)
+        _ = try await ask(.numbered(command, number), timeout: nil).outcome()
+        return token
+    }
+
+    /// Closes such a session, if it still exists.
+    package func closeCallerSession(_ token: SessionToken) async throws(JobboardError) {
+        let number = CallerNumber(session: token, number: .max - 1, acknowledgedBelow: .max - 1, isRepeated: false)
+        do throws(JobboardError) {
+            _ = try await ask(.numbered(.closeSession, number), timeout: nil).outcome()
+        } catch {
+            guard error.code == .sessionExpired else { throw error }
+        }
+    }
+}

@@ -1,0 +1,152 @@
+/// Many operations in one command. See `Docs/Design/Exchanges.md`.
+extension BoardMachine {
+    /// The refusal of the operations for whose outcomes an answer has no room.
+    package static let exchangeFull = StoredRefusal(.exchangeFull, []).error
+
+    /// What is left for further outcomes of an exchange: in its answer, and in its session.
+    private struct Room {
+        var answer, kept: Int
+
+        init(_ limits: BoardLimits) { (answer, kept) = (limits.exchangeBytes, limits.exchangeKeptBytes) }
+
+        var isUsedUp: Bool { answer <= 0 || kept <= 0 }
+    }
+
+    /// What a claim of the next job needs to know of the earlier ones in its exchange.
+    private struct EarlierClaims {
+        var jobs: UInt32 = 0
+        /// One of them has begun a large index of names, which the next would have to complete at once.
+        var beganIndex = false
+    }
+
+    /// Applies each operation as its single command, until the answer is full. `answers`: the outcomes are needed.
+    mutating func exchange(_ operations: [Command], answers: Bool, events: inout [JobEvent]) -> Applied {
+        var (outcomes, kept) = ([Outcome](), [RetainedOutcome]())
+        kept.reserveCapacity(operations.count)
+        if answers { outcomes.reserveCapacity(operations.count) }
+        var (room, claims) = (Room(limits), EarlierClaims())
+        for offset in operations.indices {
+            if room.isUsedUp { break }
+            let call = SessionCommand(operation: operations[offset])
+            let applied = operate(call, &claims, events: &events)
+            let isBrief = applied.isPlainPost(call.command)
+            room.answer -= isBrief ? Self.briefBytes : answerBytes(of: applied)
+            // The exchange is answered once, so a claim that found nothing stays without a job.
+            kept.append(retained(of: applied) ?? .done)
+            room.kept -= kept[offset].cost
+            if hasDeferredWork { continueDeferredWork(into: &events) }
+            guard answers else { continue }
+            if isBrief, case .posted(let first, _) = applied {
+                outcomes.append(.created(position: slots[first].position, time: now))
+            } else {
+                outcomes.append(outcome(of: applied))
+            }
+        }
+        guard answers else { return .exchanged([], kept: kept) }
+        return .exchanged(completed(outcomes, count: operations.count, mayBeTooLarge: room.answer < 0), kept: kept)
+    }
+
+    private static var briefBytes: Int { 32 }
+
+    @inline(__always)
+    private mutating func operate(_ call: SessionCommand, _ claims: inout EarlierClaims, events: inout [JobEvent]) -> Applied {
+        do throws(JobboardError) {
+            if case .claimNext(let want) = call.command { return try claimNext(want, after: &claims, events: &events) }
+            return commit(try plan(call, isChecked: false), events: &events)
+        } catch {
+            return .other(.refused(error))
+        }
+    }
+
+    /// A single claim that meets an incomplete index waits for it at the leader. In an exchange it would hold up the others.
+    private mutating func claimNext(
+        _ want: ClaimNext, after claims: inout EarlierClaims, events: inout [JobEvent]
+    ) throws(JobboardError) -> Applied {
+        var want = want
+        if !want.fillsUp { claims.jobs = 0 }
+        try check(.claimNext(want))
+        guard claims.jobs < want.count else { return .nothingClaimed }
+        want.count -= claims.jobs
+        if want.name != nil, claims.beganIndex { throw Self.buildingNameIndex(of: want.board) }
+        let plan = try plan(SessionCommand(operation: .claimNext(want)), isChecked: true)
+        let beginsIndex = needsNameIndex(want) && boards.indexes[want.board].map(hasManyJobs) == true
+        let applied = commit(plan, events: &events)
+        if beginsIndex {
+            claims.beganIndex = true
+            throw Self.buildingNameIndex(of: want.board)
+        }
+        if case .claimed(_, let others) = applied { claims.jobs += 1 + UInt32(others.count) }
+        return applied
+    }
+
+    package static func buildingNameIndex(of board: String) -> JobboardError { StoredRefusal(.buildingNameIndex, [board]).error }
+
+    /// The same on every node, also on those that build no outcome.
+    private func answerBytes(of applied: Applied) -> Int {
+        func bytes(_ slot: Slot) -> Int {
+            Job.answerBytes(texts: boardName(of: slot).utf8.count + slots.textBytes(of: slot), rare: slots[slot].rare)
+        }
+        return switch applied {
+        case .posted(let first, let others), .claimed(let first, let others): others.reduce(bytes(first)) { $0 + bytes($1) }
+        case .changed(let job): job.answerBytes
+        case .other(let outcome): outcome.answerBytes
+        case .exchanged: preconditionFailure("an exchange within an exchange")
+        }
+    }
+
+    /// If no operation has an effect, all of them meet the same state, so their outcomes are known.
+    func prospect(of operations: [Command], key: IdempotencyKey?) -> Prospect {
+        var (outcomes, room) = ([Outcome](), Room(limits))
+        for operation in operations where !room.isUsedUp {
+            guard case .none(let outcome) = prospect(of: SessionCommand(operation: operation, key: key)) else { return .effect }
+            room.answer -= outcome.answerBytes
+            room.kept -= (outcome.retained ?? .done).cost
+            outcomes.append(outcome)
+        }
+        return .none(.exchanged(completed(outcomes, count: operations.count, mayBeTooLarge: room.answer < 0)))
+    }
+
+    /// The answer to a repeated exchange.
+    func outcomes(_ kept: [RetainedOutcome], again operations: [RepeatedRequest]) -> [Outcome] {
+        let outcomes = zip(kept, operations).map { kept, operation -> Outcome in
+            if case .done = kept, case .claimed = operation.answer { return .claimed([]) }
+            return kept.mayAnswer(operation) && kept != .done ? answer(kept, again: operation) : .refused(Self.otherOperation)
+        }
+        return completed(outcomes, count: operations.count, mayBeTooLarge: true)
+    }
+
+    /// Also if the node has refused an operation of this copy, and accepted it in the first.
+    private static let otherOperation = JobboardError(
+        .unavailable, "an earlier copy of this exchange had another operation in this place", outcome: .unknown)
+
+    /// Refuses the operations that have no outcome, and makes the answer fit into a frame. Posted jobs lose their details first,
+    /// since the caller has those.
+    private func completed(_ outcomes: consuming [Outcome], count: Int, mayBeTooLarge: Bool) -> [Outcome] {
+        var outcomes = outcomes
+        if outcomes.count < count { outcomes += repeatElement(.refused(Self.exchangeFull), count: count - outcomes.count) }
+        guard mayBeTooLarge else { return outcomes }
+        // An error can be longer than `answerBytes` assumes.
+        var excess = Outcome.exchanged(outcomes).answerBytes + limits.exchangeKeptBytes - limits.answerBytes
+        for keepsClaims in [true, false] {
+            for offset in outcomes.indices.reversed() where excess > 0 {
+                let before = outcomes[offset].answerBytes
+                switch outcomes[offset] {
+                case .posted(let jobs, let duplicates): outcomes[offset] = .posted(jobs.map(\.outline), duplicates: duplicates)
+                case .claimed(let jobs) where !keepsClaims: outcomes[offset] = .claimed(jobs.map(\.outline))
+                case .changed(let job) where !keepsClaims: outcomes[offset] = .changed(job.outline.consumed(with: job.followUps))
+                default: break
+                }
+                excess -= before - outcomes[offset].answerBytes
+            }
+        }
+        return outcomes
+    }
+}
+
+extension Applied {
+    /// Whether the poster can build the jobs from what it sent.
+    fileprivate func isPlainPost(_ command: Command) -> Bool {
+        guard case .posted = self, case .post(_, let jobs) = command else { return false }
+        return jobs.indices.allSatisfy { jobs[$0].isTakenVerbatim }
+    }
+}

@@ -1,0 +1,13 @@
+/// A node says in its hello that its version knows exchanges. Its cluster's format may still refuse them.
+extension ClientHello {
+    /// The type of the extension, which has no value.
+    private static let exchangesType: UInt64 = 5
+
+    package var knowingExchanges: ClientHello {
+        var hello = self
+        hello.extensions.append(GreetingExtension(type: Self.exchangesType, value: []))
+        return hello
+    }
+
+    package var knowsExchanges: Bool { extensions.contains { $0.type == Self.exchangesType } }
+}
