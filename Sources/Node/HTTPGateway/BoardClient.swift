@@ -117,10 +117,12 @@ struct BoardClient: Sendable {
     }
 
     /// Abandons jobs whose client has disconnected.
-    func abandonAll(_ jobs: [Job], who: String) async {
+    func abandonAll(_ jobs: [Job]) async {
         // In a separate task, so that cancellation does not interrupt it.
         let abandoning = Task {
-            for job in jobs { _ = try? await leading.abandon(job.id, worker: who, fence: job.fence, board: job.board) }
+            for job in jobs {
+                _ = try? await leading.abandon(job.id, worker: job.owner ?? "", fence: job.fence, board: job.board)
+            }
         }
         await abandoning.value
     }

@@ -107,6 +107,17 @@ extension Problem {
         Problem("invalid_argument", message, key: key)
     }
 
+    /// For an outcome that is not the expected one.
+    init(refusing outcome: Outcome) {
+        self.init(outcome.refusal ?? JobboardError(.internal, "unexpected response from the node", outcome: .unknown))
+    }
+
+    static func missing(_ key: String) -> Problem { .invalid("\(Schema.quoted(key)) is missing", key: key) }
+
+    static func notJSON(_ fault: String) -> Problem { .invalid("the body is not valid JSON: \(fault)") }
+
+    static let leaseWithSession = Problem.invalid("lease_ms and session are mutually exclusive", key: "lease_ms")
+
     static func notFound(_ message: String) -> Problem {
         Problem("not_found", message)
     }

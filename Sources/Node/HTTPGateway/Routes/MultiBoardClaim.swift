@@ -1,32 +1,46 @@
 import BoardRules
 import Jobboard
+import Primitives
 
 /// A claim of the first jobs of several boards.
 struct MultiBoardClaim: Sendable {
-    let who: String
-    private let count: Int
-    private let length: BoardClient.ClaimLength
-    private let name: String?
-    private let priorities: JobPriorities
-    private let boards: [(name: String, weight: UInt64)]
-
-    init(_ body: RequestJSON, who: String) throws(Problem) {
-        self.who = who
-        count = Int(body.number("count") ?? 1)
-        length = try body.claimLength()
-        name = body.string("name")
-        priorities = JobPriorities(words: body.strings("priorities"))
-        boards = (body.items("boards") ?? []).map { item in
-            let board = RequestJSON(text: body.text, value: item)
-            return (board.string("board") ?? "", board.number("weight") ?? 1)
-        }
+    struct Board: Sendable, Equatable {
+        var name: String
+        var weight: UInt64
     }
+
+    private let want: ClaimNext
+    private let boards: [Board]
+
+    init(_ fields: OperationFields) throws(Problem) {
+        _ = try fields.command()
+        (want, boards) = (fields.want, fields.boards)
+    }
+
+    private var count: Int { Int(want.count) }
 
     var boardNames: [String] { boards.map(\.name) }
 
+    /// As operations of an exchange: each board fills up what those before it have left.
+    func commands(using random: inout SplitMix64) -> [Command] {
+        order(using: &random).enumerated().map { index, board in
+            var want = want
+            (want.board, want.fillsUp) = (board, index > 0)
+            return .claimNext(want)
+        }
+    }
+
+    /// The outcome of the claim from those of its `commands`. A refusal counts only if nothing was claimed.
+    static func joined(_ outcomes: ArraySlice<Outcome>) -> Outcome {
+        let jobs = outcomes.flatMap(\.claimedJobs)
+        return jobs.isEmpty ? outcomes.first { $0.refusal != nil } ?? .claimed([]) : .claimed(jobs)
+    }
+
+    /// As one call for each board.
     func run(_ client: BoardClient, wait: Duration) async throws -> [Job] {
+        var random = SplitMix64(seed: JobID.next().low)
         var jobs: [Job] = []
-        for board in inRandomOrder where jobs.count < count {
+        for board in order(using: &random) where jobs.count < count {
             do {
                 jobs += try await next(board, count - jobs.count, client, wait: .zero)
             } catch {
@@ -39,10 +53,10 @@ struct MultiBoardClaim: Sendable {
     }
 
     /// Boards with a higher weight come first more often.
-    private var inRandomOrder: [String] {
+    private func order(using random: inout SplitMix64) -> [String] {
         var (rest, order) = (boards, [String]())
         while !rest.isEmpty {
-            var ticket = UInt64.random(in: 0..<rest.reduce(0) { $0 + $1.weight })
+            var ticket = random.next() % rest.reduce(0) { $0 + $1.weight }
             let drawn = rest.firstIndex { board in
                 guard ticket >= board.weight else { return true }
                 ticket -= board.weight
@@ -68,7 +82,7 @@ struct MultiBoardClaim: Sendable {
             var answer = Result<[Job], any Error>.success([])
             for await result in group {
                 switch (result, answer) {
-                case (.success(let jobs), .success(let known)) where !known.isEmpty: await client.abandonAll(jobs, who: who)
+                case (.success(let jobs), .success(let known)) where !known.isEmpty: await client.abandonAll(jobs)
                 case (.success(let jobs), _) where !jobs.isEmpty:
                     answer = result
                     group.cancelAll()
@@ -82,7 +96,10 @@ struct MultiBoardClaim: Sendable {
     }
 
     private func next(_ board: String, _ count: Int, _ client: BoardClient, wait: Duration) async throws -> [Job] {
-        try await client.claimNext(
-            on: board, who: who, count: count, wait: wait, length, priorities: priorities, name: name)
+        let session = want.session.map { JobSession(SessionToken(high: $0.high, low: $0.low)) }
+        return try await client.claimNext(
+            on: board, who: want.who, count: count, wait: wait,
+            session.map { .session($0) } ?? .lease(want.leaseMilliseconds.map { .milliseconds($0) }), priorities: want.priorities,
+            name: want.name)
     }
 }

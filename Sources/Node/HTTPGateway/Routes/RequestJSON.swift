@@ -34,7 +34,7 @@ struct RequestJSON: Sendable {
 
     func claimLength() throws(Problem) -> BoardClient.ClaimLength {
         guard let session else { return .lease(milliseconds("lease_ms")) }
-        guard number("lease_ms") == nil else { throw .invalid("lease_ms and session are mutually exclusive", key: "lease_ms") }
+        guard number("lease_ms") == nil else { throw .leaseWithSession }
         return .session(JobSession(session))
     }
 
@@ -46,5 +46,26 @@ struct RequestJSON: Sendable {
         changes.tags = has("tags") ? strings("tags") : nil
         changes.maxFailures = number("max_failures").map { Int(clamping: $0) }
         return changes
+    }
+}
+
+extension RequestJSON {
+    /// What clients may fill with JSON of their own.
+    private static let opaque: Set<String> = ["details", "result", "progress"]
+
+    /// Builds the tree of a text. Its fields are not checked yet.
+    init(_ text: [UInt8], deepest: Int? = nil, limits: GatewayLimits) throws(Problem) {
+        do throws(WireError) {
+            let value = try JSONReader.read(
+                text, deepest: deepest ?? limits.jsonDepth, most: limits.jsonValues, opaque: Self.opaque)
+            self.init(text: text, value: value)
+        } catch {
+            throw .notJSON(error.message)
+        }
+    }
+
+    func checked(by schema: Schema) throws(Problem) -> RequestJSON {
+        if let value { try schema.check(value, at: "") }
+        return self
     }
 }

@@ -33,8 +33,7 @@ final class Route: Sendable {
     let summary: String
     let query: [Parameter]
     let headers: [Parameter]
-    /// Nil: the request has no body.
-    let body: Schema?
+    private let input: (schema: Schema?, isReadByHandler: Bool)
     let answers: [Answer]
     /// The codes of errors that this route gives, beside those that any can.
     let refusals: [String]
@@ -50,17 +49,23 @@ final class Route: Sendable {
 
     init(
         method: HTTPMethod, path: String, operation: String, access: RouteAccess, summary: String,
-        query: [Parameter] = [], headers: [Parameter] = [], body: Schema? = nil, answers: [Answer], refusals: [String] = [],
-        waits: Bool = false, noKeyBecause: String? = nil, handler: @escaping Handler
+        query: [Parameter] = [], headers: [Parameter] = [], body: Schema? = nil, readsBody: Bool = false, answers: [Answer],
+        refusals: [String] = [], waits: Bool = false, noKeyBecause: String? = nil, handler: @escaping Handler
     ) {
         (self.method, self.path, self.operation, self.access, self.summary) = (method, path, operation, access, summary)
-        (self.query, self.body, self.answers, self.refusals) = (query, body, answers, refusals)
+        (self.query, input, self.answers, self.refusals) = (query, (body, readsBody), answers, refusals)
         self.headers = method == .POST && noKeyBecause == nil ? headers + [RouteTable.idempotencyKey] : headers
         (self.waits, self.noKeyBecause, self.handler) = (waits, noKeyBecause, handler)
         pathParameters = PathPattern(path).parameterNames.map { ($0, Schemas.pathParameter($0)) }
         mediaTypes = answers.flatMap { $0.content.map(\.key) }
         precondition(self.headers.allSatisfy { $0.field != nil }, "RequestHead must know the header fields of \(operation)")
     }
+
+    /// Nil: the request has no body.
+    var body: Schema? { input.schema }
+
+    /// The handler gets only the body's text, and reads and checks it itself, which saves building a tree.
+    var readsBody: Bool { input.isReadByHandler }
 
     /// Whether this request counts as a wait. A plain read does only if it asks to wait. Claims and reads of events always do,
     /// since they must end with their client.

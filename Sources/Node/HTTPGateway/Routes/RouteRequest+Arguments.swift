@@ -10,7 +10,7 @@ extension RouteRequest {
     var fence: UInt64? { body.number("fence") }
 
     /// The trace context of the request. An invalid one is ignored, as the W3C specification requires.
-    private var traceparent: String? {
+    var traceparent: String? {
         guard let text = head[.traceparent], text.utf8.count <= 255,
             text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f })
         else { return nil }
@@ -23,25 +23,26 @@ extension RouteRequest {
         return text
     }
 
-    /// Reads a job to post from a value in the body.
-    func newJob(_ value: JSONValue) throws -> NewJob {
-        let id = JobID.next()
-        var job = try NewJobJSON.read(value, of: body.text, otherwise: id)
-        // A repeated request gets another, so it must not count as the caller's.
-        if job.id == id { job.generate(id) }
-        job.traceparent = job.traceparent ?? traceparent
-        return job
+    func reader(_ services: Services) -> OperationReader {
+        OperationReader(traceparent: traceparent, limits: services.shared.settings.limits)
     }
 
-    /// The follow-up jobs of a consume.
-    func followUps(in consume: RequestJSON, of job: JobID) throws -> [NewJob] {
-        var followUps = try (consume.items("post") ?? []).map(newJob)
-        // Only with its fence is a consume recognised when it is repeated.
-        if let fence = consume.number("fence") {
-            for index in followUps.indices { followUps[index].deriveID(from: job, fence: fence, index: index) }
-        }
-        return followUps
+    /// The request of a single route that ends a claim.
+    func ending(_ action: OperationFields.Action, _ services: Services) throws -> ClaimEnding {
+        var fields = try reader(services).fields(of: action, in: body)
+        (fields.want.board, fields.job) = (board, job)
+        return try ClaimEnding(fields)
     }
+
+    /// Whether the client wants only what it lacks (RFC 7240). Of several preferences with the same name, the first counts.
+    var prefersMinimal: Bool {
+        guard let preferences = head[.prefer] else { return false }
+        let plain = preferences.lowercased().filter { !$0.isWhitespace && $0 != "\"" }
+        return plain.split(separator: ",").first { $0.hasPrefix("return=") }?.prefix { $0 != ";" } == "return=minimal"
+    }
+
+    /// The answer to an extend, or to the end of a claim.
+    func response(_ job: Job) -> RouteResponse { prefersMinimal ? .minimal { $0.write(stateOf: job) } : .job(job) }
 
     /// What a pause is about; nil if the request does not say.
     func flow() throws(Problem) -> BoardFlow? {

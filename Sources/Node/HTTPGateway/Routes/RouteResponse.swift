@@ -52,6 +52,13 @@ struct RouteResponse: Sendable {
 
     static func job(_ job: Job) -> RouteResponse { .json(job) }
 
+    /// For `Prefer: return=minimal`.
+    static func minimal(status: Int = 200, _ write: (inout OutcomeWriter) -> Void) -> RouteResponse {
+        var writer = OutcomeWriter()
+        write(&writer)
+        return RouteResponse(status: status, headers: [("Preference-Applied", "return=minimal")], body: .bytes(writer.bytes))
+    }
+
     static func text(_ text: String, type: String = "text/plain; charset=utf-8", status: Int = 200) -> RouteResponse {
         RouteResponse(status: status, mediaType: type, body: .bytes(Array(text.utf8)))
     }

@@ -83,6 +83,6 @@ extension RouteTable {
             on: request.board, who: request.who, count: Int(request.body.number("count") ?? 1),
             wait: request.wait(request.body.number("wait_ms")), try request.body.claimLength(),
             priorities: JobPriorities(words: request.body.strings("priorities")), name: request.body.string("name"))
-        return claimed(jobs, by: request.who, services)
+        return claimed(jobs, services)
     }
 }

@@ -5,6 +5,8 @@ import WireFormat
 
 extension RouteTable {
     static let holding = ["not_found", "not_claimed", "not_owner", "stale_fence", "unavailable"]
+    /// Only in words: as a second schema it would change the types in generated clients.
+    static let orMinimal = " With the header Prefer: return=minimal, only what the outcome of an exchange has."
     private static let posting = [
         "not_found", "duplicate", "paused", "too_large", "quota_exceeded", "unsupported", "read_only", "unavailable",
     ]
@@ -12,9 +14,9 @@ extension RouteTable {
     static let jobs: [Route] = [
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs", operation: "postJobs", access: .node,
-            summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost,
+            summary: "Posts a job, or an array of jobs atomically.", body: Schemas.jobsToPost, readsBody: true,
             answers: [
-                .json("The posted job or jobs.", .either(Answers.postedJobs.schema, Schemas.job), status: 201),
+                .json("The posted job or jobs." + orMinimal, .either(Answers.postedJobs.schema, Schemas.job), status: 201),
                 .json("Every job had already been posted.", .either(Answers.postedJobs.schema, Schemas.job)),
             ], refusals: posting, handler: post),
         Route(
@@ -72,11 +74,11 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/extend", operation: "extendClaim", access: .node,
             summary: "Extends a claim; the new lease starts now.", body: Schemas.extend,
-            answers: [.json("The job.", Schemas.job)],
+            answers: [.json("The job." + orMinimal, Schemas.job)],
             refusals: holding + ["too_large", "unsupported"]
         ) { request, services in
             let checkpoint = request.body.has("checkpoint") ? request.body.json("checkpoint") : nil
-            return .job(
+            return request.response(
                 try await services.client.leading.extend(
                     request.job, worker: request.who, fence: request.fence, lease: request.body.milliseconds("lease_ms"),
                     progressJSON: request.body.json("progress"), checkpoint: checkpoint, board: request.board))
@@ -84,19 +86,13 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/abandon", operation: "abandonJob", access: .node,
             summary: "Abandons a claim, so that the job can be claimed again.", body: Schemas.abandon,
-            answers: [.json("The job.", Schemas.job)],
-            refusals: holding + ["too_large"]
-        ) { request, services in
-            .job(
-                try await services.client.leading.abandon(
-                    request.job, worker: request.who, fence: request.fence, delay: request.body.milliseconds("delay_ms"),
-                    failure: request.body.string("failure"), board: request.board))
-        },
+            answers: [.json("The job." + orMinimal, Schemas.job)], refusals: holding + ["too_large"], handler: ending(.abandon)),
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/consume", operation: "consumeJob", access: .node,
             summary: "Completes a claimed job and removes it from the board.", body: Schemas.consume,
-            answers: [.json("The job, with the uuids of its follow-up jobs.", Schemas.job)],
-            refusals: holding + ["duplicate", "too_large", "quota_exceeded", "unsupported", "read_only"], handler: consume),
+            answers: [.json("The job, with the uuids of its follow-up jobs." + orMinimal, Schemas.job)],
+            refusals: holding + ["duplicate", "too_large", "quota_exceeded", "unsupported", "read_only"],
+            handler: ending(.consume)),
     ]
 
     private static let waiting = Parameter("wait_ms", Schemas.wait, "Waits until the job is COMPLETE or TRASHED.")
@@ -104,24 +100,27 @@ extension RouteTable {
         .json("The job.", Schemas.job), Route.Answer(status: 304, note: "The job still matches If-None-Match.", content: [:]),
     ]
 
-    private static func post(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        guard let value = request.body.value else { throw Problem.invalid("the body is missing") }
-        let isList = value.items != nil
-        let newJobs = try (value.items ?? [value]).map(request.newJob)
-        let posted = try await services.client.leading.post(newJobs, board: request.board)
-        let status = posted.allSatisfy(\.duplicate) ? 200 : 201
-        guard !isList, let single = posted.first else { return .json(posted, as: Answers.postedJobs, status: status) }
-        var response = RouteResponse.json(single, status: status)
-        response.headers.append(("Location", "/v1/boards/\(single.job.board)/jobs/\(single.job.id)"))
-        return response
+    static func ending(_ action: OperationFields.Action) -> Route.Handler {
+        { request, services in request.response(try await request.ending(action, services).job(after: services.client.leading)) }
     }
 
-    private static func consume(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
-        let followUps = try request.followUps(in: request.body, of: request.job)
-        return .job(
-            try await services.client.leading.consume(
-                request.job, worker: request.who, fence: request.fence, resultJSON: request.body.json("result"),
-                followUps: followUps, board: request.board))
+    /// A single command in every format, so that the digests of idempotency keys stay the same.
+    private static func post(_ request: RouteRequest, _ services: Services) async throws -> RouteResponse {
+        let reader = request.reader(services)
+        let (sent, isList) = try (try? reader.postDirectly(request.body.text)) ?? reader.post(request.body.text)
+        let posted = try await services.client.leading.post(sent, board: request.board)
+        let status = posted.allSatisfy(\.duplicate) ? 200 : 201
+        func item(_ writer: inout OutcomeWriter, _ index: Int) {
+            writer.write(posted: posted[index].job, duplicate: posted[index].duplicate, sent: sent[index])
+        }
+        let isMinimal = request.prefersMinimal && posted.count == sent.count
+        guard !isList, let single = posted.first else {
+            guard isMinimal else { return .json(posted, as: Answers.postedJobs, status: status) }
+            return .minimal(status: status) { $0.list(#"{"jobs":["#, count: posted.count, item) }
+        }
+        var response: RouteResponse = isMinimal ? .minimal(status: status) { item(&$0, 0) } : .json(single, status: status)
+        response.headers.append(("Location", "/v1/boards/\(single.job.board)/jobs/\(single.job.id)"))
+        return response
     }
 
     private static func show(

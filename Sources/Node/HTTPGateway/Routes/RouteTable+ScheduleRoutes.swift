@@ -91,11 +91,12 @@ extension RouteTable {
 
 extension RouteRequest {
     fileprivate func schedule() throws -> Schedule {
-        guard let job = body.object("job")?.value else { throw Problem.invalid("\"job\" is missing", key: "job") }
+        guard let job = body.object("job") else { throw Problem.missing("job") }
         return Schedule(
             path("schedule"),
             try Schedule.Timing(cron: body.string("cron"), zone: body.string("tz"), every: body.number("every_ms")),
-            job: try newJob(job), overlap: body.word("overlap") ?? .allow, catchUp: body.word("catch_up") ?? .once,
+            job: try OperationReader(traceparent: traceparent).newJobs(job)[0], overlap: body.word("overlap") ?? .allow,
+            catchUp: body.word("catch_up") ?? .once,
             jitter: body.milliseconds("jitter_ms") ?? .zero)
     }
 }

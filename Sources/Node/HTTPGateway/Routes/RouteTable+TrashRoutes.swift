@@ -9,13 +9,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/trash", operation: "trashJob", access: .node,
             summary: "Trashes a job that is unclaimed or owned by the caller.", body: Schemas.trash,
-            answers: [.json("The job.", Schemas.job)], refusals: holding + ["too_large"]
-        ) { request, services in
-            .job(
-                try await services.client.leading.trash(
-                    request.job, worker: request.who, fence: request.fence, reason: request.body.string("reason"),
-                    board: request.board))
-        },
+            answers: [.json("The job." + orMinimal, Schemas.job)], refusals: holding + ["too_large"], handler: ending(.trash)),
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/cancel", operation: "cancelJob", access: .node,
             summary: "Moves a job to the trash, whether it waits or runs. Repeating it succeeds.",

@@ -2,7 +2,7 @@ import WireFormat
 
 /// All routes. The router, the OpenAPI document and the tests go by this table.
 enum RouteTable {
-    static let all: [Route] = ofJobs + ofBoards + bulk + claims + sessions + events + health + node + access + console
+    static let all: [Route] = ofJobs + ofBoards + bulk + ofWorkers + events + health + node + access + console
 
     static let freshness = Parameter(
         "fresh", .bool, "If true (the default), reflects every acknowledged write. If false, allows a stale read from this node.")
@@ -15,6 +15,7 @@ enum RouteTable {
     ]
 
     private static let ofJobs: [Route] = jobs + trash + related + histories + explanations
+    private static let ofWorkers: [Route] = claims + exchanges + sessions
     private static let ofBoards = boards + groups + schedules
 
     static let idempotencyKey = Parameter(

@@ -78,6 +78,10 @@ enum Answers {
         .key("ttl_ms", as: Schemas.ttl) { $0.ttl.clampedMilliseconds },
         .expiry { $0.rest },
     ])
+    static let exchangeSession = JSONTable<SessionToken>([
+        .key("session", as: Schemas.token, "Keep it secret: anyone who has it can use or close the session.") { $0.text },
+        .key("ttl_ms", "How long it lasts after its last exchange with an effect; 60 s until the first.") { _ in 600_000 },
+    ])
     static let keptSession = JSONTable<(session: UInt64, rest: UInt64, fences: [UInt64], jobs: [ClaimedJob])>([
         .session { $0.session },
         .expiry { $0.rest },

@@ -82,7 +82,7 @@ extension Schema {
         }
         for index in fields.indices where fields[index].isRequired && seen & 1 << index == 0 {
             let offset = path.isEmpty ? fields[index].name : "\(path).\(fields[index].name)"
-            throw .invalid("\(Self.quoted(offset)) is missing", key: offset)
+            throw .missing(offset)
         }
     }
 

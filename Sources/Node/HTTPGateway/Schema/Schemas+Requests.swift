@@ -41,17 +41,19 @@ extension Schemas {
 
     // MARK: Jobs and boards
 
-    static let jobsToPost = Schema.either(.array(newJob, count: 1...limits.postJobs), newJob)
+    static let newJobs = Schema.array(newJob, count: 1...limits.postJobs)
+    static let jobsToPost = Schema.either(newJobs, newJob)
 
-    private static let length: [Schema.Field] = [
+    static let length: [Schema.Field] = [
         .optional("lease_ms", lease),
         .optional("session", token, "The token of a session to own the claim, instead of a lease."),
     ]
     static let claim = Schema.object([.required("who", name)] + length)
 
+    static let claimCount = Schema.number(1...UInt64(limits.claimCount))
     static let wanted: [Schema.Field] =
         [
-            .optional("count", .number(1...UInt64(limits.claimCount))),
+            .optional("count", claimCount),
             .optional("name", name, "Only jobs with this name."),
             .optional("priorities", .array(priority, count: 0...JobPriority.allCases.count)),
         ] + length
@@ -59,27 +61,30 @@ extension Schemas {
         [.required("who", name), .optional("wait_ms", wait, "How long to wait for a job; capped at 50,000.")] + wanted
     static let claimNext = Schema.object(next)
 
+    static let weight = Schema.number(1...1000)
+    static let claimedBoards = 1...16
     private static let weighted = Schema.object([
         .required("board", board),
-        .optional("weight", .number(1...1000), "The relative chance that this board is tried first. Default: 1."),
+        .optional("weight", weight, "The relative chance that this board is tried first. Default: 1."),
     ])
-    static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: 1...16))
+    static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: claimedBoards))
     static let claimFromBoards = Schema.object(next + [weightedBoards])
 
     private static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
-    static let extend = Schema.object(
-        credential + [
-            .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
-            .optional(
-                "progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),
-            .optional(
-                "checkpoint", .json(bytes: limits.checkpointBytes),
-                "State that comes with each later claim until the job is complete. Null leaves the stored one."),
-        ])
+    static let extending: [Schema.Field] = [
+        .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
+        .optional("progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),
+        .optional(
+            "checkpoint", .json(bytes: limits.checkpointBytes),
+            "State that comes with each later claim until the job is complete. Null leaves the stored one."),
+    ]
+    static let extend = Schema.object(credential + extending)
     static let abandoning: [Schema.Field] = [
         .optional("delay_ms", delay), .optional("failure", reason, "Records a failure with this message."),
     ]
-    static let abandon = Schema.object(credential + abandoning)
+    static let unstarted = Schema.Field.optional(
+        "unstarted", .bool, "No work was begun, so the claim is not counted in claims. Has no effect before format 4.")
+    static let abandon = Schema.object(credential + abandoning + [unstarted])
     static let consuming: [Schema.Field] = [
         .optional("result", json),
         .optional("post", .array(newJob, count: 0...limits.postJobs), "Follow-up jobs to post to the same board atomically."),
@@ -87,7 +92,8 @@ extension Schemas {
     static let consume = Schema.object(credential + consuming)
 
     static let reason = Schema.free(bytes: limits.failureBytes)
-    static let trash = Schema.object(credential + [.optional("reason", reason)])
+    static let trashing: [Schema.Field] = [.optional("reason", reason)]
+    static let trash = Schema.object(credential + trashing)
     static let release = Schema.object([
         .required("reason", reason, "Included in the event that watchers of the board receive."),
         .optional("trash", .bool, "Moves the job to the trash instead of making it claimable."),
@@ -122,16 +128,17 @@ extension Schemas {
     // MARK: Finishing many jobs
 
     static let endings = 0...Int(limits.claimCount)
-    private static let ending = Schema.object(
-        [
-            .required("board", board), .required("uuid", uuid), .required("fence", anyNumber),
-            .required("action", .word(["consume", "abandon", "trash"]), "The other keys are those of the action's own route."),
-        ] + consuming + abandoning + [.optional("reason", reason)])
+    static let endedClaim: [Schema.Field] = [
+        .required("board", board), .required("uuid", uuid), .required("fence", anyNumber),
+        .required("action", .word(["consume", "abandon", "trash"]), "The other keys are those of the action's own route."),
+    ]
+    private static let ending = Schema.object(endedClaim + consuming + abandoning + trashing + [unstarted])
 
-    static let finish = Schema.object([
-        .required("who", name), .required("jobs", .array(ending, count: endings)),
+    static let finishKeys: [Schema.Field] = [
+        .required("who", name),
         .optional("claim", .object(wanted + [weightedBoards]), "A claim of the next jobs, which does not wait."),
-    ])
+    ]
+    static let finish = Schema.object([finishKeys[0], .required("jobs", .array(ending, count: endings)), finishKeys[1]])
 
     // MARK: Bulk operations
 

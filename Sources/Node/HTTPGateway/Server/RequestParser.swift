@@ -24,13 +24,12 @@ final class RequestParser: Sendable {
         var body = RequestJSON(text: [], value: nil)
         // A body where the route takes none would be ignored, and its sender meant something by it.
         if let schema = route.body ?? (Self.hasBody(head) ? .object([]) : nil) {
-            body = try json(try await read(handler, most: try mostBytes(head, route)), head, schema)
+            let text = try Self.utf8(try await read(handler, most: try mostBytes(head, route)), head)
+            body =
+                route.readsBody ? RequestJSON(text: text, value: nil) : try RequestJSON(text, limits: limits).checked(by: schema)
         }
         return RouteRequest(head, mediaType: mediaType, connection: handler.connection, path: path, query: query, body: body)
     }
-
-    /// What clients may fill with JSON of their own.
-    private static let opaque: Set<String> = ["details", "result", "progress"]
 
     private static func query(_ address: Address, _ route: Route) throws(Problem) -> Arguments {
         var found = Arguments()
@@ -90,17 +89,12 @@ final class RequestParser: Sendable {
         return most
     }
 
-    private func json(_ bytes: [UInt8], _ head: RequestHead, _ schema: Schema) throws(Problem) -> RequestJSON {
-        var text = bytes
-        let value: JSONValue
+    private static func utf8(_ bytes: [UInt8], _ head: RequestHead) throws(Problem) -> [UInt8] {
         do throws(WireError) {
-            text = try TextDecoder.utf8(text, otherwise: Self.encoding(of: text, head))
-            value = try JSONReader.read(text, deepest: limits.jsonDepth, most: limits.jsonValues, opaque: Self.opaque)
+            return try TextDecoder.utf8(bytes, otherwise: encoding(of: bytes, head))
         } catch {
-            throw .invalid("the body is not valid JSON: \(error.message)")
+            throw .notJSON(error.message)
         }
-        try schema.check(value, at: "")
-        return RequestJSON(text: text, value: value)
     }
 
     /// A declared charset counts only if the body is not UTF-8, since clients often declare one that they don't use.

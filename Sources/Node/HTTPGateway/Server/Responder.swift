@@ -189,7 +189,7 @@ final class Responder: Sendable {
                 (
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
-                        + "Jobboard-Cluster, traceparent, tracestate"
+                        + "Jobboard-Cluster, traceparent, tracestate, Prefer"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

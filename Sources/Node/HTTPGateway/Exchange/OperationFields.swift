@@ -1,0 +1,55 @@
+import BoardRules
+import WireFormat
+
+/// The keys of one operation, each checked by itself. Both readers fill it, so that the rules between keys exist once.
+struct OperationFields {
+    enum Action: String, CaseIterable {
+        case post, claim, extend, consume, abandon, trash
+        case claimNext = "claim_next"
+    }
+
+    var action = Action.post
+    /// The board, the worker and the lease of any action, and what claims ask for. An empty board or worker is missing.
+    var want: ClaimNext
+    var boards: [MultiBoardClaim.Board] = []
+    var job = JobID(high: 0, low: 0)
+    var fence: UInt64?
+    var delayMilliseconds: UInt64?
+    /// The failure of an abandon, or the reason of a trash.
+    var text: String?
+    var isUnstarted = false
+    /// The result of a consume, or the progress of an extend.
+    var json: [UInt8]?
+    var checkpoint: [UInt8]?
+    /// The jobs of a post, or the follow-ups of a consume.
+    var newJobs: [NewJob] = []
+    var returnsJob = false
+
+    /// For a claim of the next jobs, that from `want.board`.
+    func command() throws(Problem) -> Command {
+        guard !want.board.isEmpty || !boards.isEmpty else { throw .missing("board") }
+        guard action != .post else { return .post(board: want.board, jobs: newJobs) }
+        guard !want.who.isEmpty else { throw .missing("who") }
+        guard want.session == nil || want.leaseMilliseconds == nil else { throw .leaseWithSession }
+        let claim = ClaimCredential(board: want.board, job: job, who: want.who, fence: fence)
+        switch action {
+        case .post, .claimNext: return .claimNext(want)
+        case .claim:
+            return .claim(
+                board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session)
+        case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
+        case .consume:
+            var followUps = newJobs
+            // Only with its fence is a consume recognised when it is repeated.
+            if let fence {
+                for index in followUps.indices { followUps[index].deriveID(from: job, fence: fence, index: index) }
+            }
+            return .consume(claim, result: json, followUps: followUps)
+        case .abandon:
+            guard isUnstarted else { return .abandon(claim, delayMilliseconds: delayMilliseconds, failure: text) }
+            guard text == nil else { throw .invalid("unstarted and failure are mutually exclusive", key: "unstarted") }
+            return .abandonUnstarted(claim, delayMilliseconds: delayMilliseconds)
+        case .trash: return .trash(claim, reason: text)
+        }
+    }
+}
