@@ -30,6 +30,12 @@ extension Engine {
         propose(format)
     }
 
+    /// The format is in the log, or will be before the first command of a new cluster.
+    var isGettingFormatFour: Bool {
+        replica.configuration.format >= .four
+            || settings.newestFormat >= .four && routes.gate.startedEmpty && replica.log.nextCommand == 0
+    }
+
     private func lagging(behind format: DataFormat) -> [NodeID] {
         replica.peers.filter { routes.gate.offers[$0] ?? .one < format }
     }

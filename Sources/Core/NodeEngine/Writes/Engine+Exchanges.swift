@@ -104,7 +104,7 @@ extension Engine {
 
     /// Puts the cluster's number of a caller's session into the command, or its key if the command opens it.
     mutating func identify(_ call: inout SessionCommand, inCallerSession key: SessionKey) -> JobboardError? {
-        guard state.machine.format >= .four else { return BoardMachine.needsFormatFour }
+        guard state.machine.format >= .four || isGettingFormatFour else { return BoardMachine.needsFormatFour }
         let number = state.machine.session(with: key)
         if case .openSession(_, let ttl) = call.command {
             call = SessionCommand(operation: .openSession(key, ttlMilliseconds: ttl))
