@@ -18,6 +18,7 @@ final class ChaosNotes: Sendable {
         case transfers = "leadership transfers"
         case backups = "backups verified"
         case clientDeaths = "clients that crashed"
+        case concurrentCalls = "calls made at once"
         case resumes = "watches resumed"
         case compacted = "watches that hit compaction"
         case watched = "events watched"

@@ -140,7 +140,13 @@ extension ChaosWorker {
         var asked = operation(.abandon, [job])
         asked.fence = fence
         asked.isDelayed = delay != nil || isFailure
+        let isUnstarted = !isFailure && random.below(2) == 0
         let answer = await recorder.record(asked) { [client, name] in
+            if isUnstarted {
+                return .done(
+                    state: try await client.abandonUnstarted(job, worker: name, fence: fence, delay: delay, board: Self.board)
+                        .state)
+            }
             let failure = isFailure ? "it broke" : nil
             return .done(
                 state: try await client.abandon(

@@ -3,7 +3,8 @@ import BoardRules
 import Jobboard
 import Simulation
 
-/// A client that posts and works, forgets jobs, dies, and returns under the same name.
+/// A client that posts and works, forgets jobs, dies, and returns under the same name. It makes lone calls, and calls at once,
+/// which the library shares as exchanges.
 struct ChaosWorker {
     static let board = "work"
     let name: String
@@ -45,17 +46,39 @@ struct ChaosWorker {
     /// Runs until the meter is over or the task is cancelled.
     mutating func live(until meter: ProgressMeter) async throws {
         while !meter.isOver, !Task.isCancelled {
-            try await Task.sleep(for: pause * (0.5 + Double(random.below(1000)) / 1000))
-            try await act()
+            let calls = random.below(8) == 0 ? 3 + Int(random.below(6)) : 1
+            try await Task.sleep(for: pause * calls * (0.5 + Double(random.below(1000)) / 1000))
+            if random.below(1000) < 6 * calls { try await die(during: calls) } else { await act(atOnce: calls) }
         }
         await client.shutdown()
     }
 
-    private mutating func act() async throws {
+    /// Each call is made by a copy of the worker, which has the same client and some of the claims.
+    private mutating func act(atOnce calls: Int) async {
+        guard calls > 1 else { return await act() }
+        notes.count(.concurrentCalls, calls)
+        let copies = (0..<calls).map { _ in
+            var copy = self
+            copy.random = SplitMix64(seed: random.next())
+            (copy.held, copy.stale, copy.doubtful) = (held.popLast().map { [$0] } ?? [], stale.take(), doubtful.take())
+            return copy
+        }
+        let finished = await withTaskGroup(of: ChaosWorker.self) { group in
+            for copy in copies {
+                group.addTask {
+                    var copy = copy
+                    await copy.act()
+                    return copy
+                }
+            }
+            return await group.reduce(into: [ChaosWorker]()) { $0.append($1) }
+        }
+        for copy in finished { (held, stale, doubtful) = (held + copy.held, copy.stale ?? stale, copy.doubtful ?? doubtful) }
+    }
+
+    private mutating func act() async {
         let dice = random.below(1000)
-        if dice < 6 {
-            try await die()
-        } else if let doubtful, dice < 300 {
+        if let doubtful, dice < 300 {
             self.doubtful = nil
             await post([doubtful])
         } else if let offset = held.indices.last, dice < 620 {
@@ -74,8 +97,8 @@ struct ChaosWorker {
         }
     }
 
-    /// Shuts the client down during a call and while it owns jobs, whose leases then have to expire.
-    private mutating func die() async throws {
+    /// Shuts the client down during its calls and while it owns jobs, whose leases then have to expire.
+    private mutating func die(during calls: Int) async throws {
         notes.count(.clientDeaths)
         let dying = client
         let wait: Duration = .milliseconds(Int64(random.below(30)))
@@ -83,7 +106,7 @@ struct ChaosWorker {
             try? await Task.sleep(for: wait)
             await dying.shutdown()
         }
-        await claimNext()
+        if calls > 1 { await act(atOnce: calls) } else { await claimNext() }
         await death.value
         stale = held.last ?? stale
         held = []

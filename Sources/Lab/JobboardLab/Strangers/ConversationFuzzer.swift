@@ -117,7 +117,7 @@ struct ConversationFuzzer {
 
     private mutating func command() -> Command {
         let lease = chance(0.5) ? nil : short()
-        switch UInt8.random(in: 0...14, using: &dice) {
+        switch UInt8.random(in: 0...18, using: &dice) {
         case 0: return .closeSession
         case 1: return .post(board: text(), jobs: (0..<Int.random(in: 0...8, using: &dice)).map { _ in newJob() })
         case 2: return .claim(board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key())
@@ -147,6 +147,10 @@ struct ConversationFuzzer {
         case 12: return chance(0.5) ? .cancelBulk(number()) : .stepBulk(number(), changes: short())
         case 13: return .startBulk(bulkRequest())
         case 11: return .configure(board: text(), settings(), resets: chance(0.5))
+        case 14: return .abandonUnstarted(credential(), delayMilliseconds: chance(0.5) ? nil : number())
+        case 15: return .refuse(JobboardError(.init(rawValue: text()), text()))
+        // Also with commands that can't be operations.
+        case 16, 17: return .exchange((0..<Int.random(in: 0...4, using: &dice)).map { _ in command() })
         default:
             return .consume(
                 credential(), result: chance(0.5) ? nil : Array(text().utf8), followUps: chance(0.5) ? [] : [newJob(), newJob()])

@@ -4,6 +4,8 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case powerLosses = "power_losses"
     case blackouts
     case kills
+    /// A leader dies between an exchange and its answer.
+    case killsBeforeAnswers = "kills_before_answers"
     case lateStarts = "late_starts"
     case tornWrites = "torn_writes"
     case tornSnapshots = "torn_snapshots"
@@ -155,6 +157,12 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case storedJobsListed = "stored_jobs_listed"
     case finishedJobsPurged = "finished_jobs_purged"
     case archivesRestored = "archives_restored"
+    /// Exchanges that had an effect.
+    case exchanges
+    case exchangesOfCallers = "exchanges_of_callers"
+    case exchangesFull = "exchanges_full"
+    case exchangesAnsweredAfterFailOver = "exchanges_answered_after_fail_over"
+    case unstartedAbandons = "unstarted_abandons"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

@@ -36,12 +36,16 @@ struct ClientRecord {
     mutating func check(
         _ response: Response, to number: UInt64, of client: Int, _ coverage: inout Coverage
     ) throws(Violation) {
-        guard let outcome = response.commandOutcome, let call = calls[client][number] else { return }
+        guard var outcome = response.commandOutcome, let call = calls[client][number] else { return }
         let key = CallKey(session: call.session, sequence: call.sequence)
         switch outcome {
         case .claimed(let jobs) where jobs.isEmpty: return
         case .claimed, .changed, .bulk: break
-        case .sessionOpened, .sessionClosed, .posted, .done, .refused: return
+        case .exchanged(let outcomes):
+            let pairs = zip(outcomes, call.command.operations)
+            guard pairs.contains(where: { $0.provesEffect(of: $1) }) else { return }
+            outcome = .exchanged(pairs.map { $0.expanded(for: $1) })
+        case .sessionOpened, .sessionClosed, .posted, .created, .done, .refused: return
         }
         if let name = call.key?.name {
             let earlier = keyOutcomes[name] ?? outcome
@@ -66,6 +70,19 @@ struct ClientRecord {
             throw Violation(
                 "request \(call.key.sequence) of session \(call.key.session) was answered as having no effect, but entry "
                     + "\(call.index) of term \(call.term) applies it")
+        }
+    }
+}
+
+extension Outcome {
+    fileprivate func provesEffect(of operation: Command) -> Bool {
+        switch (self, operation) {
+        // It may repeat an earlier consume.
+        case (.changed, .consume): false
+        case (.changed, _), (.created, _): true
+        case (.claimed(let jobs), _): !jobs.isEmpty
+        case (.posted(_, let duplicates), _): duplicates.contains(false)
+        default: false
         }
     }
 }

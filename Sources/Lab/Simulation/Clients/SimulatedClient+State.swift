@@ -42,5 +42,6 @@ extension SimulatedClient {
         var board: SplitMix64?
         var flow: SimulatedFlow?
         var results: SimulatedResults?
+        var exchanges: SimulatedExchanges?
     }
 }

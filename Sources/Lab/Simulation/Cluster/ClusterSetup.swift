@@ -34,6 +34,9 @@ struct ClusterSetup {
         settings.limits.bulkChanges = 1 + Int(random.below(4))
         // They take memory, of which some nodes have little.
         (settings.limits.bulkOperations, settings.limits.endedBulkOperations) = (6, 2)
+        if workload.hasExchanges, random.below(3) == 0 {
+            (settings.limits.exchangeBytes, settings.limits.exchangeKeptBytes) = (300 << Int(random.below(4)), 400)
+        }
         if smallBudgets > 0 { settings.drawSmallBudgets(from: smallBudgets) }
         self.settings = settings
         segmentBytes = random.below(2) == 0 ? 16 << 10 : 64 << 10

@@ -29,6 +29,7 @@ enum ScheduledEvent {
     /// Two nodes exchange their first frames.
     case greeting(Int, Int)
     case start(node: Int)
+    case kill(node: Int)
     /// The disk has space again.
     case spaceRestored(node: Int)
     case restore(node: Int)

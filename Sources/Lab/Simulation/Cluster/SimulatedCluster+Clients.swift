@@ -1,5 +1,5 @@
 import Consensus
-import BoardRules
+import BoardState
 import NodeEngine
 import WireFormat
 
@@ -11,15 +11,19 @@ extension SimulatedCluster {
         queue.plan(.clientTurn(client), at: time + 2000 + random.below(20_000))
         if clients[client].goal == nil {
             switch phase {
-            case .faulty: clients[client].choose(&random, known: checker.record.knownJobs, sessionTTL: setup.sessionTTL, at: time)
+            case .faulty:
+                let format = max(plan.firstFormat, checker.reference.state.machine.format)
+                clients[client].choose(&random, known: checker.record.knownJobs, format: format, at: time)
             // Begin nothing new, so that the nodes' states can be compared.
             case .healing: return
             case .draining: clients[client].chooseToDrain(&random, at: time)
             }
-            switch clients[client].goal {
-            case .post(let job), .consume(_, _, let job?): checker.record.posts(job.id)
-            case .result: noteResultRead(of: client)
-            default: break
+            for part in clients[client].goal?.parts ?? [] {
+                switch part {
+                case .post(let job), .consume(_, _, let job?): checker.record.posts(job.id)
+                case .result: noteResultRead(of: client)
+                default: break
+                }
             }
             if isRead(clients[client].goal) { clients[client].node.number = anyServer() }
             ask(client)
@@ -68,7 +72,7 @@ extension SimulatedCluster {
             checker.record.sent(call, number: number, by: client)
             // The node may be a different one, or may have restarted, so present the session again.
             let resumption = clients[client].presentation(sessionTTL: setup.sessionTTL, resumed: true)
-            ClientCodec.append(resumption, number: 0, to: &bytes)
+            if !clients[client].hasCallerSession { ClientCodec.append(resumption, number: 0, to: &bytes) }
         }
         ClientCodec.append(request, number: number, to: &bytes)
         clients[client].copies.addressed.sent(to: clients[client].node.term)
@@ -111,6 +115,11 @@ extension SimulatedCluster {
         if isLate, case .otherTerm = response { report.coverage.add(.lateCopiesSentBack) }
         try checker.record.check(response, to: reference.request, of: client, &report.coverage)
         guard !isLate else { return }
+        if case .exchanged? = response.commandOutcome, faults.killsLeaderAtNextExchange, phase == .faulty, let leader {
+            faults.killsLeaderAtNextExchange = false
+            report.coverage.add(.killsBeforeAnswers)
+            return queue.plan(.kill(node: Int(leader.id.rawValue) - 1), at: time)
+        }
         if phase == .faulty, random.below(1000) < plan.replyLoss {
             report.coverage.add(.repliesLost)
             return
@@ -158,7 +167,7 @@ extension SimulatedCluster {
         case .outcome(let outcome), .replayed(let outcome):
             if case .replayed = response { report.coverage.add(.answersReplayed) }
             report.acknowledged += 1
-            if outcome.saysThatNothingHappened, !goal.mayChangeAnotherJob {
+            if outcome.saysThatNothingHappened, !goal.parts.contains(where: \.mayChangeAnotherJob) {
                 checker.record.hadNoEffect(CallKey(session: clients[client].session, sequence: clients[client].sequence))
             }
             try take(outcome, for: goal, client)
@@ -169,120 +178,8 @@ extension SimulatedCluster {
         }
     }
 
-    private mutating func askAgainSoon(_ client: Int) {
+    mutating func askAgainSoon(_ client: Int) {
         clients[client].copies.sentAt = time > Self.requestTimeout ? time - Self.requestTimeout : 0
-    }
-
-    private mutating func take(_ outcome: Outcome, for goal: SimulatedClient.Goal, _ client: Int) throws {
-        if case .board(let command) = goal, command.facts.board == SimulatedResults.board {
-            if case .refused(let error) = outcome { return refused(client, error) }
-            clients[client].goal = nil
-            clients[client].choices.results?.took(outcome)
-            return
-        }
-        switch (goal, outcome) {
-        case (.openSession, .sessionOpened(let session)):
-            if clients[client].opened(session) { askAgainSoon(client) }
-        case (.openOwning, .sessionOpened):
-            clients[client].owning?.opened()
-            clients[client].goal = nil
-        case (.closeOwning, .sessionClosed):
-            clients[client].owning?.ended()
-            clients[client].goal = nil
-        case (.post(let job), .posted(let jobs, let duplicates)):
-            guard jobs.map(\.id) == [job.id] else {
-                guard job.key != nil else { throw Violation("client \(client) got another job than it posted") }
-                // Nothing happened to the job that the history names.
-                return finish(client, .refused(code: "replaced", owner: nil))
-            }
-            checker.record.posted(job.id)
-            finish(client, .posted(duplicates: duplicates))
-        case (.claim, .claimed(let jobs)), (.claimNext, .claimed(let jobs)):
-            try checker.claimed(jobs, by: clients[client].name)
-            let claims = jobs.map { Operation.Claim(job: $0.id, fence: $0.fence!) }
-            clients[client].jobs.held += claims
-            clients[client].owning?.got(claims)
-            finish(client, .claimed(claims))
-        case (.board, .done), (.board, .sessionOpened): clients[client].goal = nil
-        case (.board, .posted), (.board, .claimed), (.board, .changed):
-            clients[client].goal = nil
-            clients[client].choices.flow?.took(outcome)
-        case (.board, .bulk(let operation)):
-            clients[client].goal = nil
-            if operation.state == .running { clients[client].bulk.last = operation.id }
-        case (.consume(let job, let fence, let followUp), .changed(let changed)):
-            guard changed.followUps == (followUp.map { [$0.id] } ?? []) else {
-                throw Violation("client \(client) consumed job \(job) and was told of follow-ups \(changed.followUps)")
-            }
-            if let followUp { checker.record.posted(followUp.id) }
-            if try checker.consumed(job, fence: fence) {
-                report.consumed += 1
-            } else {
-                report.coverage.add(.consumesRepeated)
-                // The first consume has posted the follow-up.
-                clients[client].goal = .consume(job, fence: fence, followUp: nil)
-            }
-            clients[client].jobs.consumed = (Operation.Claim(job: job, fence: fence), followUp)
-            finish(client, .done(state: changed.state))
-        case (.extend, .changed(let job)), (.abandon, .changed(let job)), (.trash, .changed(let job)),
-            (.restore, .changed(let job)), (.purge, .changed(let job)), (.set, .changed(let job)), (.release, .changed(let job)):
-            if job.state == .trashed { clients[client].jobs.trashed = job.id }
-            finish(client, .done(state: job.state))
-        case (.consume, .refused(let error)) where error.code == .paused:
-            throw Violation("client \(client) could not consume a job because of a pause")
-        case (_, .refused(let error)):
-            refused(client, error)
-        default:
-            throw Violation("client \(client) got \(outcome) for \(goal)")
-        }
-    }
-
-    private mutating func refused(_ client: Int, _ error: JobboardError) {
-        if error.code == .staleFence { report.coverage.add(.staleFencesRefused) }
-        if error.code == .readOnly { report.coverage.add(.readOnlyRefusals) }
-        if error.code == .paused { report.coverage.add(.postsPaused) }
-        // The history knows neither pauses nor keys, which can be the reason.
-        let isVague = clients[client].choices.board != nil && (error.code == .unclaimable || error.code == .duplicate)
-        let code = isVague ? "vague" : error.code.rawValue
-        guard error.isOfRequestSession else {
-            if error.code == .sessionExpired { clients[client].owning?.ended() }
-            return finish(client, error.outcome == .unknown ? .unknown : .refused(code: code, owner: error.owner))
-        }
-        report.coverage.add(.sessionsLost)
-        if clients[client].changeSession(always: true) { return askAgainSoon(client) }
-        // An earlier copy may have had its effect before the session expired.
-        finish(client, .unknown)
-        clients[client].session = 0
-        clients[client].jobs.held = []
-    }
-
-    /// Ends the client's goal and records its operation in the history.
-    mutating func finish(_ client: Int, _ answer: Operation.Answer) {
-        // While the client opens a new session, the goal of its operation is postponed.
-        let goal = clients[client].idempotency.takeGoal() ?? clients[client].goal
-        clients[client].goal = nil
-        let answer = clients[client].idempotency.hasEarlierCopies && !answer.saysThatItHappened ? .unknown : answer
-        clients[client].idempotency.endRequest()
-        guard var operation = clients[client].operation else { return }
-        clients[client].operation = nil
-        operation.answer = answer
-        if answer == .unknown {
-            report.coverage.add(.unknownOutcomes)
-        } else {
-            operation.returned = time
-        }
-        // The history knows no follow-ups, by which a repeated consume can differ from the first.
-        if case .consume(_, _, _?) = goal, case .refused("not_claimed", _) = answer { operation.fence = nil }
-        if operation.action == .owner || operation.action == .show, answer != .unknown { report.coverage.add(.freshReads) }
-        trace.note(time, "\(operation)")
-        note(0x54, UInt64(client), operation.called, operation.returned ?? 0)
-        checker.record.ended(operation)
-        // For each job alone, this is the same as a post during the same time.
-        guard case .consume(_, _, let followUp?) = goal else { return }
-        if case .refused = answer { return }
-        (operation.action, operation.jobs, operation.board, operation.fence) = (.post, [followUp.id], SimulatedClient.board, nil)
-        operation.answer = answer == .unknown ? .unknown : .posted(duplicates: [false])
-        checker.record.ended(operation)
     }
 
     mutating func killClient() {
@@ -294,16 +191,6 @@ extension SimulatedCluster {
     }
 }
 
-extension Operation.Answer {
-    fileprivate var saysThatItHappened: Bool {
-        switch self {
-        case .done, .posted: true
-        case .claimed(let claims): !claims.isEmpty
-        case .unknown, .seen, .refused: false
-        }
-    }
-}
-
 extension Outcome {
     /// The client concludes from this answer that the request had no effect and never will have one.
     fileprivate var saysThatNothingHappened: Bool {
@@ -311,7 +198,8 @@ extension Outcome {
         case .claimed(let jobs): jobs.isEmpty
         case .posted(_, let duplicates): duplicates.allSatisfy(\.self)
         case .refused(let error): error.outcome == .notApplied && !error.isOfRequestSession
-        case .sessionOpened, .sessionClosed, .changed, .done, .bulk: false
+        case .exchanged(let outcomes): outcomes.allSatisfy(\.saysThatNothingHappened)
+        case .sessionOpened, .sessionClosed, .changed, .done, .bulk, .created: false
         }
     }
 }

@@ -47,6 +47,8 @@ extension SimulatedCluster {
         case .blackout:
             report.coverage.add(.blackouts)
             for node in nodes.indices { try loseProcess(node, withPower: true) }
+        case .kill where setup.workload.hasExchanges && !faults.killsLeaderAtNextExchange && random.below(2) == 0:
+            faults.killsLeaderAtNextExchange = true
         case .kill:
             report.coverage.add(.kills)
             try loseProcess(node, withPower: false)

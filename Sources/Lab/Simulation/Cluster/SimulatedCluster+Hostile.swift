@@ -50,7 +50,7 @@ struct HostileClients {
             if hasSession { want.board = missing }
             let call = SessionCommand(
                 session: random.below(3) + (hasSession ? 0 : 1 << 40), sequence: 1 + random.below(40), acknowledgedBelow: 1,
-                command: .claimNext(want))
+                command: last % 5 == 0 ? .exchange([.claimNext(want), .claimNext(want)]) : .claimNext(want))
             return .write(call, Sending(term: term, isRepeated: last % 2 == 0, waitMilliseconds: wait))
         }
         if dice < 64 { return .read(.explainClaim(ClaimNext(board: board, who: "stranger")), fresh: random.below(2) == 0) }

@@ -70,6 +70,9 @@ package struct SimulatedCluster {
             if workload.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
             if workload.hasResults { clients[client].choices.results = SimulatedResults(seed: random.next()) }
             if workload.hasIdempotencyKeys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
+            if workload.hasExchanges {
+                clients[client].choices.exchanges = SimulatedExchanges(random: SplitMix64(seed: random.next()))
+            }
         }
         checker = ClusterChecker(limits: setup.settings.limits, clients: clients.count, founders: setup.voters)
         report = SimulationReport(seed: seed)
@@ -190,6 +193,7 @@ package struct SimulatedCluster {
         case .greeting(let node, let other): try greet(node, other)
         case .disconnect(let node, let connection): try disconnect(connection, at: node)
         case .start(let node): if !nodes[node].isUp, !nodes[node].folder.isRefused { try start(node) }
+        case .kill(let node): try loseProcess(node, withPower: false)
         case .spaceRestored(let node): nodes[node].disk.capacity = .max
         case .endScarcity(let node): nodes[node].disk.asksUntilScarce = nil
         case .restore(let node): if nodes[node].folder.isRefused { try restore(node) }

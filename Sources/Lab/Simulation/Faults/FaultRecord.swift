@@ -14,6 +14,8 @@ struct FaultRecord {
     var offers: [Int: DataFormat] = [:]
     /// The operator has seen that every founder's folder has format 2 or a later one.
     var mayChangeMembers = false
+    /// The next answer to an exchange is lost with its leader, so that the retry goes to another.
+    var killsLeaderAtNextExchange = false
     /// For each node in repair: the members when it began that have not yet told it where their logs end.
     var unheardMembers: [Int: [NodeID]] = [:]
 

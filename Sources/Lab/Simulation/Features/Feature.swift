@@ -15,7 +15,7 @@ package enum Feature: String, Sendable, CaseIterable {
     case sessions
     case smallBudgets = "small_budgets"
     case memoryLimits = "memory_limits"
-    case journals, results
+    case journals, results, exchanges
 
     /// Whether the run of this seed tries to reach it.
     package func isDrawn(by seed: UInt64) -> Bool {
@@ -36,6 +36,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .memoryLimits: workload.memoryScale > 0
         case .journals: workload.hasJournals
         case .results: workload.hasResults
+        case .exchanges: workload.hasExchanges
         }
     }
 
@@ -58,6 +59,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .memoryLimits: met(.memoryShort)
         case .journals: met(.journalReads)
         case .results: met(.jobsCancelled, .runsTooLong, .checkpointsClaimed, .parentsRead, .finishedJobsRead)
+        case .exchanges: met(.exchanges)
         }
     }
 
@@ -67,6 +69,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .upgrade, .newestFormat: .newest
         case .members, .groups, .schedules, .dependencies: .two
         case .results: .three
+        case .exchanges: .four
         default: .one
         }
     }

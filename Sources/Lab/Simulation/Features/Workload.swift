@@ -17,6 +17,8 @@ struct Workload {
     let hasJournals: Bool
     /// Cancel, time limits, checkpoints, parents and jobs that leave the memory.
     let hasResults: Bool
+    /// Exchanges beside single commands, callers' sessions and unstarted abandons.
+    let hasExchanges: Bool
 
     init(seed: UInt64, plan: FaultPlan) {
         func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
@@ -30,5 +32,6 @@ struct Workload {
         memoryScale = (memory?.below(4)).map { [1, 1, 2, 4][Int($0)] } ?? 0
         hasJournals = has("journals", percent: 50)
         hasResults = has("results", percent: 25) && plan.lastFormat >= .three
+        hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
     }
 }

@@ -55,13 +55,9 @@ struct ReferenceBoard {
             let outcome = state.carryOut(call)
             guard state.machine.lastPosition > before else { continue }
             count(call, &coverage)
-            flow.take(call.command, at: before + 1)
-            try results.take(call.command, outcome, &coverage)
             effects.append((CallKey(session: call.session, sequence: call.sequence), entry.index, entry.term))
-            if case .extend(_, let lease?, _, _) = call.command, case .changed(let job) = outcome, let end = job.leaseUntil,
-                end.milliseconds != Int64(entry.time) + Int64(lease)
-            {
-                throw Violation("entry \(entry.index) extends a lease by \(lease) ms, but it ends at \(end)")
+            for (command, outcome) in zip(call.command.operations, outcome.ofOperations) {
+                try take(command, outcome.expanded(for: command), at: before + 1, in: entry, &coverage)
             }
             if let name = call.key?.name { try checkKey(name, entry) }
         }
@@ -78,9 +74,25 @@ struct ReferenceBoard {
     private func count(_ call: SessionCommand, _ coverage: inout Coverage) {
         coverage.add(state.machine.format == .newest ? .commandsInNewestFormat : .commandsInOlderFormats)
         if call.key != nil { coverage.add(.commandsWithKeys) }
-        guard call.command.facts.board == SimulatedClient.board else { return }
-        if case .claimNext(let want) = call.command, want.name != nil { coverage.add(.claimsByName) }
-        if case .configure = call.command { coverage.add(.settingsChanged) }
+        if case .exchange = call.command { coverage.add(.exchanges) }
+    }
+
+    /// A command that had an effect, or an operation of one. `position`: that of the command's first event.
+    private mutating func take(
+        _ command: Command, _ outcome: Outcome, at position: UInt64, in entry: Entry, _ coverage: inout Coverage
+    ) throws(Violation) {
+        flow.take(command, at: position)
+        try results.take(command, outcome, &coverage)
+        if case .extend(_, let lease?, _, _) = command, case .changed(let job) = outcome, let end = job.leaseUntil,
+            end.milliseconds != Int64(entry.time) + Int64(lease)
+        {
+            throw Violation("entry \(entry.index) extends a lease by \(lease) ms, but it ends at \(end)")
+        }
+        guard command.facts.board == SimulatedClient.board else { return }
+        if case .claimNext(let want) = command, want.name != nil, case .claimed(let jobs) = outcome, !jobs.isEmpty {
+            coverage.add(.claimsByName)
+        }
+        if case .configure = command { coverage.add(.settingsChanged) }
     }
 
     /// While an idempotency key is surely kept, one request with it has an effect.
@@ -139,8 +151,10 @@ struct ReferenceBoard {
                 lost[job, default: 0] += 1
             }
             if event.kind == .consumed { gone.insert(job) }
-            // An owner gives no reason when it abandons a job.
-            if event.kind == .abandoned, event.failure != nil { coverage.add(.claimsReleased) }
+            // An owner gives no other reason when it abandons a job.
+            if event.kind == .abandoned, let reason = event.failure {
+                coverage.add(reason == JobEvent.unstarted ? .unstartedAbandons : .claimsReleased)
+            }
         case .trashed:
             if event.fence != nil { try endClaim(of: job, event) }
             gone.insert(job)
@@ -199,6 +213,11 @@ struct ReferenceBoard {
     private func isPaused(_ claim: JobEvent) -> Bool {
         [nil, claim.name].contains { paused[PausedName(board: claim.board, name: $0)]?.contains(.claims) ?? false }
     }
+}
+
+extension Outcome {
+    /// One for each of the command's `operations`.
+    var ofOperations: [Outcome] { if case .exchanged(let outcomes) = self { outcomes } else { [self] } }
 }
 
 /// A board, or the jobs of one name on it.
