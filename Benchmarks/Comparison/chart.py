@@ -18,7 +18,8 @@ from matplotlib.ticker import FixedLocator, FuncFormatter, NullLocator  # noqa: 
 # Readable on black and on white.
 INK = "#7d8590"
 OURS = "#e5534b"
-PEERS = ("#3f8fd2", "#2da160", "#b8860b", "#9a6ee0", "#db6d28", "#d0679d", "#1b9aaa", "#8a9a2b", "#a0724a", "#c838c8")
+PEERS = ("#3f8fd2", "#2da160", "#b8860b", "#9a6ee0", "#db6d28", "#d0679d", "#1b9aaa", "#8a9a2b", "#a0724a", "#c838c8",
+         "#5f9ea0", "#e08080")
 # The smallest distance between two names, as a fraction of the axis.
 GAP = 0.052
 

@@ -1,8 +1,13 @@
-"""How two series of measurements compare, round by round."""
+"""Sums up a series of measurements, and compares two round by round."""
 
 import math
 import statistics
 from collections.abc import Sequence
+
+
+def spread(rounds: Sequence[float]) -> str:
+    """The median, with the range in parentheses."""
+    return f"{statistics.median(rounds):,.0f} ({min(rounds):,.0f} to {max(rounds):,.0f})"
 
 
 def ratio(ones: Sequence[float], others: Sequence[float]) -> str:

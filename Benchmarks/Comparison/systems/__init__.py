@@ -2,7 +2,7 @@
 
 from .beanstalkd import Beanstalkd
 from .etcd import Etcd
-from .jobboard import Jobboard, JobboardHTTP
+from .jobboard import Jobboard, JobboardBatches, JobboardHTTP, JobboardHTTPBatches, JobboardShared
 from .limit import Limit
 from .nats import Nats
 from .postgresql import PostgreSQL, PostgreSQLSingle
@@ -11,4 +11,7 @@ from .redis import Redis, RedisSingle
 from .zookeeper import ZooKeeper
 
 US = Jobboard
-PEERS = (JobboardHTTP, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Redis, RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd)
+PEERS = (
+    JobboardShared, JobboardHTTP, JobboardBatches, JobboardHTTPBatches, Limit, Etcd, ZooKeeper, Nats, RabbitMQ, Redis,
+    RedisSingle, PostgreSQL, PostgreSQLSingle, Beanstalkd,
+)

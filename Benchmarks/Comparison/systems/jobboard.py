@@ -14,13 +14,21 @@ from .base import OPERATIONS, System
 ROOT = Path(__file__).resolve().parents[3]
 # The size of a job's details, the same as in the load programs of the other systems.
 DETAILS = 184
+# The arguments of Loads/jobboard.c for shared requests, with the number of exchanges under way.
+SHARED = ("shared", "3")
+
+
+def batches(level: int) -> tuple[int, int]:
+    """The number and size of the batches for at most `level` jobs in flight. Several at once keep all nodes busy."""
+    count = min(level, 4)
+    return count, min(level // count, 1000)
 
 
 class Jobboard(System):
     name = "jobboard"
     title = "jobboard"
     synced = "yes: fdatasync on a majority"
-    note = "one client with one connection; default settings, HTTP on"
+    note = "one client with one connection, whose concurrent calls share requests; default settings, HTTP on"
 
     def __init__(self, program=None):
         self.program = program
@@ -94,6 +102,16 @@ class Jobboard(System):
         return result
 
 
+class JobboardBatches(Jobboard):
+    name = "jobboard-batches"
+    title = "jobboard, batches"
+    note = "the jobs in flight form four batches; one call posts a batch, one claims it, and its consumes are concurrent"
+
+    def load(self, stage, level, warm_up, seconds):
+        count, size = batches(level)
+        return [*super().load(stage, count, warm_up, seconds), "--mode", "batch", "--batch", str(size)]
+
+
 class JobboardHTTP(Jobboard):
     name = "jobboard-http"
     title = "jobboard over HTTP"
@@ -106,6 +124,30 @@ class JobboardHTTP(Jobboard):
 
     def load(self, stage, level, warm_up, seconds):
         leader = wait_for(lambda: self.leader_status(stage), "no leader")["node"]
-        return [self.generator, str(self.cluster.nodes[leader]["http_port"]), str(level), str(warm_up), str(seconds), "cycle"]
+        workers, *mode = self.work(level)
+        return [self.generator, *map(str, (self.cluster.nodes[leader]["http_port"], workers, warm_up, seconds, *mode))]
+
+    def work(self, level: int) -> tuple[object, ...]:
+        """The number of the load program's workers, and its mode."""
+        return level, "cycle"
 
     read = System.read
+
+
+class JobboardShared(JobboardHTTP):
+    name = "jobboard-http-shared"
+    title = "jobboard over HTTP, shared"
+    note = "the calls that are ready share an exchange, in a session; up to three are under way"
+
+    def work(self, level: int) -> tuple[object, ...]:
+        return level, *SHARED
+
+
+class JobboardHTTPBatches(JobboardHTTP):
+    name = "jobboard-http-batches"
+    title = "jobboard over HTTP, batches"
+    note = "the jobs in flight form four batches; each step of a batch is one request"
+
+    def work(self, level: int) -> tuple[object, ...]:
+        count, size = batches(level)
+        return count, "batch", size
