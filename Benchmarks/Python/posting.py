@@ -29,7 +29,7 @@ def _poster(library: str) -> Callable[..., object]:
     return post
 
 
-def _measure(post: Callable[..., object], threads: int) -> list[float]:
+def measure(post: Callable[..., object], threads: int, seconds: float = SECONDS) -> list[float]:
     """Posts per second, and the median and 99th percentile of their latency in microseconds."""
 
     def repeat(end: float) -> list[float]:
@@ -42,7 +42,7 @@ def _measure(post: Callable[..., object], threads: int) -> list[float]:
     with ThreadPoolExecutor(threads) as pool:
         list(pool.map(repeat, [time.perf_counter() + WARM_UP] * threads))
         began = time.perf_counter()
-        latencies = [latency for some in pool.map(repeat, [began + SECONDS] * threads) for latency in some]
+        latencies = [latency for some in pool.map(repeat, [began + seconds] * threads) for latency in some]
         rate = len(latencies) / (time.perf_counter() - began)
     return [rate, statistics.median(latencies), statistics.quantiles(latencies, n=100, method="inclusive")[98]]
 
@@ -61,8 +61,9 @@ class Producer:
         return tuple(json.loads(tools.run(command, f"posting with {self.title}", env=variables)))
 
 
+DEFAULT = Producer("jobboard", "jobboard", "jobboard")
 ALL = [
-    Producer("jobboard", "jobboard", "jobboard"),
+    DEFAULT,
     Producer("jobboard 0.2.0", "released", "jobboard"),
     Producer("dramatiq", "redis", "dramatiq"),
     Producer("Celery", "redis", "celery"),
@@ -73,5 +74,5 @@ if __name__ == "__main__":
     poster = _poster(sys.argv[1])
     # The first call connects and imports, which can outlast the warm-up.
     poster(number=0)
-    alone = _measure(poster, 1)
-    print(json.dumps(_measure(poster, 8) + alone))
+    alone = measure(poster, 1)
+    print(json.dumps(measure(poster, 8) + alone))

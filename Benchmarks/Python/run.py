@@ -10,8 +10,6 @@ import statistics
 import sys
 import tempfile
 from collections import defaultdict
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import astuple
 from importlib.metadata import version
 
@@ -21,26 +19,11 @@ import celery_runs
 import posting
 import servers
 import workers
-from Comparison import machine, processes, tools
+from Comparison import machine, tools
+from Comparison.ratios import spread
 
 TABLES = ("workers", "posting", "taskflow", "celery")
-
-
-@contextmanager
-def empty_stage() -> Iterator[processes.Stage]:
-    with tempfile.TemporaryDirectory(prefix="jobboard-python-") as folder:
-        stage = processes.Stage(f"{folder}/stage")
-        try:
-            yield stage
-        finally:
-            stage.stop()
-
-
-@contextmanager
-def running(server: str) -> Iterator[processes.Stage]:
-    with empty_stage() as stage:
-        servers.start(server, stage)
-        yield stage
+OTHERS = "The commands `change` and `latency` measure jobboard alone; each has its own --help."
 
 
 def print_table(headings: list[str], runs: dict[str, list[tuple[float, ...]]]) -> None:
@@ -49,9 +32,8 @@ def print_table(headings: list[str], runs: dict[str, list[tuple[float, ...]]]) -
     print(f"\n| {' | '.join(headings)} |\n|---|{'---:|' * (len(headings) - 1)}")
     for title, figures in runs.items():
         rates, *others = zip(*figures, strict=True)
-        rate = f"{statistics.median(rates):,.0f} ({min(rates):,.0f} to {max(rates):,.0f})"
         medians = (f"{median:,.0f}" if median >= 30 else f"{median:.1f}" for median in map(statistics.median, others))
-        print(f"| {title} | {rate} | {' | '.join(medians)} |")
+        print(f"| {title} | {spread(rates)} | {' | '.join(medians)} |")
 
 
 def print_failovers(runs: dict[str, list[celery_runs.Failover]]) -> None:
@@ -66,7 +48,7 @@ def print_failovers(runs: dict[str, list[celery_runs.Failover]]) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(prog="Benchmarks/compare-python", description=__doc__)
+    parser = argparse.ArgumentParser(prog="Benchmarks/compare-python", description=__doc__, epilog=OTHERS)
     parser.add_argument("--rounds", type=int, default=3, help="about 7 minutes each (default: 3)")
     parser.add_argument("--only", default="", metavar="REGEX", help="only candidates whose title matches this")
     parser.add_argument("--tables", nargs="+", choices=TABLES, default=TABLES, help="only these tables")
@@ -92,22 +74,22 @@ def main() -> None:
     failovers: dict[str, list[celery_runs.Failover]] = defaultdict(list)
     for turn in range(options.rounds):
         for worker in candidates:
-            with running(worker.server) as stage:
+            with servers.running(worker.server) as stage:
                 worker_runs[worker.title].append(astuple(worker.run(stage)))
             print(f"{worker.title}: {worker_runs[worker.title][-1][0]:,.0f} jobs/s", file=sys.stderr)
         for producer in producers:
-            with running(producer.server) as stage:
+            with servers.running(producer.server) as stage:
                 posting_runs[producer.title].append(producer.run(stage))
             print(f"posting with {producer.title}: {posting_runs[producer.title][-1][0]:,.0f} posts/s", file=sys.stderr)
         for board in backends:
-            with running(board.server) as stage:
+            with servers.running(board.server) as stage:
                 alone, together = board.rate(stage, 1), board.rate(stage, 8)
                 board_runs[board.title].append((*astuple(together), alone.jobs_per_second, board.recovery()))
             print(f"TaskFlow on {board.title}: {together.jobs_per_second:,.0f} jobs/s", file=sys.stderr)
         # Each broker is the first in turn.
         for index in range(len(celery_brokers)):
             broker = celery_brokers[(turn + index) % len(celery_brokers)]
-            with empty_stage() as stage:
+            with servers.empty_stage() as stage:
                 trial = celery_runs.Trial(broker, stage)
                 rates, failover = trial.rates(), trial.failover()
             celery_rates[broker.title].append(rates)

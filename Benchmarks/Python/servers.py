@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import os
-import subprocess
 import sys
+import tempfile
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 
-from Comparison import processes, tools
+from Comparison import builds, processes, tools
 from Comparison.systems import jobboard, redis, zookeeper
 
 RELEASE = "b73c27d2"
@@ -23,7 +25,7 @@ def install(kinds: Iterable[str]) -> None:
     tools.install([package for kind in kinds for package in packages.get(kind, ())], partial(print, file=sys.stderr))
 
 
-def start(kind: str, stage: processes.Stage) -> None:
+def _start(kind: str, stage: processes.Stage, program: str | None) -> None:
     if kind == "redis":
         redis.RedisSingle().start(stage)
     elif kind == "zookeeper":
@@ -32,20 +34,39 @@ def start(kind: str, stage: processes.Stage) -> None:
         ensemble.start(stage)
     else:
         released = os.environ.get("JOBBOARD_RELEASED") if kind == "released" else None
-        system = jobboard.Jobboard(released or os.environ["JOBBOARD"])
+        system = jobboard.Jobboard(program or released or os.environ["JOBBOARD"])
         system.start(stage)
         # For clients in this process and its children.
         os.environ["JOBBOARD_URL"] = ",".join(map(system.cluster.url, system.cluster.nodes))
 
 
+@contextmanager
+def empty_stage() -> Iterator[processes.Stage]:
+    with tempfile.TemporaryDirectory(prefix="jobboard-python-") as folder:
+        stage = processes.Stage(f"{folder}/stage")
+        try:
+            yield stage
+        finally:
+            stage.stop()
+
+
+@contextmanager
+def running(kind: str, program: str | None = None) -> Iterator[processes.Stage]:
+    """`program` replaces the jobboard that the environment names."""
+    with empty_stage() as stage:
+        _start(kind, stage, program)
+        yield stage
+
+
+def package_of(commit: str, folder: Path) -> dict[str, str]:
+    """Unpacks a commit's Python package. Returns the variables with which a process imports it."""
+    builds.unpack(commit, folder, "Clients/python")
+    return {"PYTHONPATH": os.pathsep.join([f"{folder}/Clients/python", os.environ["PYTHONPATH"]])}
+
+
 def environment(kind: str, stage: processes.Stage) -> dict[str, str]:
     """For a client's process. With the kind "released", it imports the Python package of 0.2.0."""
-    variables = dict(os.environ)
-    if kind == "released":
-        archive = subprocess.run(["git", "archive", RELEASE, "Clients/python"], check=True, capture_output=True).stdout
-        subprocess.run(["tar", "-x", "-C", stage.folder], input=archive, check=True)
-        variables["PYTHONPATH"] = os.pathsep.join([f"{stage.folder}/Clients/python", variables["PYTHONPATH"]])
-    return variables
+    return os.environ | (package_of(RELEASE, stage.folder) if kind == "released" else {})
 
 
 @dataclass

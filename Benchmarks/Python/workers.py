@@ -95,8 +95,9 @@ _OURS = ["-m", "jobboard", "tasks_jobboard"]
 _DRAMATIQ = ["-m", "dramatiq", "tasks_dramatiq", "--processes", "1", "--threads", "8"]
 CELERY = ["-m", "celery", "-A", "tasks_celery", "worker", "--concurrency", "8", "--without-mingle", "--without-gossip"]
 _RQ = ["--url", f"redis://127.0.0.1:{servers.REDIS_PORT}", "--worker-class", "rq.worker.SimpleWorker", "--quiet"]
+DEFAULT = Worker("jobboard, 8 threads (default)", "jobboard", _fill_jobboard, 20_000, _OURS)
 ALL = [
-    Worker("jobboard, 8 threads (default)", "jobboard", _fill_jobboard, 20_000, _OURS),
+    DEFAULT,
     Worker("jobboard 0.2.0, 8 threads (default)", "released", _fill_jobboard, 8000, _OURS),
     Worker("jobboard, 8 isolated processes", "jobboard", lambda count: _fill_jobboard(count, "alone"), 10_000, _OURS),
     Worker("Celery, 8 prefork processes", "redis", _fill_celery, 3000, CELERY),
