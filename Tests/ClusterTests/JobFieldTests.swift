@@ -50,7 +50,7 @@ import WireFormat
         var interfaces = Interfaces(cluster: cluster, client: client)
         do {
             try cluster.start(1)
-            try await eventually("HTTP is ready") { try interfaces.http("GET", "/readyz").status == 200 }
+            try await eventually("HTTP is ready") { try cluster.http("GET", "/readyz").status == 200 }
             for way in Interfaces.Way.allCases { try await postEveryField(way, &interfaces) }
             for way in Interfaces.Way.allCases { try await postWaiting(way, &interfaces) }
             try await fillTheBoardsFields(&interfaces)
@@ -169,7 +169,7 @@ private struct Interfaces {
             try #require(result.end == .exited(0), "\(result.errors)")
             json = String(result.output.dropLast())
         case .http:
-            let response = try http("POST", "/v1/boards/\(board)/jobs", body)
+            let response = try cluster.http("POST", "/v1/boards/\(board)/jobs", body)
             if response.body.contains(#""code":"duplicate""#) { return nil }
             try #require(response.status < 300, "\(response.body)")
             json = response.body
@@ -183,7 +183,7 @@ private struct Interfaces {
         let job = try await client.job(id, board: board)
         let json = Self.json(job)
         let printed = try run(["show", "\(id)", "-o", "json"], on: board).output
-        let served = try http("GET", "/v1/boards/\(board)/jobs/\(id)").body
+        let served = try cluster.http("GET", "/v1/boards/\(board)/jobs/\(id)").body
         #expect(printed == json + "\n" && served == json)
         let card = try run(["show", "\(id)", "-o", "table"], on: board).output
         for member in try note(json) {
@@ -221,17 +221,5 @@ private struct Interfaces {
         let options = ["--board", board, "--nodes", cluster.addresses[0], "--timeout", "30s"]
         let command = [TestCluster.command.path] + arguments + options
         return try FinishedCommand.run(["env"] + environment + command)
-    }
-
-    /// Sends one request over a socket that bash opens, so that the test needs no HTTP client.
-    func http(_ method: String, _ path: String, _ body: String = "") throws -> (status: Int, body: String) {
-        let request = "\(method) \(path) HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: \(body.utf8.count)\r\n\r\n"
-        let script = #"exec 3<>"/dev/tcp/${0/://}" && printf %s "$1" >&3 && cat <&3"#
-        let parts = try TestCluster.run(shell: script, [cluster.httpAddresses[0], request + body]).output
-            .components(separatedBy: "\r\n\r\n")
-        guard parts.count == 2, let status = Int(parts[0].dropFirst("HTTP/1.1 ".count).prefix(3)) else {
-            throw TestCluster.Failure(description: "no HTTP response to \(method) \(path)")
-        }
-        return (status, parts[1].trimmingCharacters(in: .newlines))
     }
 }

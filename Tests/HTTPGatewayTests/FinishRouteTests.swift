@@ -53,6 +53,26 @@ import Testing
         }
     }
 
+    @Test func `all jobs end, even if their outcomes and follow-ups exceed one exchange`() async throws {
+        try await TestGateway.with { gateway in
+            let large = #"{"name":"large","details":"\#(String(repeating: "x", count: 250_000))"}"#
+            _ = try await gateway.post("/v1/boards/b/jobs", "[\(Array(repeating: large, count: 12).joined(separator: ","))]")
+            let claims = try await Self.claim(15, of: 3, gateway)
+            let followUps = Array(repeating: #"{"name":"n"}"#, count: 3000).joined(separator: ",")
+            let items =
+                claims.prefix(12).map { $0 + #","action":"abandon","unstarted":true"# }
+                + claims.suffix(3).map { $0 + #","action":"consume","post":[\#(followUps)]"# }
+            let answer = try await Self.finish(items, "", gateway)
+            #expect(Self.outcomes(answer) == (0..<15).map { $0 < 12 ? "UNCLAIMED" : "COMPLETE" })
+            #expect(try await gateway.get("/v1/boards/b/count?state=UNCLAIMED").text == #"{"count":9012}"#)
+            #expect(try await gateway.get("/v1/boards/b/jobs?limit=1").text.contains(#""claims":0"#))
+
+            // The first claim by name on a large board must wait for an index, which it can't in an exchange.
+            let named = try await Self.finish([], #","claim":{"boards":[{"board":"b"}],"name":"n","count":2}"#, gateway)
+            #expect((named["jobs"] as? [Any])?.count == 2 && named["claim_error"] is NSNull)
+        }
+    }
+
     @Test func `a key of another action refuses the whole request`() async throws {
         try await TestGateway.with { gateway in
             let claims = try await Self.claim(2, of: 2, gateway)

@@ -32,6 +32,7 @@ import WireFormat
         // An empty filter takes all.
         case "startBulk": #"{"action":"purge","filter":""}"#
         case "setSchedule": #"{"every_ms":1000,"job":{"name":"a"}}"#
+        case "exchange": #"{"operations":[{"action":"post","board":"b","job":{"name":"a"}}]}"#
         default: route.body.map(shortest)
         }
     }
@@ -102,7 +103,7 @@ import WireFormat
                 try await refuses(400, "nonsense", body: #"{"nonsense":1}"#)
                 let (first, isRequired) = Self.firstField(of: schema)
                 if isRequired { try await refuses(400, first, body: "{}") }
-                let value = isRequired ? "\"a\"" : "null"
+                let value = route.operation == "exchange" ? "[{}]" : isRequired ? "\"a\"" : "null"
                 try await refuses(400, first, body: #"{"\#(first)":\#(value),"\#(first)":\#(value)}"#)
                 try await refuses(400, first, body: #"{"\#(first)":[]}"#)
             }
@@ -204,7 +205,9 @@ import WireFormat
             ]
             cases += ["get", "pause", "resume", "run", "delete"].map { (free, Case($0 + "Schedule", nil, 404, "not_found")) }
             let gone = #""session":"\#(Self.token)""#
+            let operations = #""operations":[{"action":"claim_next","board":"b","who":"w"}]"#
             cases += [
+                (free, Case("exchange", #"{"sequence":{\#(gone),"number":1},\#(operations)}"#, 410, "session_expired")),
                 (free, Case("claimJob", #"{"who":"w2",\#(gone)}"#, 410, "session_expired")),
                 (free, Case("claimNext", #"{"who":"w2",\#(gone)}"#, 410, "session_expired")),
                 (free, Case("claimFromBoards", #"{"who":"w2",\#(gone),"boards":[{"board":"b"}]}"#, 410, "session_expired")),

@@ -11,7 +11,7 @@ from jobboard._nodes import PATIENCE, free_port, wait_for
 # The roles besides admin that may use each operation. Other tests cover login and logout.
 OPEN = "isLive isHealthy isReady getDocument explainError getConsole getConsoleFile logOut"
 ROLES = {
-    "read post work cancel schedule": "getCaller getVersion",
+    "read post work cancel schedule": "getCaller getVersion exchange openExchangeSession closeExchangeSession",
     "read work": "getJob findJob getOwner explainClaim listParents",
     "read cancel": "listBulk getBulk",
     "read schedule": "listSchedules getSchedule listScheduleTimes",
@@ -27,6 +27,8 @@ ROLES = {
     "deleteGroupPolicy restoreJobWithDependants",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
+# An exchange has a refusal for each operation instead.
+NO_BOARD |= {"exchange", "openExchangeSession", "closeExchangeSession"}
 # These name no board, and are confined to those of the caller.
 OWN_BOARDS = {"listBulk", "getBulk", "cancelBulk", "listEntities"}
 UUID = "0192f0c1-0000-7000-8000-000000000001"
@@ -42,6 +44,7 @@ PATH = {
     "schedule": "s",
 }
 BODIES = {
+    "exchange": {"operations": [{"action": "claim_next", "who": "w", "board": "nothing"}]},
     "postJobs": {"name": "a"},
     "trashJob": {"who": "w", "fence": 1},
     "openSession": {"who": "w", "ttl_ms": 1000},
@@ -90,6 +93,27 @@ def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster
             assert refusal(elsewhere) == (None if operation in NO_BOARD | OWN_BOARDS else 403), operation
             for role, token in tokens.items():
                 assert refusal(token) == (None if role in [*allowed[operation], "admin"] else 403), (operation, role)
+
+
+def test_a_forbidden_operation_refuses_only_itself_as_it_would_alone(cluster):
+    poster = cluster.token("sender", "--roles", "post", "--boards", "mixed")
+    worker = cluster.known_token("runner", "--roles", "work", "--boards", "mixed", "--who-prefix", "runner-")
+    job = {"name": "a", "key": "k"}
+    cluster.ask("/v1/boards/mixed/jobs", cluster.admin, job | {"details": "private"})
+    requests = [("mixed/jobs", job), ("other/jobs", job), ("mixed/claim", {"who": "w"}), ("mixed/claim", {"who": "runner-1"})]
+    operations = [
+        {"board": path.split("/")[0]} | ({"action": "post", "job": body} if body is job else {"action": "claim_next", **body})
+        for path, body in requests
+    ]
+    for token, allowed in ((poster, 0), (worker, 3)):
+        answer = cluster.ask("/v1/exchange", token, {"operations": operations}, node=2)
+        assert ("private" in answer.text) == (token == worker)
+        for index, ((path, body), outcome) in enumerate(zip(requests, answer.json["outcomes"], strict=True)):
+            if index == allowed:
+                assert len(outcome.get("posted") or outcome["jobs"]) == 1
+            else:
+                alone = cluster.ask(f"/v1/boards/{path}", token, body, node=2)
+                assert alone.status == 403 and outcome == {"error": alone.json["error"]}
 
 
 def test_posters_and_workers_see_only_their_own(cluster):

@@ -3,7 +3,7 @@
 import sys
 
 from jobboard_client import Client, models
-from jobboard_client.api.default import claim_next, consume_job, list_jobs, post_jobs
+from jobboard_client.api.default import claim_next, consume_job, exchange, list_jobs, post_jobs
 
 client = Client(sys.argv[1], raise_on_unexpected_status=True)
 new = models.NewJob(name="resize", details={"width": 640}, max_failures=3, tags=["a"])
@@ -13,4 +13,8 @@ assert [job.uuid for job in list_jobs.sync("generated", client=client, limit=5).
 (job,) = claim_next.sync("generated", client=client, body=models.ClaimNextBody(who="w", wait_ms=1000)).jobs
 done = consume_job.sync("generated", job.uuid, client=client, body=models.ConsumeJobBody(who="w", fence=job.fence, result=7))
 assert (done.state, done.fence, job.details) == ("COMPLETE", job.fence, {"width": 640}), done
+post = models.Operation(action=models.OperationAction.POST, job=new)
+claim = models.Operation(action=models.OperationAction.CLAIM_NEXT)
+first, second = exchange.sync(client=client, body=models.ExchangeBody([post, claim], who="w", board="generated")).outcomes
+assert [job.uuid for job in second.jobs] == [first.posted[0].uuid], (first, second)
 print("the generated client works")
