@@ -160,6 +160,7 @@ extension Outcome {
         default: []
         }
     }
+    var outcomes: [Outcome] { if case .exchanged(let outcomes) = self { outcomes } else { [] } }
     var duplicates: [Bool]? { if case .posted(_, let duplicates) = self { duplicates } else { nil } }
 }
 

@@ -37,6 +37,11 @@ struct CommandMaker {
     mutating func usesResults(_ percent: Int) -> Bool { format >= .three && random.chance(percent) }
 
     mutating func command() -> Command {
+        format >= .four && random.chance(8) ? exchange() : singleCommand()
+    }
+
+    mutating func singleCommand() -> Command {
+        if format >= .four, random.chance(2) { return unstartedAbandon(credential()) }
         if usesResults(10) { return resultCommand() }
         if random.chance(12) { return correctedCommand() }
         if usesFlow(5) { return scheduleCommand() }

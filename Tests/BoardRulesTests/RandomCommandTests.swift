@@ -14,6 +14,7 @@ import Testing
         // Steps of bulk operations end early, too.
         (limits.bulkOperations, limits.endedBulkOperations, limits.bulkChanges) = (3, 2, 2)
         limits.dependantsPerBlock = 2
+        (limits.exchangeBytes, limits.exchangeKeptBytes) = (1200, 700)
         (limits.pinnedJobs, limits.tombstones, limits.idleBatches, limits.groupsAtOnce) = (12, 6, 2, 2)
         return limits
     }
@@ -60,6 +61,8 @@ import Testing
                 Issue.record("precheck let \(call) through to \(outcome)")
             } else if case .claimed([]) = outcome, !mayFindNothing {
                 Issue.record("precheck let \(call) through for nothing")
+            } else if call.command.isExchange, call.key == nil, !mayFindNothing {
+                #expect(events[0].count > eventsBefore, "precheck let \(call) through for nothing")
             }
             for event in events[0] {
                 lastPosition += 1
@@ -87,7 +90,9 @@ import Testing
 
     /// A claim may have to be applied although it finds nothing: if the index that it goes by is missing or incomplete.
     private static func mayFindNothing(_ call: SessionCommand, _ machine: BoardMachine) -> Bool {
-        if case .claimNext(let want) = call.command { want.name != nil || machine.isBuildingIndex(for: want) } else { false }
+        call.command.operations.contains {
+            if case .claimNext(let want) = $0 { want.name != nil || machine.isBuildingIndex(for: want) } else { false }
+        }
     }
 
     /// A new command in a random session, a retry of an old one, or a command that opens or closes a session.

@@ -94,6 +94,7 @@ import WireFormat
             #expect(try Corpus.holds(SnapshotMaker.state, as: "state", of: target))
             #expect(try Corpus.holds(SnapshotMaker.flowState, as: "flow", of: target))
             #expect(try Corpus.holds(SnapshotMaker.resultState, as: "results", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.exchangeState, as: "exchange", of: target))
         }
     }
 
@@ -107,7 +108,7 @@ import WireFormat
     }
 
     /// Otherwise the fuzzer would never get past the fingerprint.
-    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState])
+    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState])
     func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)
     }

@@ -64,6 +64,25 @@ import WireFormat
         }
     }
 
+    @Test func `each operation of an exchange is allowed or refused as its single command`() {
+        var dice = Dice(seed: 2)
+        for role in [AccessRoles.read, .post, .work, .admin] {
+            let operations = dice.operations()
+            for boards in [nil, ["a board that no request names"]] {
+                var (grant, screened) = (Grant(principal: "p", roles: role), operations)
+                grant.boards = boards
+                let alone = operations.map { Request.write(SessionCommand(operation: $0), Sending(term: 1)).accessRule }
+                let refusals = alone.map { grant.refusal(of: $0) }
+                #expect(grant.screen(&screened) == refusals.compactMap(\.self).first)
+                #expect(
+                    screened == zip(operations, refusals).map { operation, refusal in refusal.map(Command.refuse) ?? operation })
+            }
+        }
+        let abandon = Command.abandonUnstarted(dice.credential(), delayMilliseconds: nil)
+        #expect(Grant(principal: "p", roles: .work).refusal(of: abandon.accessRule) == nil)
+        #expect(Grant(principal: "p", roles: [.read, .post]).refusal(of: abandon.accessRule)?.code == .forbidden)
+    }
+
     /// A request that is repeated within its session gets a plain outcome.
     @Test func `a poster gets back only what it has sent, whether or not the answer is marked as replayed`() {
         let (sent, time) = (NewJob(name: "a", details: [0x31]), JobTimestamp(milliseconds: 1))
@@ -79,6 +98,10 @@ import WireFormat
             let response = answer(.posted([own, replaced, own], duplicates: [false, false, true]))
             let expected = answer(.posted([own, omitted, omitted], duplicates: [false, false, true]))
             #expect(grant.redacted(response, posted: [sent, sent, sent]) == expected)
+            let post = Command.post(board: "b", jobs: [sent, sent, sent])
+            #expect(
+                grant.redacted(answer(.exchanged([response.commandOutcome ?? .done])), operations: [post])
+                    == answer(.exchanged([expected.commandOutcome ?? .done])))
         }
         #expect(
             grant.redacted(.outcome(.posted([own], duplicates: [false]))) == .outcome(.posted([omitted], duplicates: [false])))

@@ -101,7 +101,7 @@ struct Dice: RandomNumberGenerator {
         return Elsewhere(reasons[below(4)], addresses: (0..<below(9)).map { _ in text() }, retryMilliseconds: small())
     }
 
-    private mutating func credential() -> ClaimCredential {
+    mutating func credential() -> ClaimCredential {
         ClaimCredential(board: text(), job: jobID(), who: text(), fence: maybe { $0.number() })
     }
 

@@ -20,7 +20,7 @@ struct Format: Sendable, CustomTestStringConvertible {
         try body.withUnsafeBytes { try recode($0) }
     }
 
-    static let all = [commands, requests, responses, clientHello, peers, transfers, peerHello, peerProof]
+    static let all = [commands, requests, responses, clientHello, peers, transfers, peerHello, peerProof] + exchanges
 
     /// The first byte is the number of commands, which the log stores in the block's header.
     static let commands = Format(
@@ -34,6 +34,19 @@ struct Format: Sendable, CustomTestStringConvertible {
     static let resultCommands = Format(
         testDescription: "commands of format 3", samples: { dice in dice.resultCalls().map { [1] + CommandCodec.encode([$0]) } },
         recode: Recoding.commands)
+
+    static let exchanges = [
+        Format(
+            testDescription: "exchanges", samples: { dice in dice.exchangeCalls().map { [1] + CommandCodec.encode([$0]) } },
+            recode: Recoding.commands),
+        Format(
+            testDescription: "requests with exchanges",
+            samples: { dice in dice.exchangeRequests().map { body(of: $0, number: 1) } },
+            recode: Recoding.request),
+        Format(
+            testDescription: "answers to exchanges", mayGrow: true,
+            samples: { dice in dice.exchangeResponses().map { body(of: $0, number: 1) } }, recode: Recoding.response),
+    ]
 
     static let requests = Format(
         testDescription: "requests",

@@ -30,6 +30,23 @@ struct RoundTripTests {
         }
     }
 
+    @Test func `exchanges come back as they were`() throws {
+        var dice = Dice(seed: 8)
+        for _ in 0..<200 {
+            for call in dice.exchangeCalls() {
+                #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
+                #expect(call.command.needsFormatFour)
+            }
+            for request in dice.exchangeRequests() {
+                #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
+            }
+            for response in dice.exchangeResponses() {
+                let back = try body(of: response, number: 1).withUnsafeBytes { try ClientCodec.decodeResponse($0) }
+                #expect(back.response == response)
+            }
+        }
+    }
+
     /// The writer begins with 512 bytes.
     @Test(arguments: 470...520)
     func `fields and frames are whole wherever the writer grows`(filler: Int) throws {

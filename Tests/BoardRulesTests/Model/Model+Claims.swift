@@ -63,6 +63,7 @@ extension Model {
     private func take(_ item: Item, _ want: ClaimNext) -> Answer {
         emit(.claimed, item)
         fence += 1
+        item.claims += 1
         let session = want.session.flatMap { sessions[$0] }
         let lease = session == nil ? leaseEnd(item, want.leaseMilliseconds) : nil
         if item.new.keyUntil == .claimed { item.hasLostKey = true }

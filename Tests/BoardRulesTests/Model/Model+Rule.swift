@@ -18,10 +18,13 @@ extension Model {
         // From format 3 on.
         case cancelOfClaimed, cancelOfComplete, cancelInTrash, bulkCancel, bulkWithDependants, ranTooLong, checkpointOutlastsClaim
         case afterKeyHolder, nextBatch, lostPart, pinned, pinReleased, fairForgetting, reserve, superseded
+        // From format 4 on.
+        case fillsUp, unstarted
 
         static func all(in format: DataFormat) -> Set<Rule> {
             if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }
-            return Set(allCases.prefix { format >= .three || $0 != .cancelOfClaimed }).subtracting([.flowNeedsFormatTwo])
+            let end: Rule? = format == .two ? .cancelOfClaimed : format == .three ? .fillsUp : nil
+            return Set(allCases.prefix { $0 != end }).subtracting([.flowNeedsFormatTwo])
         }
     }
 

@@ -79,7 +79,7 @@ extension Model {
         /// It is complete, and remembered only for the jobs that were posted after it.
         var isPinned = false
         var checkpoint: [UInt8]?
-        var (failures, lostClaims) = (0, 0)
+        var (claims, failures, lostClaims) = (0, 0, 0)
         var lastFailure: String?
         var progress, lastProgress: [UInt8]?
         // What can be changed after the post.

@@ -98,6 +98,9 @@ final class Model {
         case .extend(let credential, let lease, let progress, let checkpoint):
             extend(try held(credential), lease: lease, progress: progress, checkpoint: checkpoint)
         case .abandon(let credential, let delay, let failure): abandon(try held(credential), delay: delay, failure: failure)
+        case .abandonUnstarted(let credential, let delay): abandonUnstarted(try held(credential), delay: delay)
+        case .refuse(let error): throw error
+        case .exchange: preconditionFailure("the model takes an exchange one operation at a time")
         case .consume(let credential, _, let followUps): try consume(credential, followUps)
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)

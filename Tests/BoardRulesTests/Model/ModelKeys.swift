@@ -21,11 +21,16 @@ struct ModelKeys {
     /// Gives some commands a key out of a few, and replaces some by an earlier request.
     func choose(for command: Command, step: Int) -> (Command, IdempotencyKey?) {
         if step % 23 == 0, !uses.isEmpty { return (uses[step % uses.count].command, uses[step % uses.count].key) }
-        guard step % 7 == 0, command.facts.board != nil, command.facts.answer != .session, !command.isInternal else {
+        guard step % 7 == 0, command.operations[0].facts.board != nil, command.facts.answer != .session, !command.isInternal
+        else {
             return (command, nil)
         }
         let name = IdempotencyKey.Name(text: ContentDigest(high: 0, low: UInt64(step * step % 31)))
         return (command, IdempotencyKey(name: name, content: ContentDigest(high: 0, low: UInt64(step))))
+    }
+
+    func isUsed(_ key: IdempotencyKey?, at now: Int64) -> Bool {
+        uses.contains { $0.key.name == key?.name && $0.time + Self.lifetime > now }
     }
 
     /// Checks the outcome if the key was used before, and returns whether it was. The command then has no effect.

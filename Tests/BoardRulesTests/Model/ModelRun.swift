@@ -34,6 +34,7 @@ struct ModelRun {
         if seed % 3 > 0 { limits.namesAtOnce = Int(seed % 4) }
         if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, format >= .three ? 5 : 7) }
         if seed % 3 != 1, history.last >= .three { limits.completedJobs = 8 }
+        if seed % 4 == 0 { (limits.exchangeBytes, limits.exchangeKeptBytes) = (1000, 600) }
         limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
         maker = CommandMaker(seed: seed)
         fixture = BoardFixture(format: format, limits: limits)
@@ -56,7 +57,7 @@ struct ModelRun {
         try maker.look(at: fixture.machine)
         let (command, key) = keys.choose(for: maker.command(), step: step)
         do {
-            try run(command, key: key)
+            if case .exchange(let operations) = command { try run(operations, key: key) } else { try run(command, key: key) }
             try compare()
             if step % 50 == 0 { try model.compareEverything(with: fixture.machine) }
         } catch let difference as ModelDifference {
@@ -81,8 +82,41 @@ struct ModelRun {
             model.settle()
             return try ModelDifference.check("the refusal", outcome.code, invalid.code)
         }
+        try check(outcome) { [model, events] in try model.run(command, actual: events) }
+    }
+
+    private mutating func run(_ given: [Command], key: IdempotencyKey?) throws {
+        var operations = given
+        // The model ends a cascade at once, and the machine may need more blocks. No operation must see it half done.
+        while operations.count > 1, !keys.isUsed(key, at: fixture.time), leavesCascade(operations.dropLast()) {
+            operations.removeLast()
+        }
+        fixture.machine.forgetNewlyReady()
+        let outcome = fixture.run(.exchange(operations), key: key)
+        finishCascades()
+        if keys.answers(.exchange(operations), key, got: outcome, at: fixture.time) { return model.settle() }
+        try ModelDifference.check("the number of outcomes", outcome.outcomes.count, operations.count)
+        // `ExchangeTests` has the sizes at which an answer is full.
+        let done = outcome.outcomes.prefix { $0.error?.reason != .exchangeFull }.count
+        let rest = outcome.outcomes[max(1, done)...].filter { $0.error?.reason != .exchangeFull }
+        try ModelDifference.check("the outcomes after a full answer", rest, [])
+        var exchange = Model.Exchange()
+        for (operation, outcome) in zip(operations, outcome.outcomes.prefix(max(1, done))) {
+            let invalid = fixture.machine.validate(operation)
+            try check(outcome.expanded(for: operation)) { [model] in try model.run(operation, in: &exchange, invalid: invalid) }
+        }
+    }
+
+    private func leavesCascade(_ operations: [Command]) -> Bool {
+        var trial = fixture
+        _ = trial.run(.exchange(operations))
+        return !trial.machine.deferred.isEmpty
+    }
+
+    /// Compares the machine's outcome with what the model returns or throws.
+    private mutating func check(_ outcome: Outcome, _ expectation: () throws -> [Model.Answer]?) throws {
         do {
-            let expected = try model.run(command, actual: events)
+            let expected = try expectation()
             try ModelDifference.check("the refusal", outcome.error, nil)
             accepted += 1
             guard let expected else { return }

@@ -16,6 +16,9 @@ package enum SnapshotMaker {
     /// A state with a batch, parents, a time limit, a checkpoint, a cancelled job and a tombstone.
     package static let resultState = applying(resultBlocks, in: .three, events: 1)
 
+    /// A state that keeps the outcomes of an exchange, in its session and under its idempotency key.
+    package static let exchangeState = applying(exchangeBlocks, in: .four, events: 1)
+
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
         var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
@@ -63,6 +66,7 @@ package enum SnapshotMaker {
             102,
             .consume(
                 ClaimCredential(board: "b", job: id(50), who: "w"), result: nil, followUps: [NewJob(id: id(51), name: "n")])),
+        call(1, .exchange(Array(repeating: .claimNext(ClaimNext(board: "b", who: "w", count: 2)), count: 6))),
     ]
 
     package static func id(_ number: UInt64) -> JobID {
@@ -100,6 +104,21 @@ package enum SnapshotMaker {
             .consume(owner(2), result: nil, followUps: []), .purge(board: "b", job: id(2)),
             .extend(owner(3), leaseMilliseconds: nil, checkpoint: Array("2".utf8)),
         ])
+    }()
+
+    private static let exchangeBlocks: [[SessionCommand]] = {
+        let next = Command.claimNext(ClaimNext(board: "b", who: "w", count: 2))
+        var exchange = call(
+            1,
+            .exchange([
+                next, .post(board: "b", jobs: (1...2).map { NewJob(id: id($0), name: "n") }), next,
+                .consume(
+                    ClaimCredential(board: "b", job: id(1), who: "w"), result: nil, followUps: [NewJob(id: id(3), name: "n")]),
+                .abandonUnstarted(ClaimCredential(board: "b", job: id(2), who: "w"), delayMilliseconds: nil),
+                .refuse(JobboardError(.forbidden, "no")),
+            ]))
+        exchange.key = IdempotencyKey(name: .init(text: ContentDigest(high: 1, low: 2)), content: ContentDigest(high: 3, low: 4))
+        return [[calls[0]], [exchange]]
     }()
 
     /// Each call acknowledges the answers before it, so that the session retains only one.
