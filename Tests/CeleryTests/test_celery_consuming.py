@@ -81,7 +81,7 @@ def test_an_acknowledgement_outlasts_the_clients_timeout(broker, caplog, heartbe
     with Proxy(broker.client.urls[0]) as proxy:
         connection = broker.connect(proxy.url.replace("http", "jobboard"), timeout=0.2, ttl=HOUR)
         message = Queue("celery", channel=connection).get()
-        proxy.answers = lambda _, path: (503, b"") if path.endswith(("/finish", "/consume")) else None
+        proxy.answers = lambda _, path: (503, b"") if path == "/v1/exchange" else None
         message.ack()
         wait_for(lambda: "can't acknowledge messages yet" in caplog.text)
         heartbeats.set()

@@ -84,6 +84,9 @@ def test_a_pool_from_start_to_warm_shutdown(shop, pool):
     outcomes = [(shop.job(task).state, len(shop.runs(task))) for task in prefetched]
     assert set(outcomes) <= {("UNCLAIMED", 0), ("COMPLETE", 1)}
     assert outcomes[-1] == ("UNCLAIMED", 0) or (IS_OLD and pool in ("threads", "gevent", "eventlet"))
+    if pool in ("prefork", "threads") and outcomes[-1] == ("UNCLAIMED", 0):
+        # The pool "threads" gets every task at once, so it may have started any.
+        assert shop.job(prefetched[-1]).claims == (pool == "threads")
     assert not list(shop.board.using(board=f"{shop.prefix}kombu.bindings.celery.pidbox").entities())
 
 

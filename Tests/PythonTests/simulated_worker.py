@@ -60,6 +60,7 @@ class World:
         self.jobs = [self.draw(str(index), pick.random() < odd) for index in range(pick.choice([3, 10, 30]))]
         #: Claims that the core was given and has not reported, and the handlers that have not returned.
         self.owed, self.handlers = set(), {}
+        self.started = set()
         self.claiming = self.reporting = self.gathering = self.tick = self.blocker = self.alone = None
         self.stalled_until = self.others_until = self.claims = 0
         self.stopped, self.is_retired, self.turn = INF, False, Turn.SHARED
@@ -172,6 +173,7 @@ class World:
                 # Without a supervisor, nothing can end a thread.
                 assert not self.settings.is_supervised and self.now >= self.end_of_cleanup(other), "a job has two runs"
         self.check_solitude(work)
+        self.started.add(work.job.fence)
         is_isolated = self.settings.is_supervised and (job.is_marked or work.job.lost_claims >= 2)
         is_on_loop = job.is_async and not is_isolated
         self.handlers[work] = SimpleNamespace(
@@ -272,6 +274,7 @@ class World:
         if job.claim is not ending.claim:
             return
         job.claim = None
+        assert ending._is_unstarted == (ending.claim.fence not in self.started), "the count of claims is not that of runs"
         if isinstance(ending, Consume):
             job.is_done = True
         elif ending._fields["failure"] is not None:

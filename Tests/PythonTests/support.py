@@ -5,6 +5,7 @@ import contextlib
 import functools
 import http.client
 import inspect
+import json
 import os
 import re
 import signal
@@ -118,15 +119,25 @@ class Proxy(ThreadingHTTPServer):
     def handle_error(self, *_):
         """Clients hang up on purpose."""
 
+    def lack_exchanges(self):
+        """Like a node of 0.3.0."""
+        refusal = b'{"error":{"code":"not_found","message":"no such route","outcome":"not_applied"}}'
+        self.answers = lambda _, path: (404, refusal) if path.startswith("/v1/exchange") else None
+
     def drop_every_first_answer(self):
         pending = set()
 
         def drops(method, path, body, _):
-            request = re.sub(r"wait_ms\W+\d+", "", f"{method} {path} {body}")
+            request = re.sub(r'wait_ms\W+\d+|"retry":\w+', "", f"{method} {path} {body}")
             pending.symmetric_difference_update({request})
             return request in pending
 
         self.drops = drops
+
+
+def operations(proxy):
+    """Those of all exchanges so far."""
+    return [each for _, path, _, body in proxy.requests if path == "/v1/exchange" for each in json.loads(body)["operations"]]
 
 
 class _Forward(BaseHTTPRequestHandler):

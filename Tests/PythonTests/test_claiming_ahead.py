@@ -1,7 +1,6 @@
 """Without `prefetch`, a worker claims ahead while its tasks are short."""
 
 import argparse
-import json
 import threading
 
 import jobboard
@@ -9,7 +8,7 @@ import pytest
 from jobboard._nodes import PATIENCE, wait_for
 from jobboard._worker import command, prefetch
 from jobboard._worker.prefetch import AdaptivePrefetch
-from support import HOUR, working
+from support import HOUR, operations, working
 
 
 def after(ahead, rounds=50, *, task=0.0001, wait=0.0, got=8, now=0):
@@ -54,8 +53,7 @@ def test_not_with_prefetch_0_or_for_a_limited_group(eager, proxy, direct, argume
     jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
     with working(app, concurrency=2, prefetch=parser.parse_args(arguments).prefetch):
         wait_for(lambda: direct.count() == 0)
-    claims = [json.loads(body).get("claim", {}) for _, path, _, body in proxy.requests if path == "/v1/finish"]
-    assert (max(claim.get("count", 0) for claim in claims) > 2) == is_ahead
+    assert (max(each.get("count", 0) for each in operations(proxy)) > 2) == is_ahead
 
 
 def test_jobs_that_wait_behind_a_long_one_are_abandoned(eager, direct, monkeypatch):
@@ -70,4 +68,4 @@ def test_jobs_that_wait_behind_a_long_one_are_abandoned(eager, direct, monkeypat
         finally:
             release.set()
         wait_for(lambda: direct.count() == 0)
-    assert {job.failures for job in direct.jobs(state="complete")} == {0}
+    assert {(job.failures, job.claims) for job in direct.jobs(state="complete")} == {(0, 1)}

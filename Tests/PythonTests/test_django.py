@@ -84,6 +84,8 @@ def test_the_worker_runs_only_tasks_and_results_can_be_read(site, direct):
 
         good, bad = divide.using(priority=7).enqueue(6, b=3), divide.enqueue(1, 0)
         later = divide.using(run_after=timezone.now() + datetime.timedelta(hours=1)).enqueue(1, 1)
+        client = default_task_backend.app.client
+        client.abandon(client.claim(good.id), unstarted=True)
         subprocess.run([sys.executable, "-m", "django", "jobboard_worker", "--processes", "2", "--until-idle", "0"], check=True)
         good, bad, later = (divide.get_result(result.id) for result in (good, bad, later))
         assert (good.return_value, good.args, good.kwargs, good.task.priority, good.attempts) == (2, [6], {"b": 3}, 7, 1)

@@ -20,7 +20,14 @@ def events(client):
     return [event.event for event in client.events(0).events]
 
 
-def test_every_route_has_a_method_and_acts_once(client, proxy, direct, heartbeats):
+@pytest.fixture(params=[False, True], ids=["exchanges", "own routes"])
+def is_older(request, proxy):
+    if request.param:
+        proxy.lack_exchanges()
+    return request.param
+
+
+def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct, heartbeats):
     proxy.drop_every_first_answer()
     book = Book("0192f0c1-2f7a-4c3e-9d7b-5a1e0b6c4d21", "b")
     job = client.post("one", {"é": [1]}, priority="very-high", tags="a", book=book, expires_after=timedelta(hours=1))
@@ -77,6 +84,7 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct, heartbeat
     client.trash(run := client.run_schedule("s"))
     assert client.restore(run, with_dependants=True).state == "UNCLAIMED" and client.schedule("s").runs == 1
     client.delete_schedule("s")
+    client.close()
 
     with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:
         paths = json.load(reply)["paths"]
@@ -84,10 +92,12 @@ def test_every_route_has_a_method_and_acts_once(client, proxy, direct, heartbeat
     about_jobs = re.compile(r"/v1/(?!cluster|metrics|version|whoami|login|logout)")
     routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
     assert len(routes) > 35
-    assert [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)] == []
+    unused = [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)]
+    others = "/exchange/sessions" if is_older else r"/exchange/sessions|/(jobs|claim|extend|consume|abandon|finish)$"
+    assert [route for route in unused if not re.search(others, route)] == []
 
 
-def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(client, proxy, direct):
+def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(is_older, client, proxy, direct):
     def work_and_drop(*_):
         proxy.drops = lambda *_: False
         direct.consume(direct.claim_next()[0])
@@ -103,14 +113,15 @@ def test_a_post_is_not_doubled_if_its_job_finishes_before_the_retry(client, prox
         assert client.post("x", key="held", on_conflict=on_conflict, delay=0).duplicate and direct.count() == 0
 
 
-def test_the_common_calls_use_no_idempotency_key(client, proxy):
+def test_without_exchanges_the_common_calls_use_no_idempotency_key(client, proxy):
+    proxy.lack_exchanges()
     client.post_many([NewJob("x"), NewJob("x"), NewJob("x", key="k", on_conflict="refuse")])
     with client.session() as session:
         first, second, third = session.claim_next(3)
         client.consume(client.extend(first))
         client.abandon(second)
         client.trash(third)
-    assert [path for _, path, headers, _ in proxy.requests if "Idempotency-Key" in headers] == []
+    assert [path for _, path, headers, _ in proxy.requests if "Idempotency-Key" in headers] == ["/v1/exchange"]
 
 
 @pytest.mark.parametrize("who", [None, "another name"])
@@ -119,10 +130,11 @@ def test_a_claim_whose_answer_is_lost_is_abandoned_while_the_others_stay(client,
     with client.session(ttl=HOUR) as session:
         (claim,) = session.claim_next()
         proxy.drops = lambda method, path, body, answer: b'"stray"' in answer
-        assert session.claim_next(who=who) == []
+        # Only a claim that waits is not repeated exactly.
+        assert session.claim_next(who=who, wait=0.2) == []
         heartbeats.set()
         wait_for(lambda: direct.get(stray).state == "UNCLAIMED")
-        assert direct.get(stray).lost_claims == direct.get(stray).failures == 0
+        assert direct.get(stray).lost_claims == direct.get(stray).failures == direct.get(stray).claims == 0
         assert session.holds(claim) and direct.get(kept).state == "CLAIMED"
 
 
@@ -164,8 +176,8 @@ def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client
     def sent():
         return sum(method == "PUT" for method, *_ in proxy.requests)
 
-    def delay(method, path, *_):
-        if path.endswith("/consume"):
+    def delay(method, path, body, _):
+        if b'"consume"' in body:
             before = sent()
             heartbeats.set()
             wait_for(lambda: sent() >= before + 2)
@@ -178,7 +190,7 @@ def test_a_heartbeat_that_overtakes_the_answer_to_a_consume_shows_no_loss(client
     assert lost == []
 
 
-def test_finish_reports_each_outcome(client, proxy, direct):
+def test_finish_reports_each_outcome(is_older, client, proxy, direct):
     direct.post_many([NewJob("x")] * 5)
     with client.session() as session:
         jobs = session.claim_next(5)
@@ -194,7 +206,7 @@ def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, 
     job = direct.post("x")
     with client.session(ttl=HOUR) as session:
         (claim,) = session.claim_next()
-        proxy.answers = lambda method, path: (502, b"") if path.endswith("/consume") else None
+        proxy.answers = lambda method, path: (502, b"") if b'"consume"' in proxy.requests[-1][3] else None
         with monkeypatch.context() as patch, pytest.raises(errors.Unavailable) as raised:
             # The pause after the first attempt uses up the timeout.
             patch.setattr(calls, "backoff", lambda _: 30)
@@ -202,10 +214,11 @@ def test_a_claim_whose_ending_never_arrives_is_abandoned(client, proxy, direct, 
         assert raised.value.outcome == "unknown"
         heartbeats.set()
         wait_for(lambda: direct.get(job).state == "UNCLAIMED")
+        assert direct.get(job).claims == 1
 
 
 @pytest.mark.long
-def test_a_random_third_of_the_answers_is_lost(client, proxy, direct, heartbeats):
+def test_a_random_third_of_the_answers_is_lost(is_older, client, proxy, direct, heartbeats):
     dice = random.Random(1)
     proxy.drops = lambda *_: dice.random() < 1 / 3
     heartbeats.set()

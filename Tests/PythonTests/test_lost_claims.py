@@ -87,7 +87,7 @@ def test_a_job_does_not_run_beside_its_run_that_has_lost_the_claim(direct):
         try:
             wait_for(lambda: fences)
             direct.release(handle, "stuck")
-            wait_for(lambda: direct.get(handle).claims > 2)
+            wait_for(lambda: sum(event.failure == "unstarted" for event in direct.history(handle).events) > 1)
             assert len(fences) == 1
         finally:
             release.set()

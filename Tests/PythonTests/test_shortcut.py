@@ -31,7 +31,7 @@ class World:
             self.asked.append(letter)
         if letter not in self.nodes:
             return NoReply("connection refused", was_sent=False)
-        body, history = b'{"count":0,"jobs":[{"gone":true}]}', self.histories.get(letter, OURS)
+        body, history = b'{"count":0,"jobs":[{"gone":true}],"outcomes":[{"jobs":[]}]}', self.histories.get(letter, OURS)
         return Reply(self.statuses.get(letter, 200), body, None, history, self.nodes[letter], self.leader)
 
     def calls(self, count=3, later=0, call=jobboard.Client.count):

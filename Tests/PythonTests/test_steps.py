@@ -97,7 +97,7 @@ def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app
 
     def charge():
         calls.append(1)
-        proxy.drops = lambda _, path, *__: path.endswith("/extend") and len(attempts) == 1
+        proxy.drops = lambda _, __, body, ___: b'"extend"' in body and len(attempts) == 1
         return "paid"
 
     monkeypatch.setattr(jobboard.Client, "extend", impatiently)

@@ -246,7 +246,7 @@ def test_a_proxy_error_neither_fails_a_job_nor_ends_the_worker(proxy, direct):
     proxy.answers = lambda method, path: None if path in failed else failed.add(path) or (500, b"oops")
     with working(app):
         assert direct.wait(job, PATIENCE).result == 7
-    assert {"/v1/claim", "/v1/finish"} <= failed
+    assert {"/v1/claim", "/v1/exchange"} <= failed
 
 
 def test_until_idle_does_not_mistake_an_unreachable_cluster_for_an_idle_one():

@@ -89,7 +89,7 @@ def test_a_job_that_arrives_after_stop_is_not_left_claimed(board):
         wait_for(lambda: board._client.explain_claim().waiting_claims)
     job = post(board)
     wait_for(lambda: board._client.explain_claim().waiting_claims == 0 and job.state == "UNCLAIMED")
-    assert steps == []
+    assert steps == [] and board._client.get(job.uuid).claims == 0
 
 
 def test_a_failure_of_the_board_does_not_end_the_conductor(board):

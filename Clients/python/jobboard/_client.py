@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Iterable
 
-from jobboard._core import sessions
+from jobboard._core import exchange, sessions
 from jobboard._core.methods import BaseClient, BaseSession, Blocking
 from jobboard._core.values import Duration
 from jobboard._transport import Transport
@@ -21,6 +21,9 @@ class Client(BaseClient, Blocking):
     go there first, and fall back to that node after 1 s. With several `urls`, the first call asks each for its cluster,
     which can add 1 s to the timeout. Addresses of another cluster are skipped with a warning. After a call was interrupted,
     the next one avoids the node that didn't answer.
+
+    Concurrent posts, claims, extends and endings share a request. Each has its own outcome, and waits at most 10 ms for the
+    request before it. A call is sent alone if it has over 8 KiB or an `idempotency_key`, and so is a claim while it waits.
 
     An address without a scheme uses HTTPS if there is a token or a CA file. Both files are checked for changes before each
     request; while one is missing or invalid, its earlier content is used. Pass "" for a file to ignore its variable.
@@ -43,8 +46,11 @@ class Client(BaseClient, Blocking):
         return Session(self, who, sessions.checked_ttl(ttl), on_lost)
 
     def close(self) -> None:
-        """Closes idle connections. A later call opens new ones."""
-        self._transport.close()
+        """Closes idle connections, and the sessions that number its requests. A later call opens new ones."""
+        try:
+            self._transport.run(exchange.close(self._cluster))
+        finally:
+            self._transport.close()
 
 
 class _Keeper:

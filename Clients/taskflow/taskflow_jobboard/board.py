@@ -291,11 +291,14 @@ class JobboardJobBoard(base.NotifyingJobBoard):
             _claims.of_process.remove(known)
 
     def consume(self, job: base.Job, who: str) -> None:
-        self._end("consume", self._client._consume_in_company, job, who)
+        self._end("consume", self._client._consume_without_answer, job, who)
 
     def abandon(self, job: base.Job, who: str) -> None:
         delay = job._retry_delay if isinstance(job, JobboardJob) else None
         self._end("abandon", lambda claim: self._client.abandon(claim, delay=delay), job, who)
+
+    def _abandon_unstarted(self, job: base.Job, who: str) -> None:
+        self._end("abandon", lambda claim: self._client.abandon(claim, unstarted=True), job, who)
 
     def trash(self, job: base.Job, who: str) -> None:
         self._end("trash", self._client.trash, job, who)

@@ -100,7 +100,7 @@ class JobboardConductor(impl_nonblocking.NonBlockingConductor):
     def _abandon_unwanted(self, answer: Future[JobboardJob | None]) -> None:
         with suppress(exceptions.JobFailure, exceptions.NotFound):
             if (job := answer.result()) is not None:
-                self._jobboard.abandon(job, self._name)
+                self._jobboard._abandon_unstarted(job, self._name)
 
     def _submit(self, executor: Executor, job: JobboardJob) -> None:
         try:

@@ -81,14 +81,18 @@ class Request:
     wait_until: float | None = None
     #: False if a repetition does harm, so that a slow node should get its full time.
     is_repeatable: bool = True
+    #: The caller can do without it, so it gets only one attempt.
+    is_optional: bool = False
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
     #: The cluster's time at the answer.
     date: str | None = field(default=None, init=False)
     #: The answer's history; nodes of earlier releases name none.
     history: str | None = field(default=None, init=False)
-    #: The address that has answered.
+    #: The address that has answered, with which status, and at what length.
     node: str = field(default="", init=False)
+    status: int = field(default=0, init=False)
+    answer_bytes: int = field(default=0, init=False)
 
     def attempt(self, node: str, security: Security, wait: float, limit: float) -> Attempt:
         target, body, fields = self.path, self.body, self.fields
@@ -167,6 +171,8 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
                     yield Background(_identify(cluster, unknown))
             return _answer(node, request, reply)
         except TRANSIENT as error:
+            if request.is_optional:
+                raise
             # The last attempt may end before the node has heard from its peers.
             if not (isinstance(error, Unavailable) and is_of_archive(errors.get(node))):
                 errors[node] = error
@@ -313,6 +319,7 @@ def _answer(node: str, request: Request, reply: Reply | NoReply) -> Any:
             raise CertificateError(f"bad certificate: {reply.reason}")
         raise Unavailable(reply.reason, "unknown" if reply.was_sent else "not_applied")
     request.date, request.history, request.node = reply.date, reply.history, node
+    request.status, request.answer_bytes = reply.status, len(reply.body)
     if reply.status == 204:
         return None
     try:

@@ -6,9 +6,9 @@ import time
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, TypedDict
 
-from jobboard._core import calls, jobs, values
+from jobboard._core import calls, exchange, jobs, values
 from jobboard._core.calls import Call, Request
-from jobboard._core.cluster import Cluster
+from jobboard._core.cluster import FIRST_WAITS, Cluster
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, ClaimExplanation, Job
@@ -35,8 +35,32 @@ def wanted_fields(count: int, wanted: Wanted) -> dict[str, Any]:
     return fields
 
 
-def claim_path(cluster: Cluster, fields: Mapping[str, Any]) -> str:
-    return f"{cluster.path}/claim" if fields.get("boards") is None else "/v1/claim"
+def send_claim(cluster: Cluster, job: jobs.JobRef, fields: Mapping[str, Any]) -> Call[Job]:
+    request = Request("POST", f"{jobs.path(cluster, job)}/claim", fields, key=calls.new_key())
+    operation = values.encode_object({"action": "claim", **jobs.identity(cluster, job), **fields})
+    answer = yield from exchange.send(cluster, request, operation, claims=True)
+    return Job.from_json(answer["jobs"][0] if "jobs" in answer else answer)
+
+
+def send_claim_next(cluster: Cluster, fields: Mapping[str, Any], end: float, key: str | None = None) -> Call[list[Job]]:
+    """Waits for jobs until `end`, but at most one slice. An exchange never waits, so a wait has a request of its own."""
+    nodes, is_of_one, is_fenced = cluster.nodes, fields.get("boards") is None, "session" in fields
+    path, is_repeatable = f"{cluster.path}/claim" if is_of_one else "/v1/claim", is_fenced or key is not None
+    waits = time.monotonic() < end
+    # A first try without a wait pays while jobs are plenty, or if only an exchange can repeat the answer.
+    is_worth_it = not waits or nodes.claims_to_wait <= 0 or not is_repeatable
+    # Only the claim's own route refuses a `board` among the caller's keywords.
+    if is_worth_it and exchange.is_available(cluster) and "board" not in fields:
+        request = Request("POST", path, fields, key=key, is_repeatable=is_repeatable)
+        operation = values.encode_object({"action": "claim_next", "board": cluster.board if is_of_one else None, **fields})
+        found = (yield from exchange.send(cluster, request, operation, claims=True, is_fenced=is_fenced))["jobs"]
+        if found or not waits:
+            return list(map(Job.from_json, found))
+        nodes.claims_to_wait = FIRST_WAITS
+    request = Request("POST", path, fields, key=key, wait_until=end, is_repeatable=is_repeatable)
+    if found := (yield from calls.send(cluster, request))["jobs"]:
+        nodes.claims_to_wait -= 1
+    return list(map(Job.from_json, found))
 
 
 def credential(claim: Claim | Job) -> dict[str, Any]:
@@ -49,7 +73,7 @@ def claim(cluster: Cluster, job: jobs.JobRef, *, who: str | None = None, lease: 
     """Claims a specific job for a lease, by default 30 s. `who` defaults to host name and process id."""
     who = yield from calls.worker_name(cluster, who)
     fields = {"who": who, "lease_ms": values.milliseconds(lease, "lease")}
-    return Job.from_json((yield from calls.post_once(cluster, f"{jobs.path(cluster, job)}/claim", fields)))
+    return (yield from send_claim(cluster, job, fields))
 
 
 def claim_next(
@@ -63,7 +87,8 @@ def claim_next(
 ) -> Call[list[Job]]:
     """Claims up to `count` jobs for a lease. Returns none if there are none within `wait`; None waits forever.
 
-    With `boards`, jobs whose answer is lost stay claimed until their lease ends. A session has no such gap.
+    If it has had to wait for several `boards`, jobs whose answer is lost stay claimed until their lease ends. A session has no
+    such gap.
     """
     fields = wanted_fields(count, wanted)
     who = yield from calls.worker_name(cluster, who)
@@ -71,10 +96,8 @@ def claim_next(
     key = calls.new_key() if fields.get("boards") is None else None
     end = calls.deadline(wait)
     while True:
-        request = Request("POST", claim_path(cluster, fields), fields, key=key, wait_until=end, is_repeatable=key is not None)
-        answer = yield from calls.send(cluster, request)
-        if answer["jobs"] or time.monotonic() >= end:
-            return [Job.from_json(job) for job in answer["jobs"] if not job.get("gone")]
+        if (found := (yield from send_claim_next(cluster, fields, end, key))) or time.monotonic() >= end:
+            return [job for job in found if not job.gone]
 
 
 def extend(
@@ -87,7 +110,9 @@ def extend(
     fields = {**credential(claim), "lease_ms": values.milliseconds(lease, "lease"), "progress": progress}
     encoded = None if checkpoint is None else values.encode(checkpoint, "the checkpoint", values.CHECKPOINT_BYTES)
     request = Request("POST", f"{jobs.path(cluster, claim)}/extend", fields, {"checkpoint": encoded})
-    return Job.from_json((yield from calls.send(cluster, request)))
+    operation = {"action": "extend", **jobs.identity(cluster, claim), **fields, "return": "job"}
+    answer = yield from exchange.send(cluster, request, values.encode_object(operation, request.encoded), is_fenced=True)
+    return Job.from_json(answer.get("job", answer))
 
 
 def explain_claim(

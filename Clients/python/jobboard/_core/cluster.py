@@ -13,6 +13,7 @@ from jobboard._core import silence, values
 from jobboard._core.forking import PerProcess
 from jobboard._core.history import Pin
 from jobboard._core.ledger import Ledger
+from jobboard._core.numbering import Numbering
 from jobboard._core.running import running
 from jobboard._core.security import Credentials, Security, without_tokens
 from jobboard._core.shortcut import Shortcut
@@ -22,6 +23,8 @@ from jobboard.models import Claim, Job
 DEFAULT_PORT = 7301
 #: Seconds until a shortcut that owes an answer is no longer taken to be merely slow.
 _OVERDUE = 3
+#: Claims that go straight to waiting, at first and after one has found no job without a wait.
+FIRST_WAITS = 8
 
 
 def default_name() -> str:
@@ -68,6 +71,10 @@ class Nodes:
         self.surveyed_until = 0.0
         #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown format 3.
         self.lack_format_3_until = 0.0
+        #: Likewise for exchanges; and whether one has ever been answered.
+        self.lack_exchanges_until, self.has_exchanges = 0.0, False
+        #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
+        self.has_large_jobs, self.claims_to_wait = False, FIRST_WAITS
 
     @property
     def need_survey(self) -> bool:
@@ -109,6 +116,7 @@ class Cluster:
         self.security = Security(credentials)
         self.nodes = Nodes(urls, self.security)
         self.ledgers: PerProcess[WeakValueDictionary[int, Ledger]] = PerProcess(WeakValueDictionary)
+        self.numbering = PerProcess(Numbering)
         self._set((os.environ.get("JOBBOARD_BOARD") or "default") if board is None else board, timeout)
 
     def _set(self, board: str, timeout: values.Duration) -> None:
@@ -123,6 +131,15 @@ class Cluster:
         other._set(self.board if board is None else board, self.timeout if timeout is None else timeout)
         return other
 
+    def _ledgers(self) -> list[Ledger]:
+        # Unlike an iterator, `valuerefs` needs no lock while other threads open sessions.
+        return [ledger for reference in self.ledgers.get().valuerefs() if (ledger := reference())]
+
+    def doubt(self, claims: Sequence[Claim | Job]) -> None:
+        """Inside `ending`, for claims whose ending has failed."""
+        for ledger in self._ledgers():
+            ledger.doubt(claims)
+
     @contextmanager
     def ending(self, claims: Sequence[Claim | Job]) -> Iterator[list[Claim | Job]]:
         """Forgets the claims after the block, except those that it adds to the list. Heartbeats abandon any that survive."""
@@ -130,13 +147,15 @@ class Cluster:
         if context is not None and (context.job.uuid, context.job.fence) in ((claim.uuid, claim.fence) for claim in claims):
             context._has_ended_job = True
             context._tell_of_ending(context.fence)
-        # Unlike an iterator, `valuerefs` needs no lock while other threads open sessions.
-        ledgers = [ledger for reference in self.ledgers.get().valuerefs() if (ledger := reference())]
+        ledgers = self._ledgers()
         kept: list[Claim | Job] = []
         for ledger in ledgers:
             ledger.start_ending(claims)
         try:
             yield kept
+        except BaseException:
+            self.doubt(claims)
+            raise
         finally:
             for ledger in ledgers:
                 ledger.stop_ending(claims, {claim.fence for claim in kept})

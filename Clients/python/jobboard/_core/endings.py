@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import copy
 import itertools
 import time
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
-from jobboard._core import calls, formats, jobs, values
+from jobboard._core import calls, exchange, formats, jobs, values
 from jobboard._core.calls import Call, Pause, Request
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.posts import NewJob, new_jobs
-from jobboard._core.sharing import Part
 from jobboard._core.values import Duration
 from jobboard.errors import (
     ClaimLost,
@@ -29,7 +28,8 @@ from jobboard.errors import (
 )
 from jobboard.models import Claim, Job
 
-_MOST_ENDINGS = 1024
+#: In one request, which leaves room for a claim.
+_MOST_ENDINGS = 1023
 _MOST_BYTES = 1 << 20
 _REFUSALS = (InvalidArgument, TooLarge, Duplicate, ReadOnly, QuotaExceeded, Unsupported)
 _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
@@ -38,7 +38,7 @@ _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 class Ending:
     """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
 
-    _has_dependencies = _has_keys = False
+    _has_dependencies = _has_keys = _is_unstarted = False
     #: Follow-ups of which some have a time limit, until the cluster's format is known.
     _to_limit: list[NewJob] | None = None
 
@@ -57,6 +57,10 @@ class Ending:
         else:
             identity = {"board": claim.board, "uuid": claim.uuid, "fence": claim.fence, "action": self._action}
             self._item = values.encode_object({**identity, **self._fields}, encoded)
+
+    def _operation(self) -> bytes:
+        """`_item` is for every node, and older ones refuse this key."""
+        return self._item[:-1] + b',"unstarted":true}' if self._is_unstarted else self._item
 
     def _add_time_limits(self, cluster: Cluster) -> Call[None]:
         if self._to_limit is not None and (yield from formats.has_format_3(cluster, self.claim)):
@@ -102,7 +106,12 @@ class Consume(Ending):
 
 
 class Abandon(Ending):
-    def __init__(self, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> None:
+    def __init__(
+        self, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None, unstarted: bool = False
+    ) -> None:
+        if unstarted and failure is not None:
+            raise InvalidArgument("a job that was not started can't have failed; pass either unstarted or failure")
+        self._is_unstarted = bool(unstarted)
         fields = {"delay_ms": values.milliseconds(delay, "delay"), "failure": values.failure_text(failure)}
         super().__init__(claim, "abandon", fields, {})
 
@@ -112,29 +121,15 @@ class Trash(Ending):
         super().__init__(claim, "trash", {"reason": values.failure_text(reason)}, {})
 
 
-class _SharedConsume(Part):
-    def __init__(self, request: Request, ending: Ending) -> None:
-        super().__init__(request, ending._item)
-        self.ending = ending
-
-    def _send_all(self, cluster: Cluster, parts: list[Any]) -> Call[None]:
-        for part in parts:
-            # It matters only if this sender is interrupted, and the part goes alone.
-            part.request.was_repeated = True
-        errors = yield from finish(cluster, [part.ending for part in parts])
-        for part in parts:
-            # Several endings may have the same error, and each is raised in its own thread.
-            part.answer, part.error = True, copy.copy(errors.get(part.ending))
-
-
-def _end(cluster: Cluster, ending: Ending, *, may_share: bool = False) -> Call[Any]:
+def _end(cluster: Cluster, ending: Ending, *, wants_job: bool = False, was_repeated: bool = False) -> Call[Any]:
     path = f"{jobs.path(cluster, ending.claim)}/{ending._action}"
     request = Request("POST", path, credential(ending.claim) | dict(ending._fields), ending._encoded)
+    request.was_repeated = was_repeated
     with cluster.ending([ending.claim]) as kept:
         try:
-            if may_share:
-                return (yield from _SharedConsume(request, ending).send(cluster, ending.who))
-            return (yield from calls.send(cluster, request))
+            wish = b'"return":"job",' if wants_job else b""
+            operation = b'{"who":%s,%s%s' % (values.encode(ending.who), wish, ending._operation()[1:])
+            return (yield from exchange.send(cluster, request, operation, is_fenced=True))
         except JobboardError as error:
             if ending._is_refused_by(error):
                 kept.append(ending.claim)
@@ -146,18 +141,23 @@ def consume(cluster: Cluster, claim: Claim | Job, result: Any = None, *, post: I
     """Completes a claimed job, and posts follow-up jobs to its board in the same step."""
     ending = Consume(claim, result, post=post)
     yield from ending._add_time_limits(cluster)
-    return Job.from_json((yield from _end(cluster, ending)))
+    answer = yield from _end(cluster, ending, wants_job=True)
+    return Job.from_json(answer.get("job", answer))
 
 
-def consume_in_company(cluster: Cluster, claim: Claim) -> Call[None]:
-    """`consume` for a caller that doesn't need the job, which lets concurrent calls share a request."""
-    # Without a fence, a consume that has succeeded is refused when it is repeated.
-    yield from _end(cluster, Consume(claim), may_share=bool(claim.fence))
+def consume_without_answer(cluster: Cluster, claim: Claim) -> Call[None]:
+    """`consume` for a caller that doesn't need the job."""
+    yield from _end(cluster, Consume(claim))
 
 
-def abandon(cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None) -> Call[None]:
-    """Returns a claimed job to the board. With `failure`, it counts as failed."""
-    yield from _end(cluster, Abandon(claim, delay=delay, failure=failure))
+def abandon(
+    cluster: Cluster, claim: Claim | Job, *, delay: Duration | None = None, failure: str | None = None, unstarted: bool = False
+) -> Call[None]:
+    """Returns a claimed job to the board. With `failure`, it counts as failed.
+
+    `unstarted` says that no work on it has begun, so the claim doesn't count in its `claims`. Before format 4, it still does.
+    """
+    yield from _end(cluster, Abandon(claim, delay=delay, failure=failure, unstarted=unstarted))
 
 
 def trash(cluster: Cluster, job: jobs.JobRef, reason: str | None = None) -> Call[None]:
@@ -201,7 +201,9 @@ def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, clai
     end = time.monotonic() + cluster.timeout
     with cluster.ending([ending.claim for ending in endings]) as kept:
         for index, (owner, batch) in enumerate(batches):
-            yield from _finish_batch(cluster, owner, batch, claim if index == len(batches) - 1 else None, result, end)
+            yield from _exchange_batch(cluster, owner, batch, claim if index == len(batches) - 1 else None, result, end)
+        if result.errors:
+            cluster.doubt([ending.claim for ending in result.errors])
         kept += [ending.claim for ending, error in result.errors.items() if ending._is_refused_by(error)]
     return result
 
@@ -218,10 +220,43 @@ def _batches(endings: list[Ending]) -> list[tuple[str, list[Ending]]]:
     return batches
 
 
-def _finish_batch(
+def _exchange_batch(
     cluster: Cluster, who: str, batch: list[Ending], claim: Mapping[str, Any] | None, result: Finished, end: float
 ) -> Call[None]:
-    uncertain: set[Ending] = set()
+    items, operations = [ending._operation() for ending in batch], None
+    items += [values.encode_object({"action": "claim_next", **claim})] if claim else []
+    if exchange.is_available(cluster):
+        # Each ending gets this error further on.
+        with suppress(InvalidArgument):
+            operations = exchange.Operations(items, who, claims=bool(claim), is_fenced=True)
+    outcomes = [None] * len(items) if operations is None else (yield from operations.perform(cluster, end))
+    if claim and (claimed := outcomes.pop()) is not None:
+        claim = None
+        if isinstance(claimed, JobboardError):
+            result.claim_error = claimed
+        else:
+            result.jobs += map(Job.from_json, claimed["jobs"])
+    rest = []
+    for ending, outcome in zip(batch, outcomes, strict=True):
+        if outcome is None:
+            rest.append(ending)
+        elif isinstance(outcome, JobboardError) and not ending._is_settled_by(outcome, outcome.outcome == "unknown"):
+            result.errors[ending] = outcome
+    if rest or claim:
+        uncertain = set(rest if operations and operations.was_repeated else ())
+        yield from _finish_batch(cluster, who, rest, claim, result, end, uncertain)
+
+
+def _finish_batch(
+    cluster: Cluster,
+    who: str,
+    batch: list[Ending],
+    claim: Mapping[str, Any] | None,
+    result: Finished,
+    end: float,
+    uncertain: set[Ending],
+) -> Call[None]:
+    """Without an exchange. `uncertain`: the endings that may have taken effect already."""
     for rounds in itertools.count():
         items, wanted = values.encode_array(each._item for each in batch), values.encode_object(claim) if claim else None
         request = Request("POST", "/v1/finish", {"who": who}, {"jobs": items, "claim": wanted})
@@ -230,7 +265,7 @@ def _finish_batch(
         except JobboardError as error:
             if isinstance(error, InvalidArgument | TooLarge | NotFound):
                 # One invalid item refuses the whole request, and a node of 0.1.0 lacks the route.
-                yield from _end_singly(cluster, batch, result)
+                yield from _end_singly(cluster, batch, result, uncertain)
             else:
                 result.errors |= dict.fromkeys(batch, error)
             return
@@ -253,11 +288,11 @@ def _finish_batch(
         yield Pause(calls.backoff(rounds))
 
 
-def _end_singly(cluster: Cluster, batch: list[Ending], result: Finished) -> Call[None]:
+def _end_singly(cluster: Cluster, batch: list[Ending], result: Finished, uncertain: set[Ending]) -> Call[None]:
     for index, ending in enumerate(batch):
         result.errors.pop(ending, None)
         try:
-            yield from _end(cluster, ending)
+            yield from _end(cluster, ending, was_repeated=ending in uncertain)
         except calls.TRANSIENT as error:
             result.errors |= dict.fromkeys(batch[index:], error)
             return

@@ -46,6 +46,13 @@ def path(cluster: Cluster, job: JobRef, any_board: bool = False) -> str:
     return f"{'/v1' if any_board else cluster.path}/jobs/{values.uuid_text(job)}"
 
 
+def identity(cluster: Cluster, job: JobRef) -> dict[str, str]:
+    """What `path` says, for an operation of an exchange."""
+    if isinstance(job, Handle):
+        job = job.job
+    return {"board": job.board if isinstance(job, Job | Claim) else cluster.board, "uuid": uuid_of(job)}
+
+
 class JobQuery(TypedDict, total=False):
     """`state` defaults to UNCLAIMED and CLAIMED. `stored=True` lists the complete jobs in the archive, the last consumed first.
 

@@ -27,6 +27,8 @@ class Ledger:
         self._unknown: set[int] = set()
         #: Fences that were abandoned for that reason, oldest first. Their answer may still arrive.
         self._disowned: dict[int, None] = {}
+        #: The highest fence whose ending has failed. A stray above it has never reached its caller.
+        self.last_doubted = 0
         self._has_ended = False
 
     @property
@@ -52,6 +54,10 @@ class Ledger:
                 job = self._jobs.get(claim.fence)
                 if job is not None and (job.uuid, job.owner) == (claim.uuid, claim.owner):
                     self._ending.add(claim.fence)
+
+    def doubt(self, claims: Iterable[Claim | Job]) -> None:
+        with self._lock:
+            self.last_doubted = max([self.last_doubted, *(claim.fence or 0 for claim in claims if claim.fence in self._ending)])
 
     def stop_ending(self, claims: Iterable[Claim | Job], kept: set[int | None]) -> None:
         with self._lock:

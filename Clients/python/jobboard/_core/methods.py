@@ -160,7 +160,7 @@ class BaseClient:
     explain_claim = _method(claims.explain_claim)
 
     consume = _method(endings.consume)
-    _consume_in_company = _method(endings.consume_in_company)
+    _consume_without_answer = _method(endings.consume_without_answer)
     abandon = _method(endings.abandon)
     trash = _method(endings.trash)
     finish = _method(endings.finish)

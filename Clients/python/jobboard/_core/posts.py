@@ -3,19 +3,19 @@ from __future__ import annotations
 import copy
 import dataclasses
 import functools
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
-from jobboard._core import formats, values
+from jobboard._core import exchange, formats, sharing, values
 from jobboard._core.calls import Call, Request, T, log, new_key, send
 from jobboard._core.cluster import Cluster
 from jobboard._core.jobs import JobRef, uuid_of
-from jobboard._core.sharing import Part
 from jobboard._core.values import Duration
-from jobboard.errors import InvalidArgument, JobboardError
+from jobboard.errors import InvalidArgument, JobboardError, Moved, Overloaded, Unavailable
 from jobboard.models import Book, Job
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ _DURATIONS = ("delay", "expires_after", "lease", "max_run", "key_for", "max_dela
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
     "priority": values.word,
-    "not_before": lambda time: values.timestamp(time, "not_before"),
+    "not_before": lambda start: values.timestamp(start, "not_before"),
     "key_until": lambda end: values.choice(end) if isinstance(end, Enum) else values.timestamp(end, "key_until"),
     "on_conflict": values.choice,
     "after_failed": values.choice,
@@ -166,9 +166,6 @@ def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
     """Posts a job. If its `uuid` or `key` is taken, returns the existing job with `duplicate` set.
 
-    Concurrent posts of one client share a request. Each has its own outcome, and waits at most 10 ms for the request before
-    it. A job with a `uuid`, a `key` or dependencies, or of over 8 KiB, is sent alone.
-
     `help(jobboard.JobOptions)` describes the options.
     """
     return (yield from post_many(cluster, [NewJob(name, details, **options)]))[0]
@@ -180,9 +177,9 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     To make a job wait for an earlier one of the same call, give that one a `uuid`. The jobs of tasks with different boards are
     posted board by board, and only each board's are atomic.
 
-    A post whose `on_conflict` is "replace" or "extend_delay" gets an idempotency key automatically, as do claims with a lease
-    or of a specific job, and maintenance calls. A cluster sustains about 1,100 such requests per second. A post with a `key`
-    and "same" gets one only if it has at most 16 jobs and the cluster has room for it. Without one, a retry after a lost
+    A cluster sustains about 1,100 requests with an idempotency key per second. Before format 4, a post whose `on_conflict` is
+    "replace" or "extend_delay" gets one automatically, as do claims with a lease or of a specific job. A post with a `key` and
+    "same" then gets one only if it has at most 16 jobs and the cluster has room for it. Without one, a retry after a lost
     answer posts a new job if the job that held the key has finished meanwhile.
     """
     jobs = _with_traces(new_jobs(jobs, "post_many"))
@@ -212,10 +209,6 @@ def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
     return traced
 
 
-#: A job with one of these can meet another of the same request, and what a repeat does to it depends on more than its uuid.
-_RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
-
-
 def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> Call[list[Job]]:
     key = idempotency_key
     # A post that succeeds by meeting its key's holder leaves no trace of its uuid, so the uuid can't identify a retry. Without
@@ -228,22 +221,76 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
     uuids = [None if idempotency_key is not None else values.new_uuid() for _ in jobs]
     items = [job.encode(uuid) for job, uuid in zip(jobs, uuids, strict=True)]
     # An error about a single job then names its key without an index.
-    body = values.encode_array(items) if len(items) > 1 else items[0]
+    member, body = (b"jobs", values.encode_array(items)) if len(items) > 1 else (b"job", items[0])
     request = Request("POST", f"{cluster.path}/jobs", body=body, key=key, key_is_optional=is_optional)
-    may_share = key is None and len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
-    answer = yield from (Part(request, body).send(cluster, cluster.path) if may_share else send(cluster, request))
-    answers = answer.get("jobs", [answer])
+    if idempotency_key is not None:
+        answer = yield from send(cluster, request)
+    else:
+        operation = b'{"action":"post","board":"%s","%s":%s}' % (cluster.board.encode(), member, body)
+        is_plain = len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
+        in_array = (lambda: _InArray(request, body).send(cluster)) if is_plain else None
+        answer = yield from exchange.send(cluster, request, operation, otherwise=in_array)
+    answers = answer.get("posted") or answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
-    posted = [Job.from_json(job) for job in answers]
-    return [_as_first_answered(job, new, uuid) for job, new, uuid in zip(posted, jobs, uuids, strict=True)]
+    return [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
 
 
-def _as_first_answered(job: Job, new: NewJob, uuid: str | None) -> Job:
-    """A job that our own earlier attempt posted is not a duplicate to the caller."""
-    if job.duplicate and job.uuid == uuid:
-        job = dataclasses.replace(job, duplicate=False)
-    if job.details is None and new._details is not None and not job.duplicate:
-        # Without the role read, the answer to a repeated post has no details.
-        job = dataclasses.replace(job, details=values.decode(new._details))
-    return job
+_NEW = {"state": "UNCLAIMED", "priority": "NORMAL", "claims": 0, "failures": 0, "lost_claims": 0}
+
+
+def _posted(board: str, answer: dict[str, Any], new: NewJob, item: bytes, uuid: str | None) -> Job:
+    """An answer omits what the caller has sent. It is read back from the JSON, as the cluster would return it."""
+    if "name" not in answer:
+        return Job.from_json({**_NEW, **values.decode(item), **answer, "board": board, "last_modified": answer["created_on"]})
+    if answer["uuid"] == uuid:
+        # A job that our own earlier attempt posted is not a duplicate to the caller.
+        answer["duplicate"] = False
+    if answer.get("details") is None and new._details is not None and not answer.get("duplicate"):
+        answer["details"] = values.decode(new._details)
+    return Job.from_json(answer)
+
+
+#: A job with one of these can meet another of the same array, and what a repeat does to it depends on more than its uuid.
+_RELATIONS = frozenset(("uuid", "key", "after", "after_group"))
+
+
+class _InArray(sharing.Part):
+    """Without exchanges, concurrent posts share an array. Each is safe to send again, whatever has become of that."""
+
+    #: Without either, it has to be sent alone.
+    answer: Any = None
+    error: JobboardError | None = None
+
+    def __init__(self, request: Request, item: bytes) -> None:
+        super().__init__([item])
+        self.request = request
+
+    def send(self, cluster: Cluster) -> Call[Any]:
+        end = time.monotonic() + cluster.timeout
+        if not (yield from self.share(cluster, cluster.path)):
+            self.request.was_repeated = True
+        if self.error is not None:
+            raise self.error
+        return self.answer or (yield from send(cluster, self.request, timeout=exchange.time_left(cluster, end)))
+
+    def _send_all(self, cluster: Cluster, parts: list[_InArray]) -> Call[None]:
+        if len(parts) == 1:
+            self.answer = yield from send(cluster, self.request)
+            return
+        shared = Request("POST", self.request.path, body=values.encode_array(part.items[0] for part in parts))
+        # It stays so if the sender is cancelled or interrupted.
+        may_have_acted = True
+        try:
+            for part, answer in zip(parts, (yield from send(cluster, shared))["jobs"], strict=True):
+                part.answer = answer
+            may_have_acted = shared.was_repeated
+        except JobboardError as error:
+            may_have_acted = error.outcome != "not_applied"
+            # These have used up the timeout. Any other may be the fault of one part, so each gets its own verdict.
+            if isinstance(error, Unavailable | Overloaded | Moved):
+                for part in parts:
+                    part.error = copy.copy(error)
+        finally:
+            for part in parts:
+                part.request.was_repeated |= may_have_acted

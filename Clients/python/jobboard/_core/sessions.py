@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from jobboard._core import calls, claims, endings, jobs, values
-from jobboard._core.calls import Call, Pause, Request, log, new_key
+from jobboard._core.calls import Call, Pause, Request, T, log
 from jobboard._core.cluster import Cluster, default_name
 from jobboard._core.ledger import Ledger
 from jobboard._core.values import Duration
@@ -92,13 +92,13 @@ def _opened(state: SessionState, timeout: float | None = None) -> Call[Ledger]:
     raise SessionExpired(f"opening a session takes longer than its time to live of {state.ttl:g} s")
 
 
-def _send(state: SessionState, make: Callable[[str], Request]) -> Call[tuple[Ledger, Any]]:
-    """Sends a request with the session's token, and once more under a new session if that one has ended."""
+def _send(state: SessionState, make: Callable[[dict[str, str]], Call[T]]) -> Call[tuple[Ledger, T]]:
+    """Makes a call with the session's token, and once more under a new session if that one has ended."""
     may_repeat = True
     while True:
         ledger = yield from _opened(state)
         try:
-            return ledger, (yield from calls.send(state.cluster, make(ledger.token)))
+            return ledger, (yield from make({"session": ledger.token}))
         except SessionExpired:
             state.end(ledger, "it expired or was closed")
             if not may_repeat:
@@ -112,9 +112,11 @@ def _name(state: SessionState, who: str | None) -> Call[str]:
 
 def claim(state: SessionState, job: jobs.JobRef, *, who: str | None = None) -> Call[Job]:
     """Claims a specific job."""
-    path, fields = f"{jobs.path(state.cluster, job)}/claim", {"who": (yield from _name(state, who))}
-    ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, key=new_key()))
-    if not (kept := ledger.add([Job.from_json(answer)])):
+    # An invalid job must not open a session.
+    jobs.path(state.cluster, job)
+    fields = {"who": (yield from _name(state, who))}
+    ledger, claimed = yield from _send(state, lambda session: claims.send_claim(state.cluster, job, fields | session))
+    if not (kept := ledger.add([claimed])):
         raise Unclaimable("the claim ended before its answer arrived")
     return kept[0]
 
@@ -127,10 +129,10 @@ def claim_next(
     Closing the session ends the wait with `SessionExpired`.
     """
     fields = claims.wanted_fields(count, wanted) | {"who": (yield from _name(state, who))}
-    path, end = claims.claim_path(state.cluster, fields), calls.deadline(wait)
+    end = calls.deadline(wait)
     while True:
-        ledger, answer = yield from _send(state, lambda token: Request("POST", path, fields | {"session": token}, wait_until=end))
-        if (kept := ledger.add(map(Job.from_json, answer["jobs"]))) or time.monotonic() >= end:
+        ledger, found = yield from _send(state, lambda session: claims.send_claim_next(state.cluster, fields | session, end))
+        if (kept := ledger.add(found)) or time.monotonic() >= end:
             return kept
 
 
@@ -152,7 +154,7 @@ def register(state: SessionState, kind: str, name: str, details: Any = None, *, 
     """Lists a worker as an entity for as long as the session is open; at most 16 per session."""
     path = f"/v1/entities/{values.segment(kind, 'kind')}/{values.segment(name, 'name')}"
     fields = {"board": board, "details": details}
-    yield from _send(state, lambda token: Request("PUT", path, fields | {"session": token}))
+    yield from _send(state, lambda session: calls.send(state.cluster, Request("PUT", path, fields | session)))
     state.entities[path] = fields
 
 
@@ -208,7 +210,7 @@ def _beat(state: SessionState, ledger: Ledger) -> Call[None]:
     if state.confirm(ledger):
         ledger.expires = sent + state.ttl
         state.report(ledger.take_lost(known, answer))
-        yield from _abandon_strays(state, ledger.take_strays(answer))
+        yield from _abandon_strays(state, ledger.take_strays(answer), ledger.last_doubted)
 
 
 def check_claims(state: SessionState) -> Call[None]:
@@ -226,18 +228,22 @@ def check_claims(state: SessionState) -> Call[None]:
         state.report(ledger.take_lost(known, answer))
 
 
-def _abandon_strays(state: SessionState, strays: Iterable[Any]) -> Call[None]:
+def _abandon_strays(state: SessionState, strays: Iterable[Any], last_doubted: int) -> Call[None]:
     """What there is no time for is named by the next heartbeat again."""
+
+    def abandon(claim: Claim) -> endings.Abandon:
+        return endings.Abandon(claim, unstarted=claim.fence > last_doubted)
+
     cluster = state.cluster.using(timeout=state.ttl / 4)
     stray_claims = [Claim(stray["board"], stray["uuid"], state.who, stray["fence"]) for stray in strays]
-    errors = yield from endings.finish(cluster, map(endings.Abandon, stray_claims))
+    errors = yield from endings.finish(cluster, map(abandon, stray_claims))
     # A claim may have been made under another name, which the refusal tells us.
     renamed = [
         Claim(ending.claim.board, ending.claim.uuid, error.details["owner"], ending.claim.fence or 0)
         for ending, error in errors.items()
         if error.code == "not_owner" and error.details.get("fence") == ending.claim.fence
     ]
-    yield from endings.finish(cluster, map(endings.Abandon, renamed))
+    yield from endings.finish(cluster, map(abandon, renamed))
 
 
 def _tidy(state: SessionState, timeout: float) -> Call[None]:

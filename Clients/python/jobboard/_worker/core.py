@@ -225,10 +225,10 @@ class WorkerCore:
         # A task that has kept the GIL has also delayed the tick.
         if job.max_run and now >= self._due(work):
             self.prefetch.overshot(now)
-            self.outbox.waiting.append(Abandon(job))
+            self.outbox.waiting.append(Abandon(job, unstarted=True))
         elif self._current.setdefault((job.board, job.uuid), work) is not work:
             # The run that has lost the earlier claim is still cleaning up.
-            self.outbox.waiting.append(Abandon(job, delay=1))
+            self.outbox.waiting.append(Abandon(job, delay=1, unstarted=True))
         else:
             self.running[id(job)] = work
             self._actions.append(("start", work))
@@ -236,7 +236,7 @@ class WorkerCore:
     def _abandon(self, works: Iterable[Work]) -> None:
         for work in list(works):
             self.waiting.remove(work)
-            self.outbox.waiting.append(Abandon(work.job))
+            self.outbox.waiting.append(Abandon(work.job, unstarted=True))
 
     def _retract(self, work: Work, ending: Ending) -> None:
         del self.running[id(work.job)]

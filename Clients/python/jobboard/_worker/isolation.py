@@ -128,7 +128,7 @@ class Isolation:
             run.log_failure(cause)
             return Abandon(run.job, failure=cause, delay=run.rules.delay(run.job.failures))
         if cell is None:
-            return Abandon(run.job, delay=1)
+            return Abandon(run.job, delay=1, unstarted=True)
         memory = None
         try:
             ending, memory = self._converse(cell, run)

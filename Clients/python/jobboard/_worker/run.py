@@ -203,7 +203,7 @@ class Run:
         if self._error is not None:
             return self._raised(self._error)
         if self._handler is not None:
-            return Abandon(self.job)
+            return Abandon(self.job, unstarted=True)
         name, advice = self.job.name, self._app._unknown_advice
         log.warning("no task is named %r%s; job %s is delayed by %d s", name, advice, self.job.uuid, UNKNOWN_DELAY)
         return Abandon(self.job, delay=UNKNOWN_DELAY)

@@ -102,7 +102,7 @@ class Runners:
         # One suspect at a time, or the same jobs would crash together until all are trashed.
         while not self._suspect_lock.acquire(timeout=0.1):
             if run.context.lost or self._has_stuck_run or run.job.max_run:
-                return Abandon(run.job, delay=1)
+                return Abandon(run.job, delay=1, unstarted=True)
         try:
             with self._lock:
                 run.is_alone = False

@@ -11,10 +11,25 @@ def adapt() -> None:
     """Adds the transport to the lists of those on which new workers learn revoked tasks, and Flower reads queue lengths."""
     if step := getattr(sys.modules.get("celery.worker.consumer.mingle"), "Mingle", None):
         step.compatible_transports.add("jobboard")
+    if "celery.worker.strategy" in sys.modules:
+        sys.modules["celery.signals"].task_received.connect(_note_request, dispatch_uid=__name__)
     if "flower.utils.broker" in sys.modules:
         from jobboard.celery import _flower  # noqa: F401
     if _has_pool("gevent", before=(5, 5)) or _has_pool("eventlet", before=(5, 5)):
         warnings.warn("before Celery 5.5, tasks with acks_late that end during this pool's shutdown run again", stacklevel=1)
+
+
+def _note_request(request: Any, **_: Any) -> None:
+    message: Any = getattr(request, "message", None)
+    # The worker may also use another broker.
+    intake = getattr(getattr(message, "channel", None), "intake", None)
+    if intake is not None and (held := intake.unacked.get(message.delivery_tag)) is not None:
+        held.request = request
+
+
+def never_starts(request: Any) -> bool:
+    """Whether the worker is stopping without having handed this task to its pool. A pool may start one before it says so."""
+    return is_stopping() and all(getattr(request, name, True) is None for name in ("time_start", "_apply_result"))
 
 
 def _has_pool(name: str, before: tuple[int, int]) -> bool:

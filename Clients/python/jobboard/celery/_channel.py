@@ -211,8 +211,9 @@ class Channel(StdChannel):
             self.connection = None
             self._link.channels.remove(self)
             self.intake.cancel()
-            for tag in self.intake.unacked.keys() - keep:
-                self.intake.settle(tag, Abandon)
+            for tag, held in self.intake.unacked.copy().items():
+                if tag not in keep:
+                    self.intake.settle(tag, partial(Abandon, unstarted=_celery.never_starts(held.request)))
 
     def close(self) -> None:
         if self._link.is_inherited:

@@ -28,6 +28,8 @@ _IDLE = 10
 class Held:
     job: Job
     session: Session
+    #: What a Celery worker has made of the message.
+    request: object = None
 
     @property
     def is_lost(self) -> bool:

@@ -115,7 +115,7 @@ class Intake:
         if consumers := self._by_address.get(address):
             self._waiting[consumers[0].no_ack].append((held, address))
         else:
-            self._link.claims.end(held, Abandon(held.job))
+            self._link.claims.end(held, Abandon(held.job, unstarted=True))
 
     def _may_deliver(self, no_ack: bool) -> bool:
         return bool(self._waiting[no_ack]) and (no_ack or not self.prefetch_count or len(self.unacked) < self.prefetch_count)
@@ -182,7 +182,7 @@ class Intake:
                     # Until the connection is drained again.
                     self._wanted = None
                     for held, _ in self._take_waiting():
-                        self._link.claims.end(held, Abandon(held.job))
+                        self._link.claims.end(held, Abandon(held.job, unstarted=True))
                     break
                 limit = MOST_PER_CLAIM if no_ack or not self.prefetch_count else self.prefetch_count - len(self.unacked)
                 if (room := limit - len(self._waiting[no_ack])) > 0:

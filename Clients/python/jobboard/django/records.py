@@ -124,6 +124,17 @@ def events_of(client: Client, job: Job) -> Sequence[Event | Job]:
         return []
 
 
+def _attempts(events: Sequence[Event | Job]) -> list[Event | Job]:
+    """The claims, without those that were given back unstarted."""
+    claims: list[Event | Job] = []
+    for each in events:
+        if not isinstance(each, Event) or each.event == "CLAIMED":
+            claims.append(each)
+        elif (each.event, each.failure) == ("ABANDONED", "unstarted"):
+            del claims[-1:]
+    return claims
+
+
 def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[Event | Job]) -> TaskResult[..., Any]:
     """`claims`: the job's events, or the claimed job itself for the current claim."""
     try:
@@ -142,7 +153,7 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
     failures = [each.failure for each in claims if isinstance(each, Event) and each.event in ("FAILED", "TRASHED")]
     if not failures and (job.failures or job.state == "TRASHED"):
         failures = [job.last_failure]
-    claims = [each for each in claims if not isinstance(each, Event) or each.event == "CLAIMED"]
+    claims = _attempts(claims)
     starts = [_time(claim.at if isinstance(claim, Event) else claim.last_modified) for claim in claims]
     result = TaskResult(
         task=task,
