@@ -275,6 +275,7 @@ class Task(Generic[_P, _R]):
     def using(self, *, board: str | None = None, **options: Unpack[JobOptions]) -> Task[_P, _R]:
         """The same task with another board or other `JobOptions` for its jobs."""
         other = copy.copy(self)
+        other._orders = self._orders
         other.board = self.board if board is None else board_name(board)
         other._options = self._options | checked(self.name, options)
         return other
@@ -284,14 +285,26 @@ class Task(Generic[_P, _R]):
         if self._replaced:
             raise InvalidArgument(self._replaced[0])
         try:
-            # This reports a misspelled argument as unexpected, rather than the intended one as missing.
-            self._signature.bind_partial(*args, **kwargs)
-            bound = self._signature.bind(*args, **kwargs)
-            details = dict(zip(self._signature.parameters, bound.args, strict=False)) | bound.kwargs
+            details = self._details(args, kwargs)
             plain = details if self._converter is None else self._converter.dump((), details)[1]
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
         return self.app._new_job(self.name, self.board, plain, self._options, self._rules)
+
+    @functools.cached_property
+    def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:
+        """By the number of positional arguments and the keywords of a valid call: its names, in the order of the parameters."""
+        return {}
+
+    def _details(self, args: tuple[Any, ...], kwargs: dict[str, Any]) -> dict[str, Any]:
+        if (names := self._orders.get(shape := (len(args), *kwargs))) is None:
+            # This reports a misspelled argument as unexpected, rather than the intended one as missing.
+            self._signature.bind_partial(*args, **kwargs)
+            bound = self._signature.bind(*args, **kwargs)
+            names = (*list(self._signature.parameters)[: len(bound.args)], *bound.kwargs)
+            if len(self._orders) < 64:
+                self._orders[shape] = names
+        return {name: args[index] if index < len(args) else kwargs[name] for index, name in enumerate(names)}
 
     @overload
     def post(self: Task[_P, Coroutine[Any, Any, _T]], /, *args: _P.args, **kwargs: _P.kwargs) -> JobHandle[_T]: ...

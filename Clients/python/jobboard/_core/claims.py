@@ -64,7 +64,7 @@ def send_claim_next(cluster: Cluster, fields: Mapping[str, Any], end: float, key
 
 
 def credential(claim: Claim | Job) -> dict[str, Any]:
-    if not isinstance(claim, Claim | Job) or claim.owner is None or claim.fence is None:
+    if not isinstance(claim, (Job, Claim)) or claim.owner is None or claim.fence is None:
         raise InvalidArgument(f"expected a job that a claim returned, or a Claim; got {claim!r}")
     return {"who": claim.owner, "fence": claim.fence}
 

@@ -91,7 +91,7 @@ def check_follow_up(claim: Claim | Job, job: NewJob) -> None:
 
 class Consume(Ending):
     def __init__(self, claim: Claim | Job, result: Any = None, *, post: Iterable[NewJob] = ()) -> None:
-        follow_ups = [] if post == [] else new_jobs(post, "post")
+        follow_ups = [] if post in ([], ()) else new_jobs(post, "post")
         for job in follow_ups:
             check_follow_up(claim, job)
             if job._time_limit_ms is not None:

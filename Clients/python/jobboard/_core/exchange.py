@@ -61,12 +61,12 @@ class Operations(Part):
     _exchange: _Exchange | None = None
     #: Where its outcomes begin in the exchange.
     _first = 0
-    _has_left = False
+    _has_left = _was_refused = False
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
 
     def __init__(
-        self, items: list[bytes], who: str | None = None, *, claims: bool = False, needs_key: bool = False, is_fenced: bool = False
+        self, items: list[bytes], who: str | None = None, *, claims: bool, is_fenced: bool, needs_key: bool = False
     ) -> None:
         super().__init__(items)
         self.who = None if who is None else values.encode(who)
@@ -76,7 +76,7 @@ class Operations(Part):
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
         items, is_alone = self.items, self.claims and cluster.nodes.has_large_jobs
         results = yield from self._round(cluster, is_alone)
-        for rounds in itertools.count():
+        for rounds in itertools.count() if self._was_refused else ():
             if self._exchange is None or self._exchange.outcomes is None:
                 break
             if not (again := [index for index, result in enumerate(results) if self._may_pass(result)]):
@@ -153,8 +153,9 @@ class Operations(Part):
         return [None] * len(self.items)
 
     def _refusal(self, data: Any) -> JobboardError:
-        error = JobboardError.from_json(data)
-        self.was_repeated |= isinstance(error, Internal) or (isinstance(error, calls.TRANSIENT) and error.outcome != "not_applied")
+        error, self._was_refused = JobboardError.from_json(data), True
+        if isinstance(error, calls.TRANSIENT):
+            self.was_repeated |= error.outcome != "not_applied" or isinstance(error, Internal)
         if self.was_repeated:
             error.outcome = "unknown"
         return error
@@ -175,14 +176,15 @@ class _Exchange(Request):
 
     def __init__(self, cluster: Cluster, parts: list[Operations]) -> None:
         super().__init__("POST", _PATH)
-        self.parts, self.began, self._numbering = parts, time.monotonic(), cluster.numbering.get()
+        # Claims come last: they may get what the others post, and their jobs may fill the answer.
+        self.parts = parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims)
+        self.began, self._numbering = time.monotonic(), cluster.numbering.get()
         #: Lists of at most one item, which only one caller can take: the turn to send, and the session.
         self.vacancy: list[None] = []
         self._sequence: list[Sequence] = []
         items: list[bytes] = []
         who = None
-        # Claims come last: they may get what the others post, and their jobs may fill the answer.
-        for part in parts if len(parts) == 1 else sorted(parts, key=lambda part: part.claims):
+        for part in self.parts:
             part._first, who = len(items), who or part.who
             items += part.items if part.who in (None, who) else [b'{"who":%s,%s' % (part.who, item[1:]) for item in part.items]
         self._members = b'%s"operations":[%s]}' % (b'"who":%s,' % who if who else b"", b",".join(items))
@@ -217,8 +219,10 @@ class _Exchange(Request):
                 self.vacancy.append(None)
 
     def release(self) -> None:
-        with suppress(IndexError):
+        try:
             self._numbering.give_back(self._sequence.pop())
+        except IndexError:
+            return
 
     def _identify(self, cluster: Cluster) -> Call[None]:
         numbering, now = self._numbering, time.monotonic()
@@ -254,10 +258,12 @@ class _Exchange(Request):
                 return self._refused(cluster)
             timeout = time_left(cluster, end)
         nodes.has_exchanges = True
-        if any(part.claims for part in self.parts):
+        if self.parts[-1].claims:
             nodes.has_large_jobs = self.answer_bytes > _LARGE_ANSWER
-        if any("error" not in outcome and outcome.get("jobs", True) for outcome in outcomes):
-            self._numbering.had_effect(self._sequence[0] if self._sequence else None, self.began)
+        for outcome in outcomes:
+            if "error" not in outcome and outcome.get("jobs", True):
+                self._numbering.had_effect(self._sequence[0] if self._sequence else None, self.began)
+                break
         self.outcomes = outcomes
         return None
 

@@ -149,7 +149,7 @@ class Post:
 
 
 def new_jobs(jobs: Iterable[NewJob], what: str) -> list[NewJob]:
-    checked = list(jobs) if isinstance(jobs, Iterable) else None
+    checked = list(jobs) if isinstance(jobs, (list, Iterable)) else None
     if checked is None or not all(isinstance(job, NewJob) for job in checked):
         raise InvalidArgument(f"{what} takes a list of NewJob; for a task, use task.job(...)")
     return checked
@@ -183,6 +183,8 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     answer posts a new job if the job that held the key has finished meanwhile.
     """
     jobs = _with_traces(new_jobs(jobs, "post_many"))
+    if len(jobs) == 1 and jobs[0]._time_limit_ms is None and jobs[0]._board in (None, cluster.board):
+        return (yield from _post(cluster, jobs, idempotency_key))
     boards = [job._board or cluster.board for job in jobs]
     posted: dict[str, Iterator[Job]] = {}
     for board in dict.fromkeys(boards):

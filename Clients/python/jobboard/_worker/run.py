@@ -10,7 +10,7 @@ import time
 import traceback
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import AsyncExitStack, ExitStack, suppress
-from types import FunctionType, TracebackType
+from types import CoroutineType, FunctionType, TracebackType
 from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
@@ -86,18 +86,23 @@ class Run:
         self._thread, self.began = stacks.this_thread(), time.monotonic()
         with _integrations.observing(self.job):
             try:
+                if not self._app._middleware_for(self.job):
+                    return self._succeeded(self._handled(handler, loop))
                 ending = None
                 with ExitStack() as stack:
                     for manager in self._managers():
                         stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
-                    result = handler()
-                    # A plain decorator hides that a function is a coroutine.
-                    ending = self._consumed(loop().wait(self._cancellably(result)) if inspect.iscoroutine(result) else result)
+                    ending = self._handled(handler, loop)
                 return self._succeeded(ending)
             except BaseException as error:
                 for pause in self.context._ending_steps():
                     time.sleep(pause)
                 return self._raised(error)
+
+    def _handled(self, handler: Callable[[], Any], loop: Callable[[], Loop]) -> Ending:
+        result = handler()
+        # A plain decorator hides that a function is a coroutine.
+        return self._consumed(loop().wait(self._cancellably(result)) if isinstance(result, CoroutineType) else result)
 
     async def acall(self) -> Ending:
         """Runs a coroutine function. The caller provides a fresh context."""
