@@ -20,6 +20,7 @@ from jobboard.testing import LocalCluster
 from support import HOUR, Proxy, operations, working
 
 SESSIONS = "/v1/exchange/sessions"
+BOOK = jobboard.Book("0192F0C1-2F7A-4C3E-9D7B-5A1E0B6C4D21", "b")
 
 
 @pytest.fixture(autouse=True)
@@ -76,7 +77,9 @@ def test_a_posted_job_is_what_the_cluster_has(client, direct):
     posted = [
         client.post("x"),
         client.post(name, {1: (2.0, None)}, priority="very-low"),
-        client.post("x", [1], max_failures=3),
+        client.post("x", [1], max_failures=3, max_lost_claims=0, lease=5, tags=["b", "a"], book=BOOK, traceparent="t"),
+        client.post("x", tags=[], after=[], after_failed="trash", key_until="ended", max_failures=3.0),
+        client.post("x", max_run=5, expires_after=HOUR),
         *client.post_many([NewJob("x", 0), NewJob("y", "", tags="t", delay=HOUR, key="k", group="g")]),
     ]
     assert posted == [direct.get(job) for job in posted] and type(posted[1].name) is str
@@ -259,7 +262,7 @@ def test_the_next_leader_repeats_the_answer_of_one_that_was_killed(connect, is_b
 def use_every_operation(client):
     client.post_many([NewJob("x")] * 3)
     claim = client.claim(client.post("x", {"n": 1}), lease=HOUR)
-    assert client.consume(client.extend(claim, progress=1), 7).result == 7
+    assert client.get(client.consume(client.extend(claim, progress=1), 7)).result == 7
     with client.session(ttl=HOUR) as session:
         first, second = session.claim_next(2)
         client.abandon(first, unstarted=True, delay=HOUR)

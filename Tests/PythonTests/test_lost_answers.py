@@ -21,9 +21,10 @@ def events(client):
 
 
 @pytest.fixture(params=[False, True], ids=["exchanges", "own routes"])
-def is_older(request, proxy):
+def is_older(request, proxy, client):
     if request.param:
         proxy.lack_exchanges()
+        client.claim_next()
     return request.param
 
 

@@ -109,7 +109,7 @@ def test_all_kinds_of_call_share_one_request(client, proxy, direct, is_lost):
     taken, posted, claimed, extended, consumed, *rest = (each.result() for each in together(client, proxy, calls, is_lost))
     assert sizes(proxy) == [1, 9, 9][: 2 + is_lost] and rest == [None, None, {}, {}]
     assert taken == [other.get(job) for job in posted]
-    assert (claimed.owner, extended.progress, consumed.result, len(consumed.follow_ups)) == ("me", 1, 7, 1)
+    assert (claimed.owner, extended.progress, direct.get(consumed).result, len(consumed.follow_ups)) == ("me", 1, 7, 1)
     ended = [(job.state, job.claims, job.failures) for job in map(direct.get, jobs[2:6])]
     assert ended == [("UNCLAIMED", 1, 1), ("TRASHED", 1, 0), ("COMPLETE", 1, 0), ("UNCLAIMED", 0, 0)]
 
@@ -133,7 +133,7 @@ def test_a_bad_operation_gets_the_error_of_its_own_route_and_fails_no_other(conn
         ]
 
     def described(future):
-        return type(error := future.exception()), str(error), error.outcome, error.details
+        return type(error := future.exception()), str(error).partition(" at byte ")[0], error.outcome, error.details
 
     claim, nested = direct.claim(direct.post("x"), lease=HOUR), json.loads("[" * 200 + "]" * 200)
     *shared, good = together(client, proxy, [*bad_calls(client), partial(client.post, "good")])

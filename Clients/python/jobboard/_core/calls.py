@@ -83,6 +83,8 @@ class Request:
     is_repeatable: bool = True
     #: The caller can do without it, so it gets only one attempt.
     is_optional: bool = False
+    #: The address to try first, instead of the best one.
+    first_node: str | None = None
     #: An attempt may have had an effect without an answer.
     was_repeated: bool = field(default=False, init=False)
     #: The cluster's time at the answer.
@@ -145,7 +147,7 @@ def send(cluster: Cluster, request: Request, *, timeout: float | None = None, at
         began = time.monotonic()
         wait = 0 if request.wait_until is None else min(max(request.wait_until - began, 0), WAIT_SLICE)
         may_cut_short = may_cut_short and is_first and not wait
-        node, is_first = nodes.first(may_cut_short, wait, began) if is_first else nodes.current, False
+        node, is_first = (request.first_node or nodes.first(may_cut_short, wait, began)) if is_first else nodes.current, False
         is_shortcut = may_cut_short and node == nodes.shortcut.url != nodes.current
         replacements = cluster.security.reload()
         allowed = min(limit / 2, _SHORTCUT_TIME) if is_shortcut else limit

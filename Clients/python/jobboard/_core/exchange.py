@@ -52,10 +52,14 @@ def time_left(cluster: Cluster, end: float) -> float:
 class Operations(Part):
     """One call's operations, as JSON objects.
 
-    `who`: for those that name none. `claims`: the last one is a claim. `needs_key`: they do harm if they are applied twice.
-    `is_fenced`: fences or an owning session make up for a repetition.
+    `who`: for those that name none. `claims`: the last one is a claim. `is_fenced`: fences or an owning session make up for a
+    repetition.
     """
 
+    #: They do harm if they are applied twice.
+    needs_key = False
+    #: They can succeed without an effect. The cluster keeps such an answer only under a key.
+    prefers_key = False
     #: They may have taken effect in a way that the cluster wouldn't recognise.
     was_repeated = False
     _exchange: _Exchange | None = None
@@ -65,12 +69,10 @@ class Operations(Part):
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
 
-    def __init__(
-        self, items: list[bytes], who: str | None = None, *, claims: bool, is_fenced: bool, needs_key: bool = False
-    ) -> None:
+    def __init__(self, items: list[bytes], who: str | None = None, *, claims: bool, is_fenced: bool) -> None:
         super().__init__(items)
         self.who = None if who is None else values.encode(who)
-        self.claims, self.needs_key, self.is_fenced = claims, needs_key, is_fenced
+        self.claims, self.is_fenced = claims, is_fenced
 
     def perform(self, cluster: Cluster, end: float) -> Call[list[Any]]:
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
@@ -225,16 +227,17 @@ class _Exchange(Request):
             return
 
     def _identify(self, cluster: Cluster) -> Call[None]:
-        numbering, now = self._numbering, time.monotonic()
-        if (sequence := numbering.take(now)) is None and numbering.should_open(now):
-            sequence = yield from _open(cluster, numbering)
-        if sequence is not None:
-            self._sequence, self.key = [sequence], None
-            return
+        numbering, now, shuns_key = self._numbering, time.monotonic(), self.parts[0]._was_overloaded
+        if shuns_key or not any(part.prefers_key for part in self.parts):
+            if (sequence := numbering.take(now)) is None and numbering.should_open(now):
+                sequence = yield from _open(cluster, numbering)
+            if sequence is not None:
+                self._sequence = [sequence]
+                return
         self.key_is_optional = not any(part.needs_key for part in self.parts)
         # Many busy clients could use up the cluster's keys.
         is_frugal = now < numbering.refused_until and all(part.is_fenced for part in self.parts)
-        if not self.key_is_optional or not (is_frugal or self.parts[0]._was_overloaded):
+        if not self.key_is_optional or not (is_frugal or shuns_key):
             self.key = calls.new_key()
 
     def _send(self, cluster: Cluster, timeout: float) -> Call[None]:
@@ -253,7 +256,8 @@ class _Exchange(Request):
                 yield from self._identify(cluster)
             elif self._lacks_route() and self.was_repeated and (turns := turns + 1) < len(nodes.urls):
                 # An older gateway may stand beside nodes that know what has become of the first copy.
-                nodes.failed(self.node)
+                self.first_node = nodes.urls[(nodes.urls.index(self.node) + 1) % len(nodes.urls)]
+                nodes.failed(self.node, self.first_node)
             else:
                 return self._refused(cluster)
             timeout = time_left(cluster, end)
@@ -311,6 +315,7 @@ def send(
     *,
     claims: bool = False,
     is_fenced: bool = False,
+    prefers_key: bool = False,
     otherwise: Callable[[], Call[Any]] | None = None,
 ) -> Call[Any]:
     """Returns one operation's outcome, or else the answer to `request`, which is the same on its own route.
@@ -319,8 +324,8 @@ def send(
     """
     if (now := time.monotonic()) < cluster.nodes.lack_exchanges_until:
         return (yield from (otherwise() if otherwise else calls.send(cluster, request)))
-    needs_key = request.key is not None and not request.key_is_optional
-    operations = Operations([operation], claims=claims, needs_key=needs_key, is_fenced=is_fenced)
+    operations = Operations([operation], claims=claims, is_fenced=is_fenced)
+    operations.needs_key, operations.prefers_key = request.key is not None and not request.key_is_optional, prefers_key
     operations.was_repeated = request.was_repeated
     (result,) = yield from operations.perform(cluster, now + cluster.timeout)
     request.was_repeated = operations.was_repeated

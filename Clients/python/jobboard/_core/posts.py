@@ -177,10 +177,10 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     To make a job wait for an earlier one of the same call, give that one a `uuid`. The jobs of tasks with different boards are
     posted board by board, and only each board's are atomic.
 
-    A cluster sustains about 1,100 requests with an idempotency key per second. Before format 4, a post whose `on_conflict` is
-    "replace" or "extend_delay" gets one automatically, as do claims with a lease or of a specific job. A post with a `key` and
-    "same" then gets one only if it has at most 16 jobs and the cluster has room for it. Without one, a retry after a lost
-    answer posts a new job if the job that held the key has finished meanwhile.
+    A request with a post that may meet its `key`'s holder gets an idempotency key automatically, as do maintenance calls and
+    claims that wait with a lease. A cluster sustains about 1,100 such requests per second. If `on_conflict` is "same", the post
+    does without one when the cluster has no room for it, and before format 4 if it has over 16 jobs. A retry after a lost
+    answer then posts a new job if the job that held the key has finished meanwhile.
     """
     jobs = _with_traces(new_jobs(jobs, "post_many"))
     if len(jobs) == 1 and jobs[0]._time_limit_ms is None and jobs[0]._board in (None, cluster.board):
@@ -231,20 +231,22 @@ def _post(cluster: Cluster, jobs: list[NewJob], idempotency_key: str | None) -> 
         operation = b'{"action":"post","board":"%s","%s":%s}' % (cluster.board.encode(), member, body)
         is_plain = len(jobs) == 1 and _RELATIONS.isdisjoint(jobs[0].fields)
         in_array = (lambda: _InArray(request, body).send(cluster)) if is_plain else None
-        answer = yield from exchange.send(cluster, request, operation, otherwise=in_array)
+        answer = yield from exchange.send(cluster, request, operation, prefers_key=bool(conflicts), otherwise=in_array)
     answers = answer.get("posted") or answer.get("jobs", [answer])
     for group in {job["parent_group"] for job in answers if job.get("after_unknown_group") and not job.get("duplicate")}:
         log.warning("no job is known in group %r, so the jobs posted after it do not wait", group)
     return [_posted(cluster.board, *each) for each in zip(answers, jobs, items, uuids, strict=True)]
 
 
-_NEW = {"state": "UNCLAIMED", "priority": "NORMAL", "claims": 0, "failures": 0, "lost_claims": 0}
+#: True of every job with a brief answer. It has no key and no dependencies, so the cluster ignores the options for those.
+_NEW = {"state": "UNCLAIMED", "claims": 0, "failures": 0, "lost_claims": 0, "key_until": None, "after_failed": None}
 
 
 def _posted(board: str, answer: dict[str, Any], new: NewJob, item: bytes, uuid: str | None) -> Job:
     """An answer omits what the caller has sent. It is read back from the JSON, as the cluster would return it."""
     if "name" not in answer:
-        return Job.from_json({**_NEW, **values.decode(item), **answer, "board": board, "last_modified": answer["created_on"]})
+        given = {"priority": "NORMAL", **values.decode(item), "board": board}
+        return Job.from_json({**given, **_NEW, **answer, "last_modified": answer["created_on"]})
     if answer["uuid"] == uuid:
         # A job that our own earlier attempt posted is not a duplicate to the caller.
         answer["duplicate"] = False
