@@ -19,7 +19,7 @@ def quiet():
     logging.disable(logging.NOTSET)
 
 
-@pytest.mark.parametrize("runs", [500, pytest.param(100_000, marks=pytest.mark.proof)])
+@pytest.mark.parametrize("runs", [500, pytest.param(100_000, marks=[pytest.mark.long, pytest.mark.proof])])
 def test_seeded_runs(runs):
     counts = Counter()
     for seed in range(runs):

@@ -106,10 +106,10 @@ def test_a_job_with_a_rate_does_not_wait_in_a_prefetching_worker(direct):
     with working(app, concurrency=1, prefetch=4):
         wait_for(lambda: direct.get(busy).state == "CLAIMED")
         call = app.task(name="call", group="api")(lambda: None).post()
-        wait_for(lambda: (job := direct.get(call)).claims and job.state == "UNCLAIMED")
+        wait_for(lambda: any(event.failure == "unstarted" for event in direct.history(call).events))
         release.set()
         call.result(PATIENCE)
-    assert (call.job.claims, call.job.failures) == (2, 0)
+    assert (call.job.claims, call.job.failures) == (1, 0)
 
 
 @pytest.mark.long

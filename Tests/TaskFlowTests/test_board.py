@@ -72,7 +72,7 @@ def test_consumes_that_share_a_request_have_their_own_outcomes(board, monkeypatc
         consumes = [threads.submit(board.consume, first, "w")]
         wait_for(lambda: targets)
         consumes += [threads.submit(board.consume, job, "w") for job in (good, lost)]
-    assert [each.result() for each in consumes[:2]] == [None, None] and "finish" in targets and board.job_count == 1
+    assert [each.result() for each in consumes[:2]] == [None, None] and targets == ["exchange"] * 2 and board.job_count == 1
     assert isinstance(error := consumes[2].exception(), exceptions.NotFound) and error.cause.outcome == "not_applied"
 
 
