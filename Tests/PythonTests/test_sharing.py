@@ -193,7 +193,7 @@ def test_callers_that_post_again_at_once_keep_sharing(proxy, direct):
         await asyncio.gather(*(post_twice() for _ in range(8)))
 
     asyncio.run(main())
-    assert sizes(proxy) == [1, 8, 1, 6]
+    assert sizes(proxy) == [1, 8, 7]
 
 
 def test_a_crowd_is_split_into_requests_that_the_cluster_takes(proxy, direct):

@@ -23,12 +23,15 @@ MOST_ITEMS, _MOST_BYTES = 256, 256 << 10
 class Part(Signal):
     """One call's share of a request. The first caller sends for all, and a subclass says how."""
 
-    #: Calls that wait, and the callers that are sending, by what they must have in common. Each change is a single atomic
-    #: operation, since a lock could be held by the code that a signal handler interrupts.
+    #: By what they must have in common: calls that wait, and whom they wait for. That is the callers that are sending, and the
+    #: parts that have their answer but have not resumed. Each change is a single atomic operation, since a lock could be held
+    #: by the code that a signal handler interrupts.
     _lanes: ClassVar[dict[object, tuple[deque[Part], list[object]]]] = {}
 
     #: Its sender has returned, or was interrupted.
     is_done = False
+    #: Its caller no longer waits for a sender.
+    _has_resumed = False
 
     def __init__(self, items: list[bytes]) -> None:
         self.items, self.size = items, sum(map(len, items))
@@ -51,6 +54,9 @@ class Part(Signal):
                 yield from self._lead(cluster, waiting, senders, caller)
             return True
         finally:
+            self._has_resumed = True
+            if senders:
+                self._make_way(waiting, senders)
             # A caller that has woken earlier may have replaced it.
             if not waiting and not senders and self._lanes.get(key) is lane:
                 self._lanes.pop(key, None)
@@ -79,14 +85,26 @@ class Part(Signal):
                     count, size = count + len(part.items), size + part.size
             yield from self._send_all(cluster, parts)
         finally:
+            # Callers often call again at once. If the next request didn't wait for that, they would split into two halves.
+            senders += parts[1:]
             senders.remove(caller)
-            # The next request first, so that it is in flight while the others go on.
-            if waiting:
-                with suppress(IndexError):
-                    waiting[0].set()
             for part in parts[1:]:
                 part.is_done = True
                 part.set()
+                if part._has_resumed:
+                    part._make_way(waiting, senders)
+            if len(parts) == 1 and waiting:
+                with suppress(IndexError):
+                    waiting[0].set()
+
+    def _make_way(self, waiting: deque[Part], senders: list[object]) -> None:
+        """The last part of a request to resume starts the next one."""
+        try:
+            senders.remove(self)
+            if waiting and not any(isinstance(each, Part) for each in senders):
+                waiting[0].set()
+        except (ValueError, IndexError):
+            return
 
     def _await(self, end: float) -> Call[bool]:
         """`end`: when the sender is given up, as it may never run again."""
