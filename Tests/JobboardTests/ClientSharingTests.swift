@@ -9,7 +9,7 @@ struct ClientSharingTests {
     private let client = ClientHarness()
     private let time = JobTimestamp(milliseconds: 9)
 
-    /// The client has a session with a node that knows exchanges, and nothing is under way.
+    /// The client has a session with a node that knows exchanges, and nothing is in flight.
     init() throws {
         client.knowsExchanges = true
         client.answer(try client.open(0, .post("first")).number, .outcome(.done))

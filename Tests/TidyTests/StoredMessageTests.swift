@@ -60,7 +60,7 @@ struct StoredMessageTests {
             disagree about the same log. Restore the text and reword it in JobboardError+Wording.swift. Add to \
             StoredMessages only for a new command or a new format.
             """
-        let stored = Set(StoredMessages.all + StoredMessages.ofFormatTwo)
+        let stored = Set(StoredMessages.all + StoredMessages.ofFormatTwo + StoredMessages.ofFormatFour)
         #expect(stored.subtracting(found).sorted() == [], why)
         #expect(found.subtracting(stored).sorted() == [], why)
     }

@@ -124,16 +124,22 @@ public final class JobboardClient: Sendable {
     package var knownHistory: KnownHistory? { transport.history() }
 
     /// Makes a call and waits until it ends or the task is cancelled.
+    @inline(__always)
     func ask(_ work: Work, timeout: Duration?) async -> Reply {
         let timeout = (timeout ?? configuration.timeouts.call).clampedNanoseconds
+        guard let idempotencyKey else { return await outbox.ask(work, for: caller, timeout: timeout) }
+        return await ask(work, under: idempotencyKey, timeout: timeout)
+    }
+
+    private func ask(_ work: Work, under idempotencyKey: String, timeout: Int64) async -> Reply {
         var key: IdempotencyKey?
-        if let idempotencyKey, let command = work.keyedCommand {
+        if let command = work.keyedCommand {
             if let refusal = IdempotencyKey.refusal(of: idempotencyKey) { return .failed(refusal) }
             key = IdempotencyKey(idempotencyKey, for: command)
         }
         var reply = await outbox.ask(work, key: key, for: caller, timeout: timeout)
         // A client or gateway of an earlier version may have made the first request.
-        if case .response(.outcome(.refused(let error))) = reply, error.code == .idempotencyKeyReused, let idempotencyKey,
+        if case .response(.outcome(.refused(let error))) = reply, error.code == .idempotencyKeyReused,
             let spaced = work.keyedCommand.flatMap({ IdempotencyKey(idempotencyKey, for: $0, keepsSpaces: true) }), spaced != key
         {
             reply = await outbox.ask(work, key: spaced, for: caller, timeout: timeout)

@@ -181,7 +181,7 @@ package struct BoardMachine: Sendable {
         defer { if hasDeferredWork, !call.command.isExchange { continueDeferredWork(into: &events) } }
         do throws(JobboardError) {
             guard call.command.needsSession else { return try perform(call, manner, events: &events) }
-            return applyInSession(call, try sessionSlot(of: call), manner, events: &events)
+            return applyInSession(call, try sessionSlot(of: call.session), manner, events: &events)
         } catch {
             return .other(.refused(error))
         }

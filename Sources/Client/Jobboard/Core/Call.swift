@@ -13,14 +13,24 @@ package final class Call<Waiter> {
         case onWire(since: Moment, wait: Int64)
     }
 
+    struct Sharing {
+        /// The size of a call that may go into an exchange; see `Command.sharedBytes`.
+        var bytes: Int?
+        /// The exchange that carries this call, with its number. The call itself is not sent meanwhile.
+        var carrier: (call: Call, number: UInt64)?
+        /// For an exchange that the state machine has made: the calls in it, and how many of them are open.
+        var members: [UInt64] = []
+        var openMembers = 0
+        /// How many commands the call stands for.
+        var width = 1
+    }
+
     // `begin` sets all of these.
     var work = Work.openSession(.prompt)
-    /// With a key, the request can be made again in another session.
-    private(set) var key: IdempotencyKey?
+    /// With a key, the request can be made again in another session, as long as the cluster knows the key.
+    private(set) var keyed: (key: IdempotencyKey, keptUntil: Moment)?
     /// For whom a gateway makes the call.
     var caller: Caller?
-    /// Before this time, the cluster knows the key if the request had an effect; nil without a key.
-    private(set) var keyKeptUntil: Moment?
     /// Receives the reply. Nil for the state machine's own calls, and for a claim whose caller has gone.
     var waiter: Waiter?
     /// Identifies the call when its caller cancels it; 0 if it can't be cancelled.
@@ -38,26 +48,20 @@ package final class Call<Waiter> {
     /// The last node that was asked said that another part of the cluster has the board.
     var isElsewhere = false
     var addressed = AddressedTerm()
-    /// The exchange that carries this call, with its number. The call itself is not sent meanwhile.
-    var carrier: (call: Call, number: UInt64)?
-    /// For an exchange that the state machine has made: the calls in it, and how many of them are open.
-    var members: [UInt64] = []
-    var openMembers = 0
-    /// The size of a call that may go into an exchange; see `Command.sharedBytes`.
-    var sharedBytes: Int?
-    /// How many commands the call stands for.
-    private(set) var width = 1
+    var sharing = Sharing()
 
     /// Makes this a new call.
     func begin(
-        _ work: Work, key: IdempotencyKey?, keptUntil: Moment?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
+        _ work: Work, keyed: (key: IdempotencyKey, keptUntil: Moment)?, waiter: Waiter?, ticket: UInt64, deadline: Moment,
         waitUntil: Moment, order: UInt64
     ) {
-        (self.work, self.key, keyKeptUntil, self.waiter, self.ticket) = (work, key, keptUntil, waiter, ticket)
+        (self.work, self.keyed, self.waiter, self.ticket) = (work, keyed, waiter, ticket)
         (self.deadline, self.waitUntil, self.order, lane) = (deadline, waitUntil, order, work.wait > 0 ? .waiting : .prompt)
         (caller, phase, identity, uncertain, isElsewhere, addressed) = (nil, .queued, nil, false, false, AddressedTerm())
-        (sharedBytes, width) = (key == nil ? work.sharedBytes : nil, 1)
-        if case .write(.exchange(let operations)) = work { width = min(max(1, operations.count), Int(SessionLane.window)) }
+        (sharing.bytes, sharing.width) = (keyed == nil ? work.sharedBytes : nil, 1)
+        if case .write(.exchange(let operations)) = work {
+            sharing.width = min(max(1, operations.count), Int(SessionLane.window))
+        }
     }
 
     /// Whether its last copy was sent at least this many nanoseconds ago.
@@ -72,7 +76,7 @@ package final class Call<Waiter> {
         }
     }
 
-    var isShared: Bool { sharedBytes != nil || !members.isEmpty }
+    var isShared: Bool { sharing.bytes != nil || !sharing.members.isEmpty }
 
     /// Whether this is the state machine's own request for a session.
     var isOpening: Bool {
@@ -81,7 +85,7 @@ package final class Call<Waiter> {
 
     /// The outcome to report if the call ends without an answer.
     var effect: JobboardError.Outcome {
-        if let carrier { return carrier.call.effect }
+        if let carrier = sharing.carrier { return carrier.call.effect }
         if case .numbered(_, let given) = work, given.isRepeated { return .unknown }
         return work.changes && (uncertain || isOnWire) ? .unknown : .notApplied
     }
@@ -156,8 +160,13 @@ package enum Work: Sendable {
         }
     }
 
-    /// A command that no node would decode must fail alone.
-    fileprivate var sharedBytes: Int? { operation.flatMap { $0.refusal == nil ? $0.sharedBytes : nil } }
+    fileprivate var sharedBytes: Int? {
+        switch self {
+        case .write(let command): command.sharedBytes
+        case .claimNext(let claim, wait: 0): Command.claimNext(claim).sharedBytes
+        default: nil
+        }
+    }
 
     /// Whether the request can change the state of the cluster.
     var changes: Bool {
@@ -210,7 +219,7 @@ package struct CallTable<Waiter> {
     mutating func recycle() {
         while let call = ended.popLast() {
             (call.work, call.caller, call.waiter) = (.openSession(.prompt), nil, nil)
-            if !call.members.isEmpty { call.members = [] }
+            if !call.sharing.members.isEmpty { call.sharing.members = [] }
             spare.append(call)
         }
     }

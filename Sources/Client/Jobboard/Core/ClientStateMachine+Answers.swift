@@ -37,11 +37,11 @@ extension ClientStateMachine {
     /// requests.
     mutating func awaitAnswer(now: Moment) {
         guard case .ready(_, let health) = state else { return }
-        health.owesAnswer = promptOnWire > 0
-        if promptOnWire > 0 {
+        health.owesAnswer = onWire.prompt > 0
+        if onWire.prompt > 0 {
             health.answerDue = now.adding(configuration.responseTimeout)
             if configuration.inquiresEarly { planInquiry(after: Self.inquiryPause, now: now) }
-        } else if waitingOnWire > 0 {
+        } else if onWire.waiting > 0 {
             health.answerDue = now.adding(configuration.waitSlice + configuration.responseTimeout)
         } else {
             health.answerDue = nil
@@ -129,7 +129,7 @@ extension ClientStateMachine {
             return finish(number, .failed(error), actions: &actions)
         }
         lanes[calls[number].lane.rawValue].lost(session: identity.session)
-        if calls[number].uncertain, now >= calls[number].keyKeptUntil ?? now {
+        if calls[number].uncertain, now >= calls[number].keyed?.keptUntil ?? now {
             let error = JobboardError(
                 .sessionExpired, "the session expired before the request could be retried",
                 outcome: .unknown)
@@ -147,10 +147,12 @@ extension ClientStateMachine {
         if call.work.provesQuorum { worked() }
         // The common case first: the `switch` below copies both of its operands.
         if case .write = call.work, call.waiter != nil { return finish(number, .response(response), actions: &actions) }
-        if !call.members.isEmpty, case .outcome(.exchanged(let outcomes)) = response, outcomes.count == call.members.count {
+        if !call.sharing.members.isEmpty, case .outcome(.exchanged(let outcomes)) = response,
+            outcomes.count == call.sharing.members.count
+        {
             return distribute(outcomes, of: number, now: now, actions: &actions)
         }
-        if call.waiter == nil, call.members.isEmpty, call.work.claims, case .outcome(let outcome) = response {
+        if call.waiter == nil, call.sharing.members.isEmpty, call.work.claims, case .outcome(let outcome) = response {
             return giveBack(outcome.claimedJobs, for: remove(number).caller, now: now)
         }
         switch (call.work, response) {

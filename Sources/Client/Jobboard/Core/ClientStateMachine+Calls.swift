@@ -40,7 +40,7 @@ extension ClientStateMachine {
         guard calls.contains(number) else { return }
         finish(number, .failed(error), actions: &actions)
         calls.recycle()
-        if case .ready(_, let health) = state, promptOnWire == 0 { health.owesAnswer = false }
+        if case .ready(_, let health) = state, onWire.prompt == 0 { health.owesAnswer = false }
     }
 
     /// Sends queued calls, as far as the node and the limits allow. Must be called after each batch of events.
@@ -57,7 +57,7 @@ extension ClientStateMachine {
             guard hold <= now else { return }
             health.hold = nil
         }
-        let before = (promptOnWire, waitingOnWire)
+        let before = (onWire.prompt, onWire.waiting)
         for name in SessionLane.Name.allCases { unpark(name) }
         if !gathered.isEmpty, !mayShare(health, now: now) {
             queue.prepend(contentsOf: gathered)
@@ -65,19 +65,20 @@ extension ClientStateMachine {
         }
         var early: [UInt64] = []
         var heartbeatDue = Moment.never
-        while promptOnWire < configuration.maximumOnWire, let number = queue.popFirst() {
+        while onWire.prompt < configuration.maximumOnWire, let number = queue.popFirst() {
             guard let call = calls.find(number), !call.isOnWire else { continue }
-            if !call.members.isEmpty, !call.uncertain {
+            if !call.sharing.members.isEmpty, !call.uncertain {
                 dissolve(number, alone: false)
                 continue
             }
-            if call.sharedBytes != nil, call.identity == nil, !call.uncertain, mayShare(health, now: now) {
+            if call.sharing.bytes != nil, call.identity == nil, !call.uncertain, mayShare(health, now: now) {
                 gathered.append(number)
                 continue
             }
             // An earlier copy went to the leader of a later term, so the answer of this leader would not be conclusive. Nor
             // would an older follower's refusal of an exchange.
-            guard call.addressed.allows(health.term), call.members.isEmpty || health.term > 0 || health.exchangesFrom < .never
+            guard call.addressed.allows(health.term),
+                call.sharing.members.isEmpty || health.term > 0 || health.exchangesFrom < .never
             else {
                 early.append(number)
                 continue
@@ -93,7 +94,7 @@ extension ClientStateMachine {
             }
             hold(now: now)
         }
-        if !health.owesAnswer, before.0 == 0, before.1 == 0 || promptOnWire > 0 { awaitAnswer(now: now) }
+        if !health.owesAnswer, before.0 == 0, before.1 == 0 || onWire.prompt > 0 { awaitAnswer(now: now) }
         health.answerDue = health.answerDue.map { min($0, heartbeatDue) }
     }
 
@@ -124,7 +125,7 @@ extension ClientStateMachine {
         earliestDeadline = min(earliestDeadline, deadline)
         let call = calls.blank()
         call.begin(
-            work, key: key, keptUntil: key == nil ? nil : now.adding(configuration.keyTime), waiter: waiter, ticket: ticket,
+            work, keyed: key.map { ($0, now.adding(configuration.keyTime)) }, waiter: waiter, ticket: ticket,
             deadline: deadline, waitUntil: waitUntil, order: nextOrder)
         nextOrder += 1
         return calls.insert(call)
@@ -132,7 +133,7 @@ extension ClientStateMachine {
 
     /// Ends a call and passes the reply to its caller, if it still has one.
     mutating func finish(_ number: UInt64, _ reply: consuming Reply, actions: inout Actions<Waiter>) {
-        if !calls[number].members.isEmpty { return endExchange(number, reply, actions: &actions) }
+        if !calls[number].sharing.members.isEmpty { return endExchange(number, reply, actions: &actions) }
         if let waiter = remove(number).waiter { actions.completions.append(.init(waiter: waiter, reply: reply)) }
     }
 
@@ -142,9 +143,9 @@ extension ClientStateMachine {
         let call = calls.remove(number)
         takeOffWire(call)
         if let identity = call.identity { lanes[call.lane.rawValue].settled(identity) }
-        if let carrier = call.carrier.take() {
-            carrier.call.openMembers -= 1
-            if carrier.call.openMembers == 0 { remove(carrier.number) }
+        if let carrier = call.sharing.carrier.take() {
+            carrier.call.sharing.openMembers -= 1
+            if carrier.call.sharing.openMembers == 0 { remove(carrier.number) }
         }
         return call
     }
@@ -157,7 +158,7 @@ extension ClientStateMachine {
             actions.sends.append(.init(number: 0, request: .cancel(number)))
         }
         calls[number].waiter = nil
-        guard calls[number].work.claims, calls[number].key == nil, calls[number].effect == .unknown else {
+        guard calls[number].work.claims, calls[number].keyed == nil, calls[number].effect == .unknown else {
             remove(number)
             return
         }
@@ -175,8 +176,8 @@ extension ClientStateMachine {
     mutating func takeOffWire(_ call: Call<Waiter>) {
         guard case .onWire(_, let wait) = call.phase else { return }
         call.phase = .queued
-        if wait > 0 { waitingOnWire -= 1 } else { promptOnWire -= call.width }
-        if call.isShared { sharedOnWire -= call.width }
+        if wait > 0 { onWire.waiting -= 1 } else { onWire.prompt -= call.sharing.width }
+        if call.isShared { onWire.shared -= call.sharing.width }
     }
 
     private mutating func unpark(_ name: SessionLane.Name) {
@@ -192,8 +193,8 @@ extension ClientStateMachine {
         let wait = min(call.waitUntil.left(at: now), configuration.waitSlice)
         guard let request = request(call, number, to: term, wait: wait, now: now) else { return }
         call.phase = .onWire(since: now, wait: wait)
-        if wait > 0 { waitingOnWire += 1 } else { promptOnWire += call.width }
-        if call.isShared { sharedOnWire += call.width }
+        if wait > 0 { onWire.waiting += 1 } else { onWire.prompt += call.sharing.width }
+        if call.isShared { onWire.shared += call.sharing.width }
         actions.sends.append(.init(number: number, request: request, caller: call.caller, isChecked: call.isShared))
     }
 
@@ -235,7 +236,7 @@ extension ClientStateMachine {
             identity = nil
         }
         if identity == nil {
-            identity = lanes[lane.rawValue].identify(width: call.width)
+            identity = lanes[lane.rawValue].identify(width: call.sharing.width)
             call.identity = identity
         }
         guard let identity else {
@@ -245,7 +246,7 @@ extension ClientStateMachine {
         }
         return SessionCommand(
             session: identity.session, sequence: identity.sequence,
-            acknowledgedBelow: lanes[lane.rawValue].acknowledgedBelow(for: identity), key: call.key, command: command)
+            acknowledgedBelow: lanes[lane.rawValue].acknowledgedBelow(for: identity), key: call.keyed?.key, command: command)
     }
 
     /// The request that tells the node which session the lane's number stands for.

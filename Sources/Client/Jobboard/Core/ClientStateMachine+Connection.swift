@@ -113,7 +113,7 @@ extension ClientStateMachine {
     /// is unknown; the answer to the retry, which has the same identity, will tell.
     mutating func reclaim(actions: inout Actions<Waiter>) {
         actions.sends.removeAll()
-        guard promptOnWire > 0 || waitingOnWire > 0 else { return }
+        guard onWire.prompt > 0 || onWire.waiting > 0 else { return }
         var numbers = calls.numbers { $0.isOnWire }
         numbers.sort { calls[$0].order < calls[$1].order }
         for number in numbers {

@@ -15,11 +15,11 @@ extension ClientStateMachine {
         health.exchangesFrom <= now && health.term > 0 && lanes[SessionLane.Name.prompt.rawValue].room >= Self.mostOperations
     }
 
-    /// Sends the gathered calls once they are worth an exchange beside those that are under way. So a lone call goes at once,
+    /// Sends the gathered calls once they are worth an exchange beside those that are in flight. So a lone call goes at once,
     /// and the others wait for one answer at most.
     mutating func sendGathered(to term: UInt64, now: Moment, actions: inout Actions<Waiter>) {
-        while !gathered.isEmpty, gathered.count * shareFactor >= sharedOnWire, promptOnWire < configuration.maximumOnWire {
-            let most = min(Self.mostOperations, configuration.maximumOnWire - promptOnWire)
+        while !gathered.isEmpty, gathered.count * shareFactor >= onWire.shared, onWire.prompt < configuration.maximumOnWire {
+            let most = min(Self.mostOperations, configuration.maximumOnWire - onWire.prompt)
             guard lanes[SessionLane.Name.prompt.rawValue].room >= most else { return }
             var (members, operations, bytes) = ([UInt64](), [Command](), 0)
             members.reserveCapacity(min(most, gathered.count))
@@ -31,7 +31,7 @@ extension ClientStateMachine {
                     caller = call.caller
                     members.append(number)
                     operations.append(operation)
-                    bytes += call.sharedBytes ?? 0
+                    bytes += call.sharing.bytes ?? 0
                 }
                 gathered.removeFirst()
             }
@@ -45,8 +45,10 @@ extension ClientStateMachine {
     {
         let number = open(.write(.exchange(operations)), timeout: .max, waiter: nil, now: now)
         let call = calls[number]
-        (call.members, call.openMembers, call.caller, call.order) = (members, members.count, caller, calls[members[0]].order)
-        for member in members { calls[member].carrier = (call, number) }
+        (call.sharing.members, call.sharing.openMembers, call.caller, call.order) = (
+            members, members.count, caller, calls[members[0]].order
+        )
+        for member in members { calls[member].sharing.carrier = (call, number) }
         return number
     }
 
@@ -56,18 +58,18 @@ extension ClientStateMachine {
         {
             return .abandon(claim, delayMilliseconds: delay, failure: nil)
         }
-        guard call.openMembers < call.members.count else { return command }
+        guard call.sharing.openMembers < call.sharing.members.count else { return command }
         // A call that has ended is not sent again.
         let gone = Command.refuse(.cancelled(outcome: .notApplied))
-        return .exchange(zip(call.members, command.operations).map { calls.contains($0) ? $1 : gone })
+        return .exchange(zip(call.sharing.members, command.operations).map { calls.contains($0) ? $1 : gone })
     }
 
     /// Gives each member its outcome.
     mutating func distribute(_ outcomes: [Outcome], of number: UInt64, now: Moment, actions: inout Actions<Waiter>) {
-        let members = remove(number).members
+        let members = remove(number).sharing.members
         for offset in members.indices {
             guard let call = calls.find(members[offset]) else { continue }
-            call.carrier = nil
+            call.sharing.carrier = nil
             var outcome = outcomes[offset]
             guard let waiter = call.waiter else {
                 if call.work.claims { giveBack(outcome.claimedJobs, for: call.caller, now: now) }
@@ -77,7 +79,7 @@ extension ClientStateMachine {
             switch outcome {
             // It had no effect. Alone, it may wait for what it needs.
             case .refused(let error) where error.code == .overloaded:
-                call.sharedBytes = nil
+                call.sharing.bytes = nil
                 queue.append(members[offset])
                 continue
             case .created: if let operation = call.work.operation { outcome = outcome.expanded(for: operation) }
@@ -99,15 +101,17 @@ extension ClientStateMachine {
         case .response: break
         }
         guard error.outcome != .notApplied else { return dissolve(number, alone: true) }
-        for member in calls[number].members where calls.contains(member) { finish(member, .failed(error), actions: &actions) }
+        for member in calls[number].sharing.members where calls.contains(member) {
+            finish(member, .failed(error), actions: &actions)
+        }
     }
 
     /// Queues the members of an exchange that had no effect, and never will.
     mutating func dissolve(_ number: UInt64, alone: Bool) {
-        for member in remove(number).members.reversed() {
+        for member in remove(number).sharing.members.reversed() {
             guard let call = calls.find(member) else { continue }
-            call.carrier = nil
-            if alone { call.sharedBytes = nil }
+            call.sharing.carrier = nil
+            if alone { call.sharing.bytes = nil }
             if call.waiter == nil, call.work.claims { remove(member) } else { queue.prepend(member) }
         }
     }
@@ -116,7 +120,7 @@ extension ClientStateMachine {
     mutating func formatIsTooOld(_ number: UInt64, now: Moment) {
         guard case .ready(_, let health) = state else { return }
         health.exchangesFrom = max(health.exchangesFrom, now.adding(Self.pauseForOldFormat))
-        guard calls[number].members.isEmpty else { return dissolve(number, alone: false) }
+        guard calls[number].sharing.members.isEmpty else { return dissolve(number, alone: false) }
         renumber(number)
         calls[number].uncertain = false
         calls[number].addressed.noneIsLeft()
@@ -127,7 +131,7 @@ extension ClientStateMachine {
 extension Call {
     /// Whether the state machine sends it in another form to a cluster of an older format.
     var needsFormatFour: Bool {
-        if case .write(.abandonUnstarted) = work { true } else { !members.isEmpty }
+        if case .write(.abandonUnstarted) = work { true } else { !sharing.members.isEmpty }
     }
 }
 

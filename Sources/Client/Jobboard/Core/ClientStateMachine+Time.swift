@@ -94,7 +94,7 @@ extension ClientStateMachine {
                 continue
             }
             if let waiter = calls[number].waiter {
-                let isElsewhere = (calls[number].carrier?.call ?? calls[number]).isElsewhere
+                let isElsewhere = (calls[number].sharing.carrier?.call ?? calls[number]).isElsewhere
                 var error = JobboardError(
                     isElsewhere ? .moved : .unavailable, "request timed out; \(attempts.trouble.text)",
                     outcome: calls[number].effect)

@@ -90,6 +90,14 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
         }
     }
 
+    /// Counts the calls on the wire. An exchange counts as its operations.
+    struct OnWire {
+        /// Those that the node should answer at once, and those that it may park.
+        var (prompt, waiting) = (0, 0)
+        /// The prompt ones that are in a shared exchange, or could have been.
+        var shared = 0
+    }
+
     let configuration: Configuration
     var state = Connection.idle
     /// The number of the current connection, or of the one being made; 0 before the first.
@@ -108,12 +116,7 @@ package struct ClientStateMachine<Waiter>: ~Copyable {
     /// Makes the token of a session, which must be random and impossible to guess.
     let newToken: @Sendable () -> SessionToken
     var nextOrder: UInt64 = 1
-    /// Calls on the wire: those that the node should answer at once, and those that it may park. An exchange counts as its
-    /// operations.
-    var promptOnWire = 0
-    var waitingOnWire = 0
-    /// Those of the former that are in a shared exchange, or could have been.
-    var sharedOnWire = 0
+    var onWire = OnWire()
     /// A lower bound of all calls' deadlines.
     var earliestDeadline = Moment.never
     /// Set while the client is closing: the time at which it closes even if claims were not given back.

@@ -2,6 +2,8 @@ extension Command {
     /// The operations of an exchange; otherwise the command itself.
     package var operations: [Command] { if case .exchange(let operations) = self { operations } else { [self] } }
 
+    package var operationCount: Int { if case .exchange(let operations) = self { operations.count } else { 1 } }
+
     /// The maximum length of the texts of a refusal that stands in an exchange.
     package static var refusalBytes: Int { 4096 }
 
@@ -29,30 +31,6 @@ extension Command {
         case .exchange, .refuse, .abandonUnstarted: true
         default: false
         }
-    }
-
-    /// The size of its large parts, if a client may put it into an exchange with other callers' commands. Nil if it would hold
-    /// those up: it is large, or the node may have to look for its dependencies on disk.
-    package var sharedBytes: Int? {
-        let bytes: Int?
-        switch self {
-        case .claim, .abandonUnstarted: return 0
-        case .claimNext(let want): return want.count <= Self.mostSharedJobs ? 0 : nil
-        case .post(_, let jobs): bytes = Self.sharedBytes(of: jobs)
-        case .consume(_, let result, let jobs): bytes = Self.sharedBytes(of: jobs).map { $0 + (result?.count ?? 0) }
-        case .extend(_, _, let progress, let checkpoint): bytes = (progress?.count ?? 0) + (checkpoint?.count ?? 0)
-        case .abandon(_, _, let text), .trash(_, let text): bytes = text?.utf8.count ?? 0
-        default: return nil
-        }
-        return bytes.flatMap { $0 <= Self.mostSharedBytes ? $0 : nil }
-    }
-
-    private static var mostSharedJobs: Int { 16 }
-    private static var mostSharedBytes: Int { 16 << 10 }
-
-    private static func sharedBytes(of jobs: [NewJob]) -> Int? {
-        guard jobs.count <= mostSharedJobs, !jobs.haveDependencies else { return nil }
-        return jobs.indices.reduce(0) { $0 + jobs[$1].textBytes }
     }
 }
 

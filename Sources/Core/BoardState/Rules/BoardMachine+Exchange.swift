@@ -27,13 +27,14 @@ extension BoardMachine {
         var (room, claims) = (Room(limits), EarlierClaims())
         for offset in operations.indices {
             if room.isUsedUp { break }
-            let call = SessionCommand(operation: operations[offset])
-            let applied = operate(call, &claims, events: &events)
-            let isBrief = applied.isPlainPost(call.command)
+            let operation = operations[offset]
+            let applied = operate(operation, &claims, events: &events)
+            let isBrief = applied.isPlainPost(operation)
             room.answer -= isBrief ? Self.briefBytes : answerBytes(of: applied)
             // The exchange is answered once, so a claim that found nothing stays without a job.
-            kept.append(retained(of: applied) ?? .done)
-            room.kept -= kept[offset].cost
+            let retained = retained(of: applied) ?? .done
+            room.kept -= retained.cost
+            kept.append(retained)
             if hasDeferredWork { continueDeferredWork(into: &events) }
             guard answers else { continue }
             if isBrief, case .posted(let first, _) = applied {
@@ -49,10 +50,11 @@ extension BoardMachine {
     private static var briefBytes: Int { 32 }
 
     @inline(__always)
-    private mutating func operate(_ call: SessionCommand, _ claims: inout EarlierClaims, events: inout [JobEvent]) -> Applied {
+    private mutating func operate(_ operation: Command, _ claims: inout EarlierClaims, events: inout [JobEvent]) -> Applied {
         do throws(JobboardError) {
-            if case .claimNext(let want) = call.command { return try claimNext(want, after: &claims, events: &events) }
-            return commit(try plan(call, isChecked: false), events: &events)
+            if case .claimNext(let want) = operation { return try claimNext(want, after: &claims, events: &events) }
+            try check(operation)
+            return commit(try plan(checked: operation, in: 0), events: &events)
         } catch {
             return .other(.refused(error))
         }
@@ -68,7 +70,7 @@ extension BoardMachine {
         guard claims.jobs < want.count else { return .nothingClaimed }
         want.count -= claims.jobs
         if want.name != nil, claims.beganIndex { throw Self.buildingNameIndex(of: want.board) }
-        let plan = try plan(SessionCommand(operation: .claimNext(want)), isChecked: true)
+        let plan = try plan(checked: .claimNext(want), in: 0)
         let beginsIndex = needsNameIndex(want) && boards.indexes[want.board].map(hasManyJobs) == true
         let applied = commit(plan, events: &events)
         if beginsIndex {

@@ -1,9 +1,15 @@
 /// The one decision about each command, for the leader before it logs the command and for every node that applies it.
 extension BoardMachine {
     /// Throws the refusal. `isChecked`: see `apply`.
+    @inline(__always)
     func plan(_ call: SessionCommand, isChecked: Bool) throws(JobboardError) -> Plan {
         if !isChecked, call.command.needsSession { try check(call.command) }
-        switch call.command {
+        return try plan(checked: call.command, in: call.session)
+    }
+
+    /// `session`: the number of the session that the command came in.
+    func plan(checked command: Command, in session: UInt64) throws(JobboardError) -> Plan {
+        switch command {
         case .post(let board, let jobs): return try planPost(jobs, on: board)
         case .claim(let board, let id, let who, let lease, let key):
             let session = try sessionToOwn(key)
@@ -62,8 +68,8 @@ extension BoardMachine {
         case .flow(let board, let command): return try plan(command, on: board)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
 
-        case .openSession(let key, let ttl): return try planSession(key, ttlMilliseconds: ttl, call)
-        case .closeSession: return .closeSession(try sessionSlot(of: call))
+        case .openSession(let key, let ttl): return try planSession(key, ttlMilliseconds: ttl, in: session)
+        case .closeSession: return .closeSession(try sessionSlot(of: session))
         case .openOwningSession(let key, let who, let ttl): return try planOwningSession(key, who: who, ttlMilliseconds: ttl)
         case .closeOwningSession(let key):
             return owningSessions.slot(of: key).map { .closeOwningSession($0) } ?? .noOp(.sessionClosed)

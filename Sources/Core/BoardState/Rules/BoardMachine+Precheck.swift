@@ -43,7 +43,7 @@ extension BoardMachine {
 
     /// Whether the request's session or idempotency key has its answer. Throws if either refuses it.
     private func isRepeated(_ call: SessionCommand) throws(JobboardError) -> Bool {
-        let slot = try sessionSlot(of: call)
+        let slot = try sessionSlot(of: call.session)
         if !sessions.isNew(slot, call) {
             switch admission(slot, RepeatedRequest(call)) {
             case .new: break

@@ -1,8 +1,8 @@
 extension BoardMachine {
     /// Throws `session_expired`.
     @inline(__always)
-    func sessionSlot(of call: SessionCommand) throws(JobboardError) -> SessionSlot {
-        guard let slot = sessions.slot(of: call.session) else { throw Self.sessionExpired(call.session) }
+    func sessionSlot(of id: UInt64) throws(JobboardError) -> SessionSlot {
+        guard let slot = sessions.slot(of: id) else { throw Self.sessionExpired(id) }
         return slot
     }
 
@@ -11,9 +11,9 @@ extension BoardMachine {
     }
 
     /// If the table is full, new sessions are refused: existing ones are never evicted.
-    func planSession(_ key: SessionKey, ttlMilliseconds: UInt32, _ call: SessionCommand) throws(JobboardError) -> Plan {
-        guard call.session == 0 else { throw JobboardError(.invalidArgument, "a session can't be opened under another session") }
-        try check(call.command)
+    func planSession(_ key: SessionKey, ttlMilliseconds: UInt32, in session: UInt64) throws(JobboardError) -> Plan {
+        guard session == 0 else { throw JobboardError(.invalidArgument, "a session can't be opened under another session") }
+        try check(.openSession(key, ttlMilliseconds: ttlMilliseconds))
         if let slot = sessions.slot(of: key) { return .renewSession(slot) }
         guard sessions.count < limits.sessions else {
             throw JobboardError(.overloaded, "the cluster has \(sessions.count) sessions, which is the limit; try again later")

@@ -64,6 +64,7 @@ package enum RetainedOutcome: Sendable, Equatable {
     }
 
     /// The accounted size in bytes, at least as much as the outcome takes in memory and in a snapshot.
+    @inline(__always)
     package var cost: Int {
         switch self {
         case .posted(_, let others): StateCost.retained + others.count * StateCost.retainedJob
@@ -72,9 +73,12 @@ package enum RetainedOutcome: Sendable, Equatable {
         case .done, .bulk: StateCost.retained
         case .refused(let error):
             2 * StateCost.retained + error.textBytes
-        case .exchanged(let kept): kept.indices.reduce(StateCost.retained) { $0 + kept[$1].cost }
+        case .exchanged(let kept): Self.cost(of: kept)
         }
     }
+
+    @inline(never)
+    private static func cost(of kept: [RetainedOutcome]) -> Int { kept.indices.reduce(StateCost.retained) { $0 + kept[$1].cost } }
 }
 
 extension Outcome {

@@ -65,7 +65,7 @@ struct Batch: Sendable {
     fileprivate mutating func add(_ write: Write, _ command: borrowing ByteWriter, growth: UInt64) {
         command.append(to: &payload)
         claimedJobs += write.call.command.mostJobs
-        if case .exchange(let all) = write.call.command { operations += all.count } else { operations += 1 }
+        operations += write.call.command.operationCount
         writes.append(write)
         self.growth += growth
     }

@@ -10,7 +10,7 @@ package struct ByteWriter: ~Copyable {
     /// The number of bytes written so far.
     package private(set) var count = 0
 
-    package init() { self.init(.allocate(byteCount: 512, alignment: 8), isOwned: true) }
+    package init(capacity: Int = 512) { self.init(.allocate(byteCount: max(1, capacity), alignment: 8), isOwned: true) }
 
     private init(_ memory: UnsafeMutableRawBufferPointer, isOwned: Bool) {
         self.memory = memory

@@ -1,6 +1,8 @@
 import BoardRules
 import Consensus
 import NodeEngine
+import WireFormat
+import Glibc
 
 /// An engine and the inputs for its next turn. The arrays are reused, so that turns don't allocate them each time. Not
 /// copyable, since the compiler would copy the whole engine to read one property through the loop's reference.
@@ -8,6 +10,7 @@ struct EngineTurns: ~Copyable {
     private(set) var engine: Engine
     private(set) var commits = CommitClock()
     private var inputs: [EngineInput] = []
+    private var weight = 0
     private var effects: [EngineEffect] = []
     private var feed: EventFeed?
     /// As of the end of the last turn.
@@ -18,22 +21,25 @@ struct EngineTurns: ~Copyable {
         hasDeferredWork = engine.hasDeferredWork
     }
 
-    /// A turn starts early once this many inputs are pending. When hundreds of requests arrive together, the first are written to
+    /// A turn starts early once this many inputs are pending, counting an exchange as its operations. When hundreds of requests arrive together, the first are written to
     /// disk and sent to peers while the rest is still being read; otherwise the nodes would wait for each other in turn.
-    private static let inputsPerTurn = 128
+    private static let inputsPerTurn = getenv("JB_TURN").map { Int(atoi($0)) } ?? 128
 
-    var isFull: Bool { inputs.count >= Self.inputsPerTurn }
+    var isFull: Bool { weight >= Self.inputsPerTurn }
     /// There is something to do.
     var isDue: Bool { !inputs.isEmpty || hasDeferredWork }
 
-    mutating func add(_ input: consuming EngineInput) { inputs.append(input) }
+    mutating func add(_ input: consuming EngineInput) {
+        if case .request(_, .write(let call, _)) = input { weight += call.command.operationCount } else { weight += 1 }
+        inputs.append(input)
+    }
 
     /// Runs one turn with all inputs, and returns its effects. The array should be given back with `reuse`.
     mutating func run(at moment: Moment) -> [EngineEffect] {
         var effects: [EngineEffect] = []
         swap(&effects, &self.effects)
         engine.step(taking: &inputs, at: moment, into: &effects)
-        hasDeferredWork = engine.hasDeferredWork
+        (weight, hasDeferredWork) = (0, engine.hasDeferredWork)
         commits.turned(
             isLeader: engine.replica.isLeader, last: engine.replica.log.lastIndex, commit: engine.replica.commit)
         return effects

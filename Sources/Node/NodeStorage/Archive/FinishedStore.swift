@@ -138,9 +138,12 @@ extension JournalBlock {
     }
 
     init(_ positions: Range<UInt64>, time: UInt64, jobs: inout [FinishedJob]) {
-        var writer = ByteWriter()
-        var layout = Layout.jobs
-        jobs.lendEach { if $0.fate != .complete { layout = .records } }
+        var (layout, bytes) = (Layout.jobs, 0)
+        jobs.lendEach {
+            if $0.fate != .complete { layout = .records }
+            bytes += $0.job.answerBytes
+        }
+        var writer = ByteWriter(capacity: bytes)
         writer.u8(layout.rawValue)
         jobs.lendEach { if layout == .jobs { writer.finished($0) } else { writer.archived($0) } }
         self.init(first: positions.lowerBound, count: UInt32(clamping: positions.count), time: time, payload: writer.bytes)

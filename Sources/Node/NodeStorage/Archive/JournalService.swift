@@ -197,7 +197,7 @@ package final class JournalService: EventRecorder {
 
 extension JournalBlock {
     init(_ page: EventPage) {
-        var writer = ByteWriter()
+        var writer = ByteWriter(capacity: page.byteCount)
         for offset in page.indices { writer.event(page[offset]) }
         let time = min(UInt64(max(0, page[0].time.milliseconds)), JournalOptions.latestTime)
         self.init(first: page[0].position, count: UInt32(page.count), time: time, payload: writer.bytes)
