@@ -148,13 +148,20 @@ struct ConversationFuzzer {
         case 13: return .startBulk(bulkRequest())
         case 11: return .configure(board: text(), settings(), resets: chance(0.5))
         case 14: return .abandonUnstarted(credential(), delayMilliseconds: chance(0.5) ? nil : number())
-        case 15: return .refuse(JobboardError(.init(rawValue: text()), text()))
-        // Also with commands that can't be operations.
-        case 16, 17: return .exchange((0..<Int.random(in: 0...4, using: &dice)).map { _ in command() })
+        case 15...17: return .exchange((0..<Int.random(in: 0...4, using: &dice)).map { _ in operation() })
         default:
             return .consume(
                 credential(), result: chance(0.5) ? nil : Array(text().utf8), followUps: chance(0.5) ? [] : [newJob(), newJob()])
         }
+    }
+
+    private mutating func operation() -> Command {
+        let any = command()
+        if case .claimNext(var want) = any {
+            want.fillsUp = chance(0.5)
+            return .claimNext(want)
+        }
+        return any.isOperation ? any : .refuse(JobboardError(.init(rawValue: text()), text()))
     }
 
     /// It matches no job of honest clients, which have no such tag.
