@@ -92,8 +92,7 @@ struct ClientSharingTests {
     @Test func anExchangeEndsWithItsLastCall() throws {
         _ = submit([.post("a"), .post("b")], seconds: [1, 1])
         #expect(client.wait(milliseconds: 1000).completions.count == 2)
-        client.disconnect()
-        #expect(client.machine.nextWakeup == .never)
+        #expect(client.disconnect().connect == nil, "nothing is left to send again")
     }
 
     @Test func theJobsOfACancelledClaimAreGivenBackUnstarted() throws {
