@@ -2,7 +2,6 @@ import BoardRules
 import Consensus
 import NodeEngine
 import WireFormat
-import Glibc
 
 /// An engine and the inputs for its next turn. The arrays are reused, so that turns don't allocate them each time. Not
 /// copyable, since the compiler would copy the whole engine to read one property through the loop's reference.
@@ -21,9 +20,10 @@ struct EngineTurns: ~Copyable {
         hasDeferredWork = engine.hasDeferredWork
     }
 
-    /// A turn starts early once this many inputs are pending, counting an exchange as its operations. When hundreds of requests arrive together, the first are written to
-    /// disk and sent to peers while the rest is still being read; otherwise the nodes would wait for each other in turn.
-    private static let inputsPerTurn = getenv("JB_TURN").map { Int(atoi($0)) } ?? 128
+    /// A turn starts early once this many inputs are pending, counting an exchange as its operations. When hundreds of requests
+    /// arrive together, the first are written to disk and sent to peers while the rest is still being read; otherwise the nodes
+    /// would wait for each other in turn.
+    private static let inputsPerTurn = 128
 
     var isFull: Bool { weight >= Self.inputsPerTurn }
     /// There is something to do.
