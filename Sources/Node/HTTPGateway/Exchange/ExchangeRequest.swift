@@ -66,7 +66,7 @@ struct ExchangeRequest {
 
     /// The response's body. `outcomes`: one for each command.
     func answer(_ outcomes: [Outcome]) -> [UInt8] {
-        var writer = OutcomeWriter(capacity: 992 + 160 * outcomes.count)
+        var writer = OutcomeWriter(for: outcomes)
         var next = 0
         writer.list(#"{"outcomes":["#, count: operations.count) { writer, index in
             switch operations[index] {

@@ -10,6 +10,13 @@ struct OutcomeWriter {
 
     init(capacity: Int = 224) { bytes.reserveCapacity(capacity) }
 
+    /// With room for these outcomes, since growing copies all that was written.
+    init(for outcomes: [Outcome]) {
+        var capacity = 992 + 128 * outcomes.count
+        for case .claimed(let jobs) in outcomes { capacity = jobs.indices.reduce(capacity) { $0 + 640 + jobs[$1].details.count } }
+        self.init(capacity: capacity)
+    }
+
     /// An object with one array. `start`: its text up to the first item.
     mutating func list(_ start: StaticString, count: Int, _ item: (inout OutcomeWriter, Int) -> Void) {
         add(start)
@@ -27,7 +34,6 @@ struct OutcomeWriter {
         case (.posted(let jobs, let duplicates), .post(_, let sent)) where jobs.count == sent.count:
             list(#"{"posted":["#, count: jobs.count) { $0.write(posted: jobs[$1], duplicate: duplicates[$1], sent: sent[$1]) }
         case (.claimed(let jobs), _):
-            bytes.reserveCapacity(bytes.count + 640 * jobs.count)
             list(#"{"jobs":["#, count: jobs.count) { $0.write(jobs[$1]) }
         case (.changed(let job), _) where returnsJob:
             add(#"{"job":"#)
@@ -126,6 +132,7 @@ struct OutcomeWriter {
 
     // MARK: Values, each after a fixed text
 
+    @inline(__always)
     private mutating func add(_ text: StaticString) { text.withUTF8Buffer { bytes.append(contentsOf: $0) } }
 
     private mutating func add(_ label: StaticString, json: [UInt8]) {
