@@ -60,6 +60,11 @@ struct ClientSharingTests {
         #expect(names(client.answer(many.number, .outcome(.exchanged(outcomes))).sends.first) == ["late"])
     }
 
+    @Test func laterCallsDoNotTakeAGatheredCallsPlace() throws {
+        let sends = submit([.post("a")] + Array(repeating: .read(.status, fresh: false), count: 2000))
+        #expect(sends.count == 1024 && sends.contains { names($0) == ["a"] })
+    }
+
     @Test func largeWaitingAndUndecodableCallsGoAlone() throws {
         let large = NewJob(name: "large", details: Array(repeating: 49, count: 100_000))
         let sends = submit([

@@ -16,14 +16,20 @@ extension JobboardClient {
         for offset in outcomes.indices {
             if case .refused(let error) = outcomes[offset] { outcomes[offset] = .refused(error.reworded) }
             guard idempotencyKey != nil, case .claimed(let jobs) = outcomes[offset], let job = jobs.first else { continue }
-            if let secret = operations[offset].owningSession {
-                let token = SessionToken(high: secret.high, low: secret.low)
-                try await check(job, isOwnedBy: JobSession(number: 0, worker: "", ttl: .zero, token: token), timeout: timeout)
-            } else {
-                try checkLease(of: job)
+            do throws(JobboardError) {
+                try await check(job, of: operations[offset].owningSession, timeout: timeout)
+            } catch {
+                // The other operations were applied.
+                outcomes[offset] = .refused(error)
             }
         }
         return outcomes
+    }
+
+    private func check(_ job: Job, of secret: SessionKey?, timeout: Duration?) async throws(JobboardError) {
+        guard let secret else { return try checkLease(of: job) }
+        let token = SessionToken(high: secret.high, low: secret.low)
+        try await check(job, isOwnedBy: JobSession(number: 0, worker: "", ttl: .zero, token: token), timeout: timeout)
     }
 
     /// Opens a session in which a caller numbers its exchanges.

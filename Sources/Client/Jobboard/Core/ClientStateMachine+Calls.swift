@@ -65,7 +65,8 @@ extension ClientStateMachine {
         }
         var early: [UInt64] = []
         var heartbeatDue = Moment.never
-        while onWire.prompt < configuration.maximumOnWire, let number = queue.popFirst() {
+        // Gathered calls keep their places, or later ones could take them again and again.
+        while onWire.prompt + gathered.count < configuration.maximumOnWire, let number = queue.popFirst() {
             guard let call = calls.find(number), !call.isOnWire else { continue }
             if !call.sharing.members.isEmpty, !call.uncertain {
                 dissolve(number, alone: false)

@@ -5,7 +5,7 @@ import WireFormat
 // Concurrent calls share exchanges. Each stays a call of its own, with its deadline and cancellation; the exchange is one more
 // call, without a caller, and has the session's number and the retries. See `Docs/Design/Exchanges.md`.
 extension ClientStateMachine {
-    private static var mostOperations: Int { shareMost }
+    private static var mostOperations: Int { 128 }
     private static var mostBytes: Int { 64 << 10 }
     /// How long single commands are sent after a cluster has refused an exchange for its format.
     private static var pauseForOldFormat: Int64 { .milliseconds(10_000) }
@@ -16,9 +16,9 @@ extension ClientStateMachine {
     }
 
     /// Sends the gathered calls once they are worth an exchange beside those that are in flight. So a lone call goes at once,
-    /// and the others wait for one answer at most.
+    /// and none waits longer than those take.
     mutating func sendGathered(to term: UInt64, now: Moment, actions: inout Actions<Waiter>) {
-        while !gathered.isEmpty, gathered.count * shareFactor >= onWire.shared, onWire.prompt < configuration.maximumOnWire {
+        while !gathered.isEmpty, 4 * gathered.count >= onWire.shared, onWire.prompt < configuration.maximumOnWire {
             let most = min(Self.mostOperations, configuration.maximumOnWire - onWire.prompt)
             guard lanes[SessionLane.Name.prompt.rawValue].room >= most else { return }
             var (members, operations, bytes) = ([UInt64](), [Command](), 0)
@@ -134,8 +134,3 @@ extension Call {
         if case .write(.abandonUnstarted) = work { true } else { !sharing.members.isEmpty }
     }
 }
-
-// TUNING
-import Glibc
-let shareFactor = getenv("JB_SHARE").map { Int(atoi($0)) } ?? 4
-let shareMost = getenv("JB_MOST").map { Int(atoi($0)) } ?? 128

@@ -65,7 +65,8 @@ struct BenchCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Other calls of the first client meanwhile: large (256 KiB jobs) or waiting (claims).", valueName: "load"))
+            "Also load the same client, on the board BOARD-beside: large (256 KiB jobs, whose costs are included) "
+                + "or waiting (claims).", valueName: "load"))
     var beside: BenchNeighbour?
 
     @Option(
