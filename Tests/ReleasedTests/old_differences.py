@@ -30,8 +30,8 @@ DIFFERENCES = [
         "a duration may now be a text, such as '5'",
     ),
     Difference(
-        "0.2.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method_and_acts_once", "{id}/cancel", ALLOWED,
-        "its last line finds new routes that it hasn't called",
+        "0.2.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method_and_acts_once", "assert ['POST /v1/", ALLOWED,
+        "its last line finds routes that it hasn't called: new ones, and those that exchanges replace",
     ),
     Difference(
         "0.2.0", "SecurityTests/test_access.py::test_each_route_with_each_role", "Extra items in the left set", ALLOWED,
@@ -77,6 +77,29 @@ DIFFERENCES = [
     Difference(
         "0.3.0", "CeleryTests/test_celery_faults.py::test_a_task_that_celery_forgets", "this Celery forgets no task", SKIPPED,
         "it is for older versions of Celery",
+    ),
+    Difference(
+        "0.3.0", "PythonTests/test_task_surroundings.py::test_a_job_with_a_rate_does_not_wait", "timed out after", ALLOWED,
+        "it waits for a claim that was given back unstarted to show in claims",
+    ),
+    Difference(
+        "0.3.0", "PythonTests/test_sharing.py::", "assert|timed out after|_consume_in_company", PRIVATE,
+        "they hold and count the requests that calls shared before exchanges; today's file has the same tests", is_race=True,
+    ),
+    *(
+        Difference(release, tests, symptom, PRIVATE, "it watches or loses the requests that the client sent before exchanges")
+        for releases, tests, symptom in [
+            ("0.3.0", "PythonTests/test_lost_answers.py::test_every_route_has_a_method", "assert ['POST /v1/"),
+            ("0.2.0 0.3.0", "PythonTests/test_lost_answers.py::test_the_common_calls_use_no", "assert ['/v1/exchang"),
+            ("0.2.0 0.3.0", "PythonTests/test_lost_answers.py::test_a_claim_whose_answer_is_lost", "without an HTTP answer"),
+            ("0.2.0 0.3.0", "PythonTests/test_lost_answers.py::test_a_claim_whose_ending_never", "DID NOT RAISE"),
+            ("0.2.0 0.3.0", "PythonTests/test_tasks.py::test_a_proxy_error_neither_fails", "'/v1/finish'"),
+            ("0.3.0", "PythonTests/test_steps.py::test_a_step_is_stored_after_an_outage", "([1], 2, 1)"),
+            ("0.3.0", "PythonTests/test_shortcut.py::test_waits_and_stale_reads", "the answer was lost"),
+            ("0.3.0", "TaskFlowTests/test_board.py::test_consumes_that_share_a_request", "'finish' in"),
+            ("0.3.0", "CeleryTests/test_celery_consuming.py::test_an_acknowledgement_outlasts", "timed out after"),
+        ]
+        for release in releases.split()
     ),
 ]
 

@@ -244,7 +244,8 @@ class _Exchange(Request):
         nodes, end, turns = cluster.nodes, time.monotonic() + timeout, 0
         while True:
             try:
-                outcomes = (yield from calls.send(cluster, self, timeout=timeout))["outcomes"]
+                if (outcomes := ((yield from calls.send(cluster, self, timeout=timeout)) or {}).get("outcomes")) is None:
+                    raise JobboardError(f"{self.node} has answered without outcomes", "unknown")
                 break
             except JobboardError as error:
                 self.error = error.with_traceback(None)
