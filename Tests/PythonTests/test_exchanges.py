@@ -167,6 +167,15 @@ def test_a_repeated_abandon_is_told_from_one_whose_claim_was_lost(any_client, pr
     assert direct.get(kept).claims == 0
 
 
+def test_finish_claims_follow_ups_but_not_what_it_abandons(client, direct):
+    direct.post_many([NewJob("given up"), NewJob("done")])
+    with client.session(ttl=HOUR) as session:
+        given_up, done = session.claim_next(2)
+        finished = session.finish([Abandon(given_up), Consume(done, post=[NewJob("next")])], 5)
+        assert (finished.errors, [job.name for job in finished.jobs]) == ({}, ["next"])
+        assert direct.get(given_up).state == "UNCLAIMED"
+
+
 def test_claims_that_may_wait_use_exchanges_only_while_jobs_are_plenty(client, proxy, direct):
     direct.post_many([NewJob("x")] * 10)
     assert [len(client.claim_next(wait=PATIENCE, lease=HOUR)) for _ in range(10)] == [1] * 10

@@ -227,6 +227,25 @@ def test_a_cancelled_coroutine_neither_stops_nor_doubles_the_calls_that_it_was_s
     assert [job.name for job in direct.jobs()] == list("abde") and sizes(proxy) == ([1, 3, 1, 1] if is_older else [1, 3, 3])
 
 
+@pytest.mark.parametrize("cancelled", [0, 1], ids=["the sender", "another"])
+def test_the_jobs_of_a_cancelled_claim_are_given_back_by_a_call_that_shared_its_request(proxy, direct, cancelled):
+    async def main():
+        client = jobboard.AsyncClient(proxy.url, direct.board, timeout=PATIENCE)
+        first = asyncio.create_task(client.post("other"))
+        claims = [asyncio.create_task(client.claim_next(name="x", lease=HOUR, boards=[direct.board])) for _ in range(2)]
+        with holding(proxy, b"claim_next") as is_held:
+            await first
+            await asyncio.to_thread(is_held.wait, PATIENCE)
+            claims[cancelled].cancel()
+            await asyncio.wait([claims[cancelled]])
+        kept = await claims[1 - cancelled]
+        await asyncio.to_thread(wait_for, lambda: list(direct.jobs(state="claimed")) == kept)
+
+    jobs = direct.post_many([NewJob("x")] * 2)
+    asyncio.run(main())
+    assert direct.get(jobs[cancelled]).claims == 0
+
+
 def test_a_thread_gets_its_claim_although_the_one_that_sent_it_is_interrupted(proxy, direct):
     def interrupt(*_):
         # A handler's own call must not wait for the request that it has interrupted.

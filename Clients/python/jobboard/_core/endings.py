@@ -223,14 +223,18 @@ def _batches(endings: list[Ending]) -> list[tuple[str, list[Ending]]]:
 def _exchange_batch(
     cluster: Cluster, who: str, batch: list[Ending], claim: Mapping[str, Any] | None, result: Finished, end: float
 ) -> Call[None]:
+    # The claim may get follow-ups, but must not take back what is being abandoned.
+    first = [ending for ending in batch if ending._action != "abandon"]
+    batch = first + [ending for ending in batch if ending._action == "abandon"]
     items, operations = [ending._operation() for ending in batch], None
-    items += [values.encode_object({"action": "claim_next", **claim})] if claim else []
+    if claim:
+        items.insert(len(first), values.encode_object({"action": "claim_next", **claim}))
     if exchange.is_available(cluster):
         # Each ending gets this error further on.
         with suppress(InvalidArgument):
-            operations = exchange.Operations(items, who, claims=bool(claim), is_fenced=True)
+            operations = exchange.Operations(items, who, claim=len(first) if claim else None, is_fenced=True)
     outcomes = [None] * len(items) if operations is None else (yield from operations.perform(cluster, end))
-    if claim and (claimed := outcomes.pop()) is not None:
+    if claim and (claimed := outcomes.pop(len(first))) is not None:
         claim = None
         if isinstance(claimed, JobboardError):
             result.claim_error = claimed

@@ -14,11 +14,11 @@ from typing import Any
 
 from jobboard._core import calls, values
 from jobboard._core.attempts import Attempt, Wait
-from jobboard._core.calls import Call, Pause, Request, log
+from jobboard._core.calls import Background, Call, Pause, Request, log
 from jobboard._core.cluster import Cluster
 from jobboard._core.numbering import Numbering, Sequence
 from jobboard._core.security import Security
-from jobboard._core.sharing import Part
+from jobboard._core.sharing import MOST_ITEMS, Part
 from jobboard.errors import (
     Internal,
     InvalidArgument,
@@ -52,8 +52,8 @@ def time_left(cluster: Cluster, end: float) -> float:
 class Operations(Part):
     """One call's operations, as JSON objects.
 
-    `who`: for those that name none. `claims`: the last one is a claim. `is_fenced`: fences or an owning session make up for a
-    repetition.
+    `who`: for those that name none. `claim`: the index of the one that is a claim. `is_fenced`: fences or an owning session
+    make up for a repetition.
     """
 
     #: They do harm if they are applied twice.
@@ -69,10 +69,10 @@ class Operations(Part):
     #: They were refused as overloaded, which may have been for their key.
     _was_overloaded = False
 
-    def __init__(self, items: list[bytes], who: str | None = None, *, claims: bool, is_fenced: bool) -> None:
+    def __init__(self, items: list[bytes], who: str | None = None, *, claim: int | None, is_fenced: bool) -> None:
         super().__init__(items)
         self.who = None if who is None else values.encode(who)
-        self.claims, self.is_fenced = claims, is_fenced
+        self._claim, self.claims, self.is_fenced = claim, claim is not None, is_fenced
 
     def perform(self, cluster: Cluster, end: float) -> Call[list[Any]]:
         """Returns each operation's outcome or error, or None if it has to take its own route. Retries until `end`."""
@@ -84,9 +84,9 @@ class Operations(Part):
             if not (again := [index for index, result in enumerate(results) if self._may_pass(result)]):
                 break
             if not all(_is_left_over(results[index]) for index in again):
-                # Its own route waits for what a claim needs, and the endings before it mustn't.
-                if self.claims and again[-1] == len(items) - 1 and not _is_left_over(results[-1]):
-                    results[again.pop()] = None
+                # Its own route waits for what a claim needs, and the endings beside it mustn't.
+                if self._claim in again and not _is_left_over(results[self._claim]):
+                    results[again.pop(again.index(self._claim))] = None
                 if not again or time.monotonic() + (pause := calls.backoff(rounds)) >= end:
                     break
                 self._was_overloaded = True
@@ -265,6 +265,11 @@ class _Exchange(Request):
         nodes.has_exchanges = True
         if self.parts[-1].claims:
             nodes.has_large_jobs = self.answer_bytes > _LARGE_ANSWER
+            # A sender of a later round has left the first one, but is alone.
+            left = [part for part in self.parts if part._has_left and len(self.parts) > 1]
+            unread = [outcome for part in left for outcome in outcomes[part._first : part._first + len(part.items)]]
+            if jobs := [job for outcome in unread for job in outcome.get("jobs", ())]:
+                yield Background(_give_back(cluster, jobs))
         for outcome in outcomes:
             if "error" not in outcome and outcome.get("jobs", True):
                 self._numbering.had_effect(self._sequence[0] if self._sequence else None, self.began)
@@ -286,6 +291,15 @@ class _Exchange(Request):
             self.was_repeated = False
         else:
             self.was_repeated |= not 400 <= self.status < 500
+
+
+def _give_back(cluster: Cluster, jobs: list[Any]) -> Call[None]:
+    """For jobs whose caller was cancelled while another sent its claim."""
+    claims = [{"board": job["board"], "uuid": job["uuid"], "who": job["owner"], "fence": job["fence"]} for job in jobs]
+    items = [values.encode({"action": "abandon", **claim, "unstarted": True}) for claim in claims]
+    for first in range(0, len(items), MOST_ITEMS):
+        operations = Operations(items[first : first + MOST_ITEMS], claim=None, is_fenced=True)
+        yield from operations.perform(cluster, time.monotonic() + cluster.timeout)
 
 
 def _open(cluster: Cluster, numbering: Numbering) -> Call[Sequence | None]:
@@ -325,7 +339,7 @@ def send(
     """
     if (now := time.monotonic()) < cluster.nodes.lack_exchanges_until:
         return (yield from (otherwise() if otherwise else calls.send(cluster, request)))
-    operations = Operations([operation], claims=claims, is_fenced=is_fenced)
+    operations = Operations([operation], claim=0 if claims else None, is_fenced=is_fenced)
     operations.needs_key, operations.prefers_key = request.key is not None and not request.key_is_optional, prefers_key
     operations.was_repeated = request.was_repeated
     (result,) = yield from operations.perform(cluster, now + cluster.timeout)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from jobboard import _integrations
 from jobboard._app import App
 from jobboard._context import Context
-from jobboard._core import calls, values
+from jobboard._core import calls, exchange, values
 from jobboard._core.claims import Boards
 from jobboard._core.endings import Ending
 from jobboard._core.sessions import checked_ttl
@@ -156,6 +156,7 @@ class WorkerLoop:
             self._runners.close()
             if not is_working or supervision is None:
                 self._session.close()
+                self._client._transport.run(exchange.close(self._client._cluster))
             if supervision is not None:
                 supervision.leave(is_working)
         if core.error is not None:
