@@ -141,25 +141,11 @@ final class ClientLoop: NodeConversation {
             connector.connect(to: connect.node, as: connect.connection, unreachable: connect.unreachable, owner: self)
         }
         if let inquiry = actions.inquiry { inquire(inquiry) }
-        resume(&actions.completions)
+        actions.completions.lendEach { $0.waiter.resume(returning: $0.reply) }
         if actions.finished { finish() }
         armTimer()
         actions.reset()
         spare = actions
-    }
-
-    /// Callers that run on this loop can't make their next calls before it is free. So a long list is resumed in parts, and the
-    /// nodes work on the calls of one part while the next is made.
-    private func resume(_ completions: inout [Actions<Waiter>.Completion]) {
-        let part = 128
-        if completions.count > part + part / 2 {
-            var later = Array(completions[part...])
-            completions.removeLast(later.count)
-            completions.lendEach { $0.waiter.resume(returning: $0.reply) }
-            connector.eventLoop.assumeIsolated().execute { self.resume(&later) }
-        } else {
-            completions.lendEach { $0.waiter.resume(returning: $0.reply) }
-        }
     }
 
     private func inquire(_ inquiry: Actions<Waiter>.Inquiry) {
