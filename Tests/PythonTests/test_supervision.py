@@ -220,7 +220,7 @@ def test_a_slow_import_does_not_use_up_the_time_of_an_isolated_job(site):
     site.project.write("slow.py", source)
     site.start(app="slow")
     job = site.client.post("work.isolated", max_failures=1, max_run=60)
-    wait_for(lambda: site.client.get(job).claims > 1)
+    wait_for(lambda: sum(event.event == "CLAIMED" for event in site.client.history(job).events) > 1)
     site.open("gate")
     site.result(job)
     assert site.project.output.count("importing") == 1

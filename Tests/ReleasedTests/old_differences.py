@@ -83,6 +83,10 @@ DIFFERENCES = [
         "it waits for a claim that was given back unstarted to show in claims",
     ),
     Difference(
+        "0.3.0", "PythonTests/test_supervision.py::test_a_slow_import_does_not_use_up", "timed out after", ALLOWED,
+        "it waits for a claim that was given back unstarted to show in claims", is_race=True,
+    ),
+    Difference(
         "0.3.0", "PythonTests/test_sharing.py::", "assert|timed out after|_consume_in_company", PRIVATE,
         "they hold and count the requests that calls shared before exchanges; today's file has the same tests", is_race=True,
     ),

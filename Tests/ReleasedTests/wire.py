@@ -95,16 +95,25 @@ def _without_history(hello, data_format):
         return hello
     if data_format >= 3:
         return hello[: history.start()] + b"<history>"
+    return _without_last_extension(hello, history.start())
+
+
+def _without_exchanges(hello):
+    """Since 0.4.0, a node's hello ends with an empty extension that says that it knows exchanges."""
+    return _without_last_extension(hello, len(hello) - 2) if hello.endswith(b"\x05\x00") else hello
+
+
+def _without_last_extension(hello, start):
     reader = Reader(hello[8:])
     reader.string(), reader.varint(), reader.varint() and reader.string(), reader.varint()
     count = len(hello) - len(reader.rest)
-    return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : history.start()]
+    return hello[:count] + bytes([hello[count] - 1]) + hello[count + 1 : start]
 
 
 def described(body, data_format=2):
     """A node's frame without what varies: times, ports, measurements and the wording of errors."""
     if body.startswith(_HELLO):
-        return {"number": "hello", "body": _text(_without_history(body, data_format))}
+        return {"number": "hello", "body": _text(_without_history(_without_exchanges(body), data_format))}
     reader = Reader(without_additions(body, data_format))
     answer = {"tag": reader.take(1)[0], "number": reader.varint()}
     if answer["tag"] == _STATUS:
