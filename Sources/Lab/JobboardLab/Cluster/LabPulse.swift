@@ -102,6 +102,14 @@ final class LabPulse: Sendable {
         return answer
     }
 
+    /// Nil unless the node has applied its whole log.
+    private func stateAtRest(of node: Int) async -> (NodeStatus, digest: UInt64)? {
+        guard let status = await look(node), let answer = await compare(node), answer.index == status.applied,
+            status.commit == status.applied, status.lastIndex == status.applied
+        else { return nil }
+        return (status, answer.digest)
+    }
+
     /// Waits until all nodes have applied the whole log and have equal boards. Returns the last entry and the position of its
     /// last event.
     func agreement(within limit: Duration) async throws -> (entry: UInt64, position: UInt64)? {
@@ -109,12 +117,13 @@ final class LabPulse: Sendable {
         while .now < deadline {
             var all: [NodeStatus] = []
             var digests: Set<UInt64> = []
-            for node in nodes.harness.voters {
-                guard let status = await look(node), let answer = await compare(node), answer.index == status.applied,
-                    status.commit == status.applied, status.lastIndex == status.applied
-                else { continue }
-                all.append(status)
-                digests.insert(answer.digest)
+            // All at once, since a schedule may add an entry every second.
+            await withTaskGroup(of: (NodeStatus, digest: UInt64)?.self) { group in
+                for node in nodes.harness.voters { group.addTask { await self.stateAtRest(of: node) } }
+                for await case let (status, digest)? in group {
+                    all.append(status)
+                    digests.insert(digest)
+                }
             }
             if all.count == nodes.harness.voters.count, digests.count == 1, let first = all.first,
                 all.allSatisfy({ $0.applied == first.applied && $0.position == first.position })
