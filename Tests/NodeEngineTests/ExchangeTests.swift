@@ -230,7 +230,7 @@ extension LoneEngine {
         return try #require(response.commandOutcome ?? response.failure.map(Outcome.refused))
     }
 
-    /// `token`: that of a caller's session, in which the command has this `number`.
+    /// `token`: names a caller's session, in which the command has this `number`.
     fileprivate mutating func ask(
         _ command: Command, in token: SessionToken? = nil, number: UInt64 = 0, isRepeated: Bool = false, on connection: UInt64 = 1
     ) throws -> Outcome {

@@ -274,7 +274,7 @@ class World:
         if job.claim is not ending.claim:
             return
         job.claim = None
-        assert ending._is_unstarted == (ending.claim.fence not in self.started), "the count of claims is not that of runs"
+        assert ending._is_unstarted == (ending.claim.fence not in self.started), "claims and runs are counted differently"
         if isinstance(ending, Consume):
             job.is_done = True
         elif ending._fields["failure"] is not None:

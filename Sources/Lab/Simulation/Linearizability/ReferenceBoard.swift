@@ -77,7 +77,7 @@ struct ReferenceBoard {
         if case .exchange = call.command { coverage.add(.exchanges) }
     }
 
-    /// A command that had an effect, or an operation of one. `position`: that of the command's first event.
+    /// A command that had an effect, or an operation of one. `position`: where the command's events begin.
     private mutating func take(
         _ command: Command, _ outcome: Outcome, at position: UInt64, in entry: Entry, _ coverage: inout Coverage
     ) throws(Violation) {

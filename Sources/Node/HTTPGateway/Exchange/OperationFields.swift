@@ -1,7 +1,7 @@
 import BoardRules
 import WireFormat
 
-/// The keys of one operation, each checked by itself. Both readers fill it, so that the rules between keys exist once.
+/// The keys of one operation, checked separately. Both readers fill it, so that the rules between keys exist once.
 struct OperationFields {
     enum Action: String, CaseIterable {
         case post, claim, extend, consume, abandon, trash

@@ -114,7 +114,7 @@ extension OperationReader {
         try cursor.array(fewest...Schemas.limits.postJobs, newJob)
     }
 
-    /// A job with a rare field goes to the general reader by itself, so that it does not slow down its neighbours.
+    /// A job with a rare field goes to the general reader alone, so that it does not slow down its neighbours.
     private func newJob(_ cursor: inout JSONCursor) throws -> NewJob {
         var ahead = cursor
         if let job = try? usualJob(&ahead) {
