@@ -59,11 +59,14 @@ def tls(secure):
 def resolve(monkeypatch, *ports):
     """Every name gets these ports of the loopback address. Returns the names that are looked up."""
 
-    def getaddrinfo(host, *_):
+    def getaddrinfo(host, *rest, **options):
+        # Threads of earlier tests may still be calling their own nodes.
+        if host == "127.0.0.1":
+            return real(host, *rest, **options)
         names.append(host)
         return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", ("127.0.0.1", port)) for port in ports]
 
-    names = []
+    names, real = [], socket.getaddrinfo
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
     return names
 
