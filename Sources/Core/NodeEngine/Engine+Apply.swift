@@ -75,9 +75,10 @@ extension Engine {
             return answer
         }
         let isReplayed = call.key != nil && state.machine.repeatsAnother(RepeatedRequest(call))
+        // A single command has met the budgets when it was admitted, and a late copy's refusals were counted with the first.
+        let hasNewRefusals = call.command.isExchange && !state.machine.wasAnswered(call)
         var outcome = state.carryOut(call, isChecked: true)
-        // A single command has met the budgets when it was admitted.
-        if case .exchanged = outcome { outcome = countRefusal(outcome, of: call) }
+        if hasNewRefusals, case .exchanged = outcome { outcome = countRefusal(outcome, of: call) }
         return .answer(outcome, isReplayed: isReplayed)
     }
 
