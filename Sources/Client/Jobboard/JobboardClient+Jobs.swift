@@ -56,7 +56,8 @@ extension JobboardClient {
     public func claim(
         _ id: JobID, worker: String, lease: Duration? = nil, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
-        let command = Command.claim(board: board ?? self.board, job: id, who: worker, leaseMilliseconds: Self.lease(lease))
+        let command = Command.claim(
+            board: board ?? self.board, job: id, who: worker, leaseMilliseconds: Self.lease(lease), seesSteps: seesSteps)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }

@@ -52,7 +52,8 @@ extension JobboardClient {
         _ id: JobID, worker: String, session: JobSession, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> Job {
         let command = Command.claim(
-            board: board ?? self.board, job: id, who: worker, leaseMilliseconds: nil, session: session.secret)
+            board: board ?? self.board, job: id, who: worker, leaseMilliseconds: nil, session: session.secret,
+            seesSteps: seesSteps)
         guard case .claimed(let jobs) = try await outcome(of: command, timeout: timeout), let job = jobs.first else {
             throw Self.unexpectedResponse
         }
@@ -67,9 +68,10 @@ extension JobboardClient {
         worker: String, count: Int = 1, wait: Duration = .zero, session: JobSession, priorities: JobPriorities = [],
         name: String? = nil, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Job] {
-        let claim = ClaimNext(
+        var claim = ClaimNext(
             board: board ?? self.board, who: worker, count: UInt32(clamping: count), priorities: priorities, name: name,
             session: session.secret)
+        claim.seesSteps = seesSteps
         let response = try await ask(.claimNext(claim, wait: wait.clampedNanoseconds), timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }
         if let first = jobs.first { try await check(first, isOwnedBy: session, timeout: timeout) }

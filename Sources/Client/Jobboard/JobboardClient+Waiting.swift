@@ -21,9 +21,10 @@ extension JobboardClient {
         worker: String, count: Int = 1, wait: Duration = .zero, lease: Duration? = nil, priorities: JobPriorities = [],
         name: String? = nil, board: String? = nil, timeout: Duration? = nil
     ) async throws(JobboardError) -> [Job] {
-        let claim = ClaimNext(
+        var claim = ClaimNext(
             board: board ?? self.board, who: worker, count: UInt32(clamping: count), leaseMilliseconds: Self.lease(lease),
             priorities: priorities, name: name)
+        claim.seesSteps = seesSteps
         let work = Work.claimNext(claim, wait: wait.clampedNanoseconds)
         let response = try await ask(work, timeout: timeout).response()
         guard case .outcome(.claimed(let jobs)) = response else { throw Self.unexpectedResponse }

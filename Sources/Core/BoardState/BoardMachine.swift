@@ -27,6 +27,8 @@ package struct BoardMachine: Sendable {
         var archive: [ArchivePart: ArchivePlan] = [:]
         var format = DataFormat.one
         var lastPositionOfOldFormats: UInt64 = 0
+        var calls = CallIndex()
+        var setAside = SortedPages<SetAsideJob>()
     }
 
     /// Behind a reference, since they take hundreds of bytes and the machine is copied often.
@@ -87,6 +89,16 @@ package struct BoardMachine: Sendable {
     var parentIndex: ParentIndex {
         _read { yield rare.parentIndex }
         _modify { yield &rare.parentIndex }
+    }
+
+    var calls: CallIndex {
+        _read { yield rare.calls }
+        _modify { yield &rare.calls }
+    }
+
+    var setAside: SortedPages<SetAsideJob> {
+        _read { yield rare.setAside }
+        _modify { yield &rare.setAside }
     }
 
     var batches: BatchTable {

@@ -93,7 +93,7 @@ final class Model {
         switch command {
         case .post(let name, let jobs): return try post(jobs, on: board(name))
         case .claimNext(let want): return try claimNext(want)
-        case .claim(let name, let id, let who, let lease, let session):
+        case .claim(let name, let id, let who, let lease, let session, _):
             return [try claim(id, ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session))]
         case .extend(let credential, let lease, let progress, let checkpoint):
             extend(try held(credential), lease: lease, progress: progress, checkpoint: checkpoint)

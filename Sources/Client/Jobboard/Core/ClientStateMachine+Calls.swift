@@ -204,16 +204,19 @@ extension ClientStateMachine {
         let milliseconds = UInt32((wait + 999_999) / 1_000_000)
         switch call.work {
         case .write(let command):
-            guard let numbered = identified(call, number, toSend(command, of: call, now: now), now: now) else { return nil }
+            guard let numbered = identified(call, number, readable(toSend(command, of: call, now: now)), now: now) else {
+                return nil
+            }
             call.addressed.sent(to: term)
             return .write(numbered, Sending(term: term, isRepeated: call.uncertain))
         case .numbered(let command, let given):
             call.addressed.sent(to: term)
             return .write(
-                SessionCommand(session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: command),
+                SessionCommand(
+                    session: 0, sequence: given.number, acknowledgedBelow: given.acknowledgedBelow, command: readable(command)),
                 Sending(term: term, isRepeated: call.uncertain || given.isRepeated, session: given.session))
         case .claimNext(let claim, _):
-            guard let numbered = identified(call, number, .claimNext(claim), now: now) else { return nil }
+            guard let numbered = identified(call, number, readable(.claimNext(claim)), now: now) else { return nil }
             call.addressed.sent(to: term)
             return .write(numbered, Sending(term: term, isRepeated: call.uncertain, waitMilliseconds: milliseconds))
         case .openSession(let lane): return present(lane, resumed: false)
@@ -225,6 +228,12 @@ extension ClientStateMachine {
         case .waitForClaimable(let board, _): return .waitForClaimable(board: board, milliseconds: milliseconds)
         case .waitForEnd(let board, let job, _): return .waitForEnd(board: board, job: job, milliseconds: milliseconds)
         }
+    }
+
+    /// A node of an older version would refuse a claim that says it sees steps.
+    private func readable(_ command: consuming Command) -> Command {
+        if case .ready(_, let health) = state, health.exchangesFrom == .never { command.seesSteps = false }
+        return command
     }
 
     /// The command with its identity. A command that may have taken effect keeps the identity it was sent with, even if that

@@ -4,7 +4,9 @@ package struct BoardLimits: Sendable, Equatable {
     package var nameBytes = 255
     package var boardNameBytes = 128
     /// The maximum length of `details` or `result`, in bytes.
-    package var jsonBytes = 256 << 10
+    package var jsonBytes = 1 << 20
+    /// The same before format 4.
+    package var oldJSONBytes: Int { min(jsonBytes, 256 << 10) }
     /// The maximum length of a failure's text, in bytes.
     package var failureBytes = 16 << 10
     /// The maximum number of tags of a job, and their length in bytes.
@@ -13,6 +15,21 @@ package struct BoardLimits: Sendable, Equatable {
     /// The maximum length of the JSON text that tells a job's progress, in bytes.
     package var progressBytes = 1024
     package var checkpointBytes = 64 << 10
+    /// The maximum number and total size of a job's steps and signals.
+    package var steps = 10_000
+    package var stepBytes = 3 << 20
+    /// The maximum number of steps that one request records or waits for, and of a job's pending sleeps and waits.
+    package var stepsAtOnce = 1000
+    /// The maximum length of a signal's value, and the maximum number and total size of the signals in a job's inbox.
+    package var signalBytes = 64 << 10
+    package var inboxSignals = 1000
+    package var inboxBytes = 1 << 20
+    /// A child's result up to this length is copied into its callers' steps.
+    package var copiedResultBytes = 16 << 10
+    /// A job that this many steps wait for can't be called.
+    package var callers = 256
+    /// The maximum length of the details of an `on_trash` job, so that a job with all its parts fits into a frame.
+    package var hookBytes = 256 << 10
     /// The maximum number of jobs in one post, or of follow-ups in one consume.
     package var postJobs = 4096
     /// The maximum total length of the texts and details of all jobs in a post, in bytes.
@@ -101,6 +118,8 @@ package struct BoardLimits: Sendable, Equatable {
     package var pageBytes = 1 << 20
     /// A claim of several jobs ends when its answer reaches this many bytes.
     package var claimBytes = 4 << 20
+    /// It also ends before a job that would take it beyond this size. No job of format 3 does.
+    package var mostClaimBytes: Int { claimBytes + 512 << 10 }
     /// The maximum number of operations in an exchange.
     package var exchangeOperations = 2048
     /// An exchange refuses its remaining operations once its answer, or the part that a session keeps, has this many bytes.

@@ -18,6 +18,8 @@ public struct BoardStatus: Sendable, Equatable {
     public var unclaimed: Int { Int(summary.unclaimed) }
     /// How many of them can be claimed now. Jobs whose name is paused, or whose group is at a limit, count too.
     public var ready: Int { Int(summary.ready) }
+    /// How many of the unclaimed jobs are suspended.
+    public var suspended: Int { Int(summary.flow.suspended) }
     /// The number of claimed jobs.
     public var claimed: Int { Int(summary.claimed) }
     /// The number of all jobs ever consumed, whether still remembered or not.

@@ -31,6 +31,8 @@ package struct BoardsPage: Sendable, Equatable {
         /// Unclaimed jobs that wait for other jobs.
         package var dependent: UInt64 = 0
         package var schedules: UInt64 = 0
+        /// Unclaimed jobs that wait for their steps.
+        package var suspended: UInt64 = 0
 
         package init() {}
     }

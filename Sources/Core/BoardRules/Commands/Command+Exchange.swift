@@ -21,6 +21,7 @@ extension Command {
     package var isOperation: Bool {
         switch self {
         case .post, .claim, .claimNext, .extend, .abandon, .abandonUnstarted, .consume, .trash, .refuse: true
+        case .workflow(.record), .workflow(.signal): true
         default: false
         }
     }
@@ -28,8 +29,11 @@ extension Command {
     /// Whether the command has a tag or a field that format 3 lacks.
     package var needsFormatFour: Bool {
         switch self {
-        case .exchange, .refuse, .abandonUnstarted: true
-        default: false
+        case .exchange, .refuse, .abandonUnstarted, .workflow: true
+        case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].workflow != nil }
+        case .flow(_, .setSchedule(let schedule)): schedule.job.workflow != nil
+        case .startBulk(let want): want.filter.terms.contains { $0.field == .waitsFor }
+        default: seesSteps
         }
     }
 }

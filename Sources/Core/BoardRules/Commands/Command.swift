@@ -11,8 +11,9 @@ package enum Command: Sendable, Equatable {
     case closeSession
     /// Posts all jobs or none.
     case post(board: String, jobs: [NewJob])
-    /// `session`: owns the claim, which then has no lease.
-    case claim(board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil)
+    /// `session`: owns the claim, which then has no lease. `seesSteps`: see `Command.seesSteps`.
+    case claim(
+        board: String, job: JobID, who: String, leaseMilliseconds: UInt32?, session: SessionKey? = nil, seesSteps: Bool = false)
     indirect case claimNext(ClaimNext)
     /// `progress`: JSON text for the next worker of the job, and for people who look at it.
     /// `checkpoint`: JSON text that stays with the job; empty to remove it.
@@ -58,6 +59,7 @@ package enum Command: Sendable, Equatable {
     /// Ends the owning session with this number, since it was silent for too long. Only a leader proposes it.
     case expireSession(UInt64)
     indirect case flow(board: String, FlowCommand)
+    indirect case workflow(WorkflowCommand)
     /// Posts the runs of a schedule that are due. Only a leader proposes it.
     indirect case stepSchedule(ScheduleStep)
     /// Changes what the cluster keeps of its archive. Only a leader proposes it.
@@ -78,7 +80,7 @@ extension Command {
     package var owningSession: SessionKey? {
         get {
             switch self {
-            case .claim(_, _, _, _, let key): key
+            case .claim(_, _, _, _, let key, _): key
             case .claimNext(let want): want.session
             case .openOwningSession(let key, _, _), .closeOwningSession(let key), .register(_, let key): key
             // Its operations have their own.
@@ -86,15 +88,15 @@ extension Command {
             // No default: a command that is left out would put its token in the log.
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .refuse:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .refuse, .workflow:
                 nil
             }
         }
         set {
             guard let newValue else { return }
             switch self {
-            case .claim(let board, let job, let who, let lease, _):
-                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue)
+            case .claim(let board, let job, let who, let lease, _, let seesSteps):
+                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: newValue, seesSteps: seesSteps)
             case .claimNext(var want):
                 want.session = newValue
                 self = .claimNext(want)
@@ -103,7 +105,7 @@ extension Command {
             case .register(let entity, _): self = .register(entity, newValue)
             case .openSession, .closeSession, .post, .extend, .abandon, .consume, .trash, .restore, .revive, .cancel, .purge,
                 .purgeFinished, .set, .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .stepBulk, .expireSession,
-                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse:
+                .flow, .stepSchedule, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse, .workflow:
                 break
             }
         }
@@ -125,6 +127,8 @@ package struct ClaimNext: Sendable, Equatable {
     package var session: SessionKey?
     /// Only in an exchange: `count` includes the jobs of the claims before it, back to the last one without this flag.
     package var fillsUp = false
+    /// See `Command.seesSteps`.
+    package var seesSteps = false
 
     package init(
         board: String, who: String, count: UInt32 = 1, leaseMilliseconds: UInt32? = nil, priorities: JobPriorities = [],

@@ -62,7 +62,7 @@ extension Command {
         case .post(let board, let jobs):
             CommandFacts(
                 answer: .posted(jobs.count), board: board, newJobs: jobs, fixedGrowth: StateCost.board, onlyAddsWork: true)
-        case .claim(let board, let job, let who, _, _):
+        case .claim(let board, let job, let who, _, _, _):
             CommandFacts(answer: .claimed(1), table: .claimsOfSession, board: board, job: job, who: who)
         case .claimNext(let want):
             CommandFacts(
@@ -119,6 +119,7 @@ extension Command {
                 fixedGrowth: StateCost.entity + entity.textBytes - entity.details.count)
         case .expireSession: CommandFacts(answer: .session)
         case .flow(let board, let command): command.facts(on: board)
+        case .workflow(let command): command.facts
         case .stepSchedule(let step): CommandFacts(answer: .done, board: step.board)
         // For anything else, ask its operations.
         case .exchange(let operations):
@@ -133,7 +134,7 @@ extension Command {
         case .expireSession, .stepBulk, .stepSchedule, .planArchive, .stepStoredPurge: true
         case .openSession, .closeSession, .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .restore, .purge, .set,
             .release, .pause, .resume, .configure, .startBulk, .cancelBulk, .openOwningSession, .closeOwningSession, .register,
-            .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse:
+            .revive, .cancel, .purgeFinished, .flow, .abandonUnstarted, .exchange, .refuse, .workflow:
             false
         }
     }
@@ -181,6 +182,9 @@ extension CommandFacts {
             longest = max(longest, newJobs[offset].book?.name.utf8.count ?? 0, newJobs[offset].traceparent?.utf8.count ?? 0)
             longest = max(longest, newJobs[offset].group?.utf8.count ?? 0, newJobs[offset].afterGroup?.utf8.count ?? 0)
             for tag in newJobs[offset].tags { longest = max(longest, tag.utf8.count) }
+            if let hook = newJobs[offset].onTrash {
+                longest = max(longest, Command.post(board: "", jobs: [hook]).facts.longestName)
+            }
         }
         for tag in tags { longest = max(longest, tag.utf8.count) }
         return longest

@@ -84,6 +84,10 @@ public struct JobboardError: Error, Sendable {
         public static let limited = Reason(rawValue: "limited")
         /// The job waits for other jobs.
         public static let after = Reason(rawValue: "after")
+        /// The job waits for a time, a signal or its children.
+        public static let suspended = Reason(rawValue: "suspended")
+        /// The job has steps that the worker could not see.
+        public static let needsNewerWorker = Reason(rawValue: "needs_newer_worker")
         /// For `session_expired`: the session that owns claims, or was to own one, is gone.
         public static let owningSession = Reason(rawValue: "owning_session")
         /// For `not_found`: the job is known to have existed, and the message names the setting that has removed it.

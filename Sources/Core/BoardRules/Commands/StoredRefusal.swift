@@ -6,10 +6,29 @@ package final class StoredRefusal: Sendable {
         case cancelComplete = 1
         /// The board, and the number of its pinned jobs.
         case tooManyPins = 2
-        /// From format 4 on, like the next one.
+        /// From format 4 on, like all that follow.
         case exchangeFull = 3
         /// The board.
         case buildingNameIndex = 4
+        /// The job's id, and the step's name.
+        case noStep = 5
+        /// The job's id, and the limits on the number and the size.
+        case stepsFull = 6
+        case inboxFull = 7
+        /// The job's id, and the limit.
+        case tooManyWaits = 8
+        case tooManyCallers = 9
+        /// The job's id.
+        case callsItself = 10
+        case signalComplete = 11
+        case signalTrashed = 12
+        case hidesSteps = 13
+        case suspended = 14
+        case keyOfRunningJob = 15
+        /// The board, and the key.
+        case noKeyHolder = 16
+        /// The ids of the job and of its `on_trash` job.
+        case hookHasFired = 17
     }
 
     package static let mostValues = 4
@@ -36,6 +55,34 @@ package final class StoredRefusal: Sendable {
                     reason: .exchangeFull)
             case .buildingNameIndex:
                 JobboardError(.overloaded, "board \(value(0)) is building its index of names; try again shortly")
+            case .noStep: JobboardError(.invalidArgument, "job \(value(0)) has no step '\(value(1))'")
+            case .stepsFull:
+                JobboardError(
+                    .tooLarge, "job \(value(0)) has no room: it can have \(value(1)) steps and signals, with \(value(2)) bytes")
+            case .inboxFull:
+                JobboardError(
+                    .quotaExceeded, "the inbox of job \(value(0)) is full: it holds \(value(1)) signals, with \(value(2)) bytes")
+            case .tooManyWaits: JobboardError(.tooLarge, "job \(value(0)) can have at most \(value(1)) pending sleeps and waits")
+            case .tooManyCallers:
+                JobboardError(.quotaExceeded, "\(value(1)) steps already wait for job \(value(0)), which is the limit")
+            case .callsItself:
+                JobboardError(.invalidArgument, "the child has the id or key of job \(value(0)), which would wait for itself")
+            case .signalComplete:
+                JobboardError(.unclaimable, "job \(value(0)) is complete, so it takes no signals", reason: .complete)
+            case .signalTrashed:
+                JobboardError(.unclaimable, "job \(value(0)) is trashed, so it takes no signals", reason: .trashed)
+            case .hidesSteps:
+                JobboardError(
+                    .unclaimable, "job \(value(0)) has steps that only a newer worker can see", reason: .needsNewerWorker)
+            case .suspended: JobboardError(.unclaimable, "job \(value(0)) is suspended", reason: .suspended)
+            case .keyOfRunningJob:
+                JobboardError(.duplicate, "job \(value(0)) holds the key, and can't be changed since its workflow has begun")
+            case .noKeyHolder: JobboardError(.notFound, "no job on board \(value(0)) holds the key '\(value(1))'")
+            case .hookHasFired:
+                JobboardError(
+                    .invalidArgument,
+                    "on_trash of job \(value(0)) has posted job \(value(1)), which may have undone its steps; "
+                        + "restore it afresh, from a step, or keeping its steps")
             }
         error.stored = self
         return error

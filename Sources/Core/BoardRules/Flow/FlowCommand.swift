@@ -64,11 +64,13 @@ package enum FlowQuery: Sendable, Equatable {
     case dependants(JobID, from: String, limit: UInt32)
     /// A job with what the board drops when it is consumed: its details and its last checkpoint.
     case stored(JobID)
+    /// The answer is the job's outline, with a page of its steps.
+    case steps(JobID, from: String, limit: UInt32)
 
     /// The job that the question is about.
     package var subject: JobID? {
         switch self {
-        case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id): id
+        case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id), .steps(let id, _, _): id
         case .groups, .schedules, .schedule, .times: nil
         }
     }
@@ -77,7 +79,9 @@ package enum FlowQuery: Sendable, Equatable {
     package var longestName: Int {
         switch self {
         case .groups(let pattern, let name, _): max(pattern.utf8.count, name.utf8.count)
-        case .schedules(let name, _), .schedule(let name), .parents(_, let name, _), .dependants(_, let name, _): name.utf8.count
+        case .schedules(let name, _), .schedule(let name), .parents(_, let name, _), .dependants(_, let name, _),
+            .steps(_, let name, _):
+            name.utf8.count
         case .times(.cron(let text, let zone), _): max(text.utf8.count, zone.utf8.count)
         case .times, .stored: 0
         }
@@ -107,7 +111,7 @@ extension Command {
     package var needsFormatTwo: Bool {
         switch self {
         case .flow, .stepSchedule, .revive, .cancel, .purgeFinished, .planArchive, .stepStoredPurge: true
-        case .abandonUnstarted, .exchange, .refuse: true
+        case .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].extras != nil }
         case .configure(_, let settings, _): settings.maxJobs != nil || settings.retryOrder != nil
         case .startBulk(let want): want.filter.terms.contains { $0.field == .group || $0.field == .schedule }
@@ -120,7 +124,7 @@ extension Command {
     /// Whether the command has a tag or a field that format 2 lacks.
     package var needsFormatThree: Bool {
         switch self {
-        case .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse: true
+        case .cancel, .purgeFinished, .planArchive, .stepStoredPurge, .abandonUnstarted, .exchange, .refuse, .workflow: true
         case .flow(_, .setSchedule(let schedule)): schedule.job.needsFormatThree
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.indices.contains { jobs[$0].needsFormatThree }
         case .extend(_, _, _, let checkpoint): checkpoint != nil

@@ -124,7 +124,7 @@ package final class RareFields: Sendable, Equatable {
 }
 
 extension Job {
-    /// The number of times the job was claimed, except for claims that were given back unstarted.
+    /// The number of times the job was claimed, except for claims that were given back unstarted or ended in a suspension.
     public var claims: Int { Int(claimCount) }
     /// The number of times the job was abandoned with a failure.
     public var failures: Int { Int(failureCount) }

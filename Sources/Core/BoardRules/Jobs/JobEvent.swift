@@ -151,7 +151,7 @@ extension JobEvent {
         public static var posted: Kind { Kind(rawValue: 1) }
         /// A worker claimed the job.
         public static var claimed: Kind { Kind(rawValue: 2) }
-        /// The owner extended the lease.
+        /// The owner extended the lease, or recorded steps.
         public static var extended: Kind { Kind(rawValue: 3) }
         /// The owner gave the job back, or an operator took the claim away; `failure` then says why.
         public static var abandoned: Kind { Kind(rawValue: 4) }
@@ -181,11 +181,17 @@ extension JobEvent {
         public static var bulkDone: Kind { Kind(rawValue: 16) }
         /// A schedule has left out runs; `failure` says which schedule, how many and why.
         public static var missed: Kind { Kind(rawValue: 17) }
+        /// The owner gave up its claim to wait for some of the job's steps.
+        public static var suspended: Kind { Kind(rawValue: 18) }
+        /// The steps that a suspended job waited for are settled.
+        public static var woken: Kind { Kind(rawValue: 19) }
+        /// The job got a signal; `failure` is its name.
+        public static var signalled: Kind { Kind(rawValue: 20) }
 
         /// The names of the known kinds, by number; the first has the number 1.
         private static let names = [
             "POSTED", "CLAIMED", "EXTENDED", "ABANDONED", "FAILED", "LEASE_EXPIRED", "CONSUMED", "TRASHED", "RESTORED", "PURGED",
-            "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE", "MISSED",
+            "PAUSED", "RESUMED", "CHANGED", "REPLACED", "BULK_STARTED", "BULK_DONE", "MISSED", "SUSPENDED", "WOKEN", "SIGNALLED",
         ]
 
         /// The kinds that this version knows.

@@ -102,6 +102,8 @@ public struct WaitReason: Sendable, Equatable {
     public var jobs: Int?
     /// Up to 64 jobs to wait for: those that run for `group_limit`, the oldest for `group_order`, the missing ones for `after`.
     public var waitsFor: [JobID] = []
+    /// For `sleep`, `signal` and `children`: when the job was suspended.
+    public var since: JobTimestamp?
 
     /// Creates a reason.
     public init(
@@ -134,6 +136,16 @@ extension WaitReason.Kind {
     public static let groupOrder = Self(rawValue: "group_order")
     /// The job waits for other jobs, or for a group to be empty.
     public static let after = Self(rawValue: "after")
+    /// The job is suspended until the step `text` ends.
+    public static let sleep = Self(rawValue: "sleep")
+    /// The job is suspended until it gets the signal `text`, or until the wait times out.
+    public static let signal = Self(rawValue: "signal")
+    /// The job is suspended until children end; `text` is the step of the first one.
+    public static let children = Self(rawValue: "children")
+    /// For a claim: jobs of the board are suspended.
+    public static let suspended = Self(rawValue: "suspended")
+    /// A worker has skipped the job, since it can't see the job's steps.
+    public static let needsNewerWorker = Self(rawValue: "needs_newer_worker")
     /// A worker has the job; for a claim, workers have the jobs of the board.
     public static let claimed = Self(rawValue: "claimed")
     /// The job was consumed.

@@ -22,6 +22,8 @@ package final class JobExtras: Sendable, Equatable {
         package var parents: JobParents?
         package var part: BatchPart?
         package var marks: Marks = []
+        /// Needs format 4. In a post, only the hook.
+        package var workflow: JobWorkflow?
 
         package init() {}
 
@@ -41,6 +43,8 @@ package final class JobExtras: Sendable, Equatable {
         package static var hasLostPins: Marks { Marks(rawValue: 4) }
         /// It is complete, and would be forgotten if no dependant needed it.
         package static var isPinned: Marks { Marks(rawValue: 8) }
+        /// It would be ready, but a worker that can't see its steps has skipped it.
+        package static var isSetAside: Marks { Marks(rawValue: 16) }
     }
 
     package struct Dependency: Sendable, Equatable {
@@ -69,7 +73,7 @@ package final class JobExtras: Sendable, Equatable {
     package var cost: Int {
         let texts = (values.group?.utf8.count ?? 0) + (values.afterGroup?.utf8.count ?? 0) + (values.schedule?.utf8.count ?? 0)
         return StateCost.extras + texts + values.after.count * StateCost.dependency + (values.checkpoint?.count ?? 0)
-            + (values.parents?.cost ?? 0) + (values.part == nil ? 0 : StateCost.part)
+            + (values.parents?.cost ?? 0) + (values.part == nil ? 0 : StateCost.part) + (values.workflow?.cost ?? 0)
     }
 
     package static func == (left: JobExtras, right: JobExtras) -> Bool { left === right || left.values == right.values }
@@ -146,7 +150,8 @@ extension Job {
     public var maxRun: Duration? { maxRunMilliseconds.map { .milliseconds($0) } }
     /// When the current claim reaches `maxRun`.
     public var runUntil: JobTimestamp? { extras?.values.runUntil }
-    /// The JSON text that an owner last stored with `extend`. It stays until the job is complete or replaced.
+    /// The JSON text that an owner last stored with `extend`. It stays until the job is complete or replaced. While they fit,
+    /// it shows the results of the job's `steps` too, under `$steps`.
     public var checkpoint: [UInt8]? { extras?.values.checkpoint }
     /// The jobs that this one was posted after, in the order given, also those that it no longer waits for.
     public var parents: [JobID] { extras?.values.parents?.jobs.map(\.id) ?? [] }

@@ -8,5 +8,6 @@ extension NewJob {
         (tags, traceparent) = (values.tags, values.traceparent)
         (group, after, afterGroup, afterFailed) = (job.group, job.after, job.afterGroup, job.afterFailed)
         maxRunMilliseconds = job.maxRunMilliseconds
+        if let hook = job.onTrash { onTrash = hook }
     }
 }

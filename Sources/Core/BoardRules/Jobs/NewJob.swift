@@ -6,7 +6,7 @@ public struct NewJob: Sendable, Equatable {
     private var origin = IDOrigin(isGenerated: false)
     /// The job's name, 1 to 255 bytes.
     public var name: String
-    /// JSON text of at most 256 KiB; empty for none.
+    /// JSON text of at most 1 MiB, or 256 KiB before format 4; empty for none.
     public var details: [UInt8]
     /// How urgent the job is.
     public var priority: JobPriority

@@ -41,6 +41,7 @@ package struct FilterMatcher: Sendable {
         case .key(let key): job.key == key
         case .group(let group): job.group?.hasSameBytes(as: group) ?? false
         case .schedule(let schedule): job.schedule == schedule
+        case .waitsFor(let name): job.workflow?.values.waits(for: name) ?? false
         }
     }
 
@@ -65,7 +66,7 @@ package struct FilterMatcher: Sendable {
         case .owner(let owner): event.owner == owner
         case .position(let most): event.position <= most
         case .failure: true
-        case .tag, .priority, .failures, .claims, .age, .key, .group, .schedule: false
+        case .tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor: false
         }
     }
 }
@@ -84,7 +85,9 @@ extension JobFilter {
 
     /// Why the filter can't select events; nil if it can.
     package var refusalForEvents: JobboardError? {
-        let unknown = terms.first { [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule].contains($0.field) }
+        let unknown = terms.first {
+            [.tag, .priority, .failures, .claims, .age, .key, .group, .schedule, .waitsFor].contains($0.field)
+        }
         return unknown.map {
             JobboardError(
                 .invalidArgument,
@@ -97,7 +100,7 @@ extension JobEvent.Kind {
     /// The state in which the event leaves its job; nil if it leaves none.
     fileprivate var state: JobState? {
         switch self {
-        case .posted, .changed, .replaced, .abandoned, .failed, .leaseExpired, .restored: .unclaimed
+        case .posted, .changed, .replaced, .abandoned, .failed, .leaseExpired, .restored, .suspended, .woken: .unclaimed
         case .claimed, .extended: .claimed
         case .consumed: .complete
         case .trashed: .trashed

@@ -120,6 +120,7 @@ struct FilterParser {
         case .key: .key(try checked(value))
         case .group: .group(try checked(value))
         case .schedule: .schedule(try checked(value))
+        case .waitsFor: .waitsFor(try checked(value))
         }
     }
 

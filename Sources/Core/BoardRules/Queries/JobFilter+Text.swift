@@ -13,7 +13,7 @@ extension JobFilter.Term: CustomStringConvertible {
             case .failures(let number), .claims(let number), .position(let number): String(number)
             case .age(let milliseconds): FilterAge.text(of: milliseconds)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-                .key(let text), .group(let text), .schedule(let text):
+                .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 Self.quotedIfNecessary(text)
             }
         return field.symbol + value
@@ -46,6 +46,7 @@ extension JobFilter.Field {
         case .key: "key="
         case .group: "group="
         case .schedule: "schedule="
+        case .waitsFor: "waits_for="
         }
     }
 }

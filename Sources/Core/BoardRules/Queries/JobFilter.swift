@@ -34,6 +34,8 @@ public struct JobFilter: Sendable, Equatable {
         case group(String)
         /// This schedule posted the job.
         case schedule(String)
+        /// The job is suspended, and waits for a step or a signal with this name; `*` for any.
+        case waitsFor(String)
     }
 
     /// The conditions, in the order of `Field`, each once.
@@ -93,6 +95,7 @@ extension JobFilter {
         case key = 13
         case group = 14
         case schedule = 15
+        case waitsFor = 16
 
         /// Whether a job can meet several different conditions about it.
         var takesSeveral: Bool { self == .tag || self == .failure }
@@ -144,6 +147,7 @@ extension JobFilter.Term {
         case .key: .key
         case .group: .group
         case .schedule: .schedule
+        case .waitsFor: .waitsFor
         }
     }
 
@@ -151,7 +155,7 @@ extension JobFilter.Term {
     package var value: String? {
         switch self {
         case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-            .key(let text), .group(let text), .schedule(let text):
+            .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
             text
         case .state, .priority, .failures, .claims, .age, .position: nil
         }

@@ -76,6 +76,7 @@ package struct Mixer {
         combine(values.scheduledFor)
         combine(values.turn)
         if let limit = values.maxRunMilliseconds { combine(limit) }
+        if let hook = values.workflow?.values.hook { combine(hook.content(on: "")) }
     }
 
     /// Starts with the length, so that moving bytes between adjacent texts changes the hash.

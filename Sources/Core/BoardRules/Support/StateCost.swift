@@ -15,6 +15,10 @@ package enum StateCost {
     static let parent = 128
     /// A job's number in its group, with its entry in the index.
     static let part = 32
+    /// A job's workflow without its parts.
+    static let workflow = 320
+    /// A step or a signal without its texts.
+    package static let step = 96
     /// The count of a group's parts, without its name.
     package static let batch = 256
     /// What is kept of a purged job.

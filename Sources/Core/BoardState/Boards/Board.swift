@@ -6,6 +6,8 @@ struct Board: Sendable {
         var limited = 0
         /// Unclaimed jobs that wait for other jobs.
         var dependent = 0
+        /// Unclaimed jobs that wait for their steps, and those that wait for a worker that can see them.
+        var (suspended, setAside) = (0, 0)
     }
 
     let name: String

@@ -35,13 +35,14 @@ extension BoardMachine {
         summary.pausedNames = UInt64(boards[index].policy?.values.pauses.count { $0.name != nil } ?? 0)
         let (counts, ready) = (boards[index].counts, summary.stopped.contains(.claims) ? 0 : boards[index].ready)
         summary.unclaimed = UInt64(counts.unclaimed)
-        summary.ready = UInt64(ready)
+        summary.ready = UInt64(ready + (summary.stopped.contains(.claims) ? 0 : boards[index].flow.setAside))
         summary.claimed = UInt64(counts.claimed)
         summary.complete = UInt64(counts.complete)
         summary.trashed = UInt64(counts.trashed)
         let flow = boards[index].flow
         (summary.flow.groups, summary.flow.schedules) = (UInt64(flow.groups), UInt64(flow.schedules))
         (summary.flow.limited, summary.flow.dependent) = (UInt64(min(flow.limited, ready)), UInt64(flow.dependent))
+        summary.flow.suspended = UInt64(flow.suspended)
         guard ready > 0 else { return summary }
         for priority in JobPriority.allCases {
             var left = Self.mostExaminedForAge

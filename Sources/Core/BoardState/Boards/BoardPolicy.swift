@@ -84,7 +84,7 @@ extension BoardLimits {
     func memory(of settings: BoardSettings) -> CompletedLimits {
         let jobs = Int(settings.completeJobs ?? UInt32(clamping: completedJobs))
         // A few jobs are remembered whatever their size.
-        let usual = settings.completeJobs == nil ? max(ownBytes, 1024 * jobs) : max(jsonBytes + 1024, 1024 * jobs)
+        let usual = settings.completeJobs == nil ? max(ownBytes, 1024 * jobs) : max(oldJSONBytes + 1024, 1024 * jobs)
         return CompletedLimits(jobs: jobs, bytes: settings.completeBytes.map { Int(clamping: $0) } ?? usual)
     }
 }

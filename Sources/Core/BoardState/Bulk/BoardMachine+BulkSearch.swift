@@ -47,14 +47,16 @@ extension BoardMachine {
     /// A retry is not about jobs that are ready, or that wait although they never failed.
     private func concerns(_ action: BulkAction, _ slot: Slot) -> Bool {
         guard action == .retry, slots[slot].state == .unclaimed else { return true }
-        return !slots[slot].isReady && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
+        return !slots[slot].isReady && !slots[slot].isSuspended && !slots[slot].has(.isSetAside)
+            && (slots[slot].failureCount > 0 || slots[slot].lostClaimCount > 0)
     }
 
-    /// False for a claimed job, and for one that can't come back from the trash since another has its key by now.
+    /// False for a claimed job, and for one that can't come back from the trash since another has its key by now, or
+    /// since its hook has fired.
     private func canChange(_ slot: Slot, by action: BulkAction) -> Bool {
         switch (slots[slot].state, action) {
         case (.claimed, _): action == .cancel
-        case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil
+        case (.trashed, .restore), (.trashed, .retry): holderOfLostKey(slot) == nil && !slots[slot].hasFiredHook
         default: true
         }
     }

@@ -152,6 +152,8 @@ extension JobRecord {
     func has(_ mark: JobExtras.Marks) -> Bool { extras?.values.marks.contains(mark) ?? false }
     /// Whether the job waits for other jobs. It then has no timer for its delay.
     var isDependent: Bool { extras?.values.isWaiting ?? false }
+    /// The same, or it waits for its steps, or for a worker that can see them.
+    var isHeldBack: Bool { extras != nil && (isDependent || isSuspended || has(.isSetAside)) }
     /// The job's place among the ready ones.
     var turn: UInt64 { extras?.values.turn ?? position }
     /// A job is ready since it was posted, given back or freed of its dependencies, or since its delay ended.

@@ -50,6 +50,7 @@ extension BoardMachine {
             case .regroup: if let rest = regroup(work) { schedule(rest) }
             case .release: if let rest = release(work) { schedule(rest) }
             case .unpin: unpinTrashedJob(on: board)
+            case .cancel: cancelChild(work, into: &events)
             }
         }
     }

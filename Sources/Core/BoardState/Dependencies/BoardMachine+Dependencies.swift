@@ -123,7 +123,9 @@ extension BoardMachine {
 
     /// A dependant comes back with the last of its dependencies. `fate`: that of the edge's source.
     private func mayRevive(_ edge: Dependencies.Edge, _ fate: Fate) -> Bool {
-        guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil else { return false }
+        guard followsDependency(edge.slot), holderOfLostKey(edge.slot) == nil, !slots[edge.slot].hasFiredHook else {
+            return false
+        }
         return follows(.hasPlainCascades)
             || sources(of: edge.slot).allSatisfy { source in
                 if source != edge.source, pendingVisit(of: source, on: slots[edge.slot].board)?.kind == .complete { return true }

@@ -14,6 +14,8 @@ package struct DeferredWork: Sendable, Comparable {
         case release = 4
         /// The board has too many pinned jobs, so its trashed jobs lose their pins.
         case unpin = 5
+        /// The job was trashed, so its children after `cursor` are cancelled.
+        case cancel = 6
     }
 
     /// The board of all work under the old formats.

@@ -42,6 +42,8 @@ enum OldRule {
 
     /// Each node stores finished jobs for itself, and only tombstones and floors hide the purged ones.
     case hasNoArchive
+    /// Jobs have no steps, signals, children or hooks, and details and results have at most 256 KiB.
+    case hasNoWorkflows
 
     /// The last format in which the rule holds. There is no `default`, so that a new rule must name its own.
     var lastFormat: DataFormat {
@@ -53,7 +55,7 @@ enum OldRule {
         case .forgetsOldestResult, .keepsNoParents, .hasPlainCascades, .losesTurns, .ignoresKeyHolders, .sharesLimitsFreely,
             .ignoresRunOutcomes:
             .two
-        case .hasNoArchive: .three
+        case .hasNoArchive, .hasNoWorkflows: .three
         }
     }
 }
@@ -68,7 +70,8 @@ extension BoardMachine {
             + "upgrade all nodes and run 'jobboard upgrade finalize'")
 
     package static let needsFormatFour = JobboardError(
-        .unsupported, "exchanges and unstarted claims need format 4; upgrade all nodes and run 'jobboard upgrade finalize'")
+        .unsupported,
+        "workflows, exchanges and unstarted claims need format 4; upgrade all nodes and run 'jobboard upgrade finalize'")
 
     mutating func enterFormatThree() {
         (lastPositionOfOldFormats, deletions.storedAfter) = (lastPosition, lastPosition)

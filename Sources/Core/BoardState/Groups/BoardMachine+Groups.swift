@@ -31,7 +31,9 @@ extension BoardMachine {
             let group = groups.find(name, on: board) ?? add(Group(name: name, board: board, serial: position))
             groups.assign(job: slot, named: slots.name(of: slot), to: group)
         }
-        groups.move(job: slot, postedAt: position, from: old, to: new)
+        // A child goes before the callers that wait for it.
+        let lead = UInt64(slots[slot].workflow?.values.caller?.lead ?? 0)
+        groups.move(job: slot, inLineAt: (UInt64(JobCaller.longestLead) - lead) << 58 | position, from: old, to: new)
         let index = groups.index(ofJob: slot)
         offer(index)
         guard old != nil, groups[index].jobCount == 0 else { return }

@@ -19,7 +19,7 @@ struct Group: Sendable {
     var pace = GroupPace()
 
     // All of these follow from the jobs.
-    /// By posting position alone.
+    /// By `JobCaller.lead`, and then by posting position.
     var unclaimed, claimed: NamedJobs?
     /// The first job of each of its queues.
     var heads: NamedJobs?

@@ -76,7 +76,7 @@ struct GroupTable: Sendable {
     }
 
     /// Follows a job's change of state. `old` is nil for a new job, `new` for one that is purged.
-    mutating func move(job slot: Slot, postedAt position: UInt64, from old: JobState?, to new: JobState?) {
+    mutating func move(job slot: Slot, inLineAt position: UInt64, from old: JobState?, to new: JobState?) {
         let (index, entry) = (index(ofJob: slot), NamedEntry(position: position, slot: slot, priority: .normal))
         switch old {
         case .unclaimed: self[index].unclaimed.remove(entry)

@@ -13,6 +13,8 @@ extension BoardMachine {
                 members[groups.index(ofJob: slot), default: []].append(slot)
             }
             if let name = values.schedule, job.isOnBoard { live[BoardKey(board: job.board, key: name), default: []].insert(slot) }
+            if job.isSuspended { counted[job.board.offset].suspended += 1 }
+            if job.has(.isSetAside) { counted[job.board.offset].setAside += 1 }
             guard values.isWaiting else { continue }
             try require(!job.isReady && job.state != .claimed, "\(job.id) has not waited for its dependencies")
             if job.state == .unclaimed { counted[job.board.offset].dependent += 1 }
@@ -92,7 +94,8 @@ extension BoardMachine {
             return []
         }
         var candidates = jobs.filter { slots[$0].state == .unclaimed }
-        if policy?.order == .fifo { candidates = candidates.min { slots[$0].position < slots[$1].position }.map { [$0] } ?? [] }
+        func place(_ slot: Slot) -> (Int, UInt64) { (-Int(slots[slot].workflow?.values.caller?.lead ?? 0), slots[slot].position) }
+        if policy?.order == .fifo { candidates = candidates.min { place($0) < place($1) }.map { [$0] } ?? [] }
         let paused = boards[group.board].policy?.unclaimableNames ?? []
         let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots.name(of: $0)) }
         return Set(claimable.map { slots[$0].priority }).map { group.turn($0, index: index) }

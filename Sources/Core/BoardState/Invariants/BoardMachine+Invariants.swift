@@ -18,6 +18,7 @@ extension BoardMachine {
         try checkJobs()
         try checkBoards(isWhole: isWhole)
         if !follows(.hasNoFlow) { try checkFlow(isWhole: isWhole) }
+        if !follows(.hasNoWorkflows) { try checkWorkflows(isWhole: isWhole) }
         try checkTimers()
         try checkSessions()
         try checkOwningSessions()
@@ -179,11 +180,12 @@ extension BoardMachine {
     /// Checks that there is a timer for each deadline, and no other.
     private func checkTimers() throws(BrokenInvariant) {
         var expected: [Timer] = []
-        for slot in slots.indices where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].expiryArmed) {
+        for slot in slots.indices where slots[slot].position != 0 && (!slots[slot].isReady || slots[slot].rare != nil) {
             let record = slots[slot]
             if let end = record.leaseUntil { expected.append(timer(.lease, end, of: slot)) }
             if let end = record.extras?.values.runUntil { expected.append(timer(.run, end, of: slot)) }
-            if record.state == .unclaimed, !record.isReady, !record.isDependent {
+            if record.isOnBoard, let end = record.stepDeadline { expected.append(timer(.step, end, of: slot)) }
+            if record.state == .unclaimed, !record.isReady, !record.isHeldBack {
                 guard let end = record.notBefore else { throw BrokenInvariant("\(record.id) waits without a deadline") }
                 expected.append(timer(.delay, end, of: slot))
             }

@@ -7,8 +7,8 @@ extension BoardMachine {
         var explanation = JobExplanation(reasons: [], lastClaim: boards[index].lastClaim)
         switch job.state {
         case .unclaimed:
-            explanation.reasons = dependencyReasons(of: slot)
-            if !job.isReady, !job.isDependent || job.notBefore ?? now > now { explanation.reasons.append(delay(of: slot)) }
+            explanation.reasons = dependencyReasons(of: slot) + workflowReasons(of: slot)
+            if !job.isReady, !job.isHeldBack || job.notBefore ?? now > now { explanation.reasons.append(delay(of: slot)) }
             explanation.reasons += pauses(of: slots.name(of: slot), on: index) + groupReasons(of: slot)
             (explanation.ahead, explanation.isAheadExact) = jobsAhead(of: slot, index)
         case .claimed:
@@ -38,7 +38,9 @@ extension BoardMachine {
         }
         if board.flow.limited > 0 { explanation.reasons.append(WaitReason(.groupLimit, jobs: board.flow.limited)) }
         if board.flow.dependent > 0 { explanation.reasons.append(WaitReason(.after, jobs: board.flow.dependent)) }
-        let delayed = board.counts.unclaimed - board.ready - board.flow.dependent
+        if board.flow.suspended > 0 { explanation.reasons.append(WaitReason(.suspended, jobs: board.flow.suspended)) }
+        if board.flow.setAside > 0 { explanation.reasons.append(WaitReason(.needsNewerWorker, jobs: board.flow.setAside)) }
+        let delayed = board.counts.unclaimed - board.ready - board.flow.dependent - board.flow.suspended - board.flow.setAside
         if delayed > 0 { explanation.reasons.append(WaitReason(.delayed, until: firstDelayEnd(index), jobs: delayed)) }
         if board.counts.claimed > 0 { explanation.reasons.append(WaitReason(.claimed, jobs: board.counts.claimed)) }
         if explanation.reasons.isEmpty, explanation.isComplete { explanation.reasons = [WaitReason(.noJobs)] }

@@ -94,6 +94,7 @@ private struct PageBuilder {
     private let query: JobsQuery
     private let states: JobStates
     private let matcher: FilterMatcher
+    private let limits: BoardLimits
     private var scansLeft: Int
     private var bytesLeft: Int
     private(set) var page: JobsPage
@@ -101,7 +102,7 @@ private struct PageBuilder {
     private var last: PageEnd?
 
     init(query: JobsQuery, _ limits: BoardLimits, position: UInt64, now: JobTimestamp) {
-        self.query = query
+        (self.query, self.limits) = (query, limits)
         states = query.filter.states.isEmpty ? [.unclaimed, .claimed] : query.filter.states
         matcher = FilterMatcher(query.filter, now: now)
         scansLeft = limits.pageScan
@@ -122,6 +123,7 @@ private struct PageBuilder {
         }
         scansLeft -= matcher.records(toSearch: job.lastFailure)
         if matches {
+            let job = job.showingSteps(limits).withoutSteps
             page.jobs.append(job)
             bytesLeft -= job.answerBytes
         }

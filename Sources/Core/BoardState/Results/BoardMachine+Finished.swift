@@ -14,12 +14,16 @@ extension BoardMachine {
     /// No node has stored a job that was consumed up to this position.
     package var finishedStoredAfter: UInt64 { deletions.storedAfter }
 
-    mutating func keepOnDisk(_ job: Job, details: [UInt8], checkpoint: [UInt8]?, _ slot: Slot) {
+    /// `work`: the job's extras before it lost its checkpoint and its steps.
+    mutating func keepOnDisk(_ job: Job, details: [UInt8], work: JobExtras?, _ slot: Slot) {
         guard storesFinished, boards[slots[slot].board].policy?.settings.keepsNoCompleteJobs != true else { return }
         let end = finished?.count ?? 0
         finished?.append(FinishedJob(job, consumed: slots[slot].lastEvent))
         finished?[end].job.details = details
-        if checkpoint != nil { finished?[end].job.setCheckpoint(checkpoint) }
+        if let checkpoint = work?.values.checkpoint { finished?[end].job.setCheckpoint(checkpoint) }
+        if let steps = work?.values.workflow?.values.steps, !steps.isEmpty {
+            finished?[end].job.changeWorkflow { $0.steps = steps }
+        }
     }
 
     /// Why a job from a node's disk must not be served at this time; nil if it may.
@@ -140,6 +144,12 @@ extension BoardMachine {
 }
 
 extension Job {
+    /// Only claims, reads of unfinished jobs and stored copies have these.
+    package mutating func dropCheckpointAndSteps() {
+        setCheckpoint(nil)
+        if workflow != nil { self = withoutSteps }
+    }
+
     package mutating func setCheckpoint(_ new: [UInt8]?) {
         if new != checkpoint { changeRare { $0.extras = JobExtras.changing($0.extras) { $0.checkpoint = new } } }
     }

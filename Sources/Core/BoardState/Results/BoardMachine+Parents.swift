@@ -17,7 +17,11 @@ package struct FinishedQuery: Sendable, Equatable {
 extension FlowQuery {
     /// What is wrong if no disk has the jobs that this question about a job needs.
     package func loss(of id: JobID) -> String {
-        if case .stored = self { "the details of job \(id) are forgotten" } else { "a parent of job \(id) is forgotten" }
+        switch self {
+        case .stored: "the details of job \(id) are forgotten"
+        case .steps: "the steps of job \(id), or a child's result, are forgotten"
+        default: "a parent of job \(id) is forgotten"
+        }
     }
 }
 
@@ -45,17 +49,21 @@ extension BoardMachine {
             try parents(of: job, from: cursor, limit: bounded(limit), stored: stored, at: time)
         case .dependants(_, let cursor, let limit): .page(try dependants(of: job, from: cursor, limit: bounded(limit)))
         case .stored: try copy(of: job, among: stored.filter { $0.fate == .complete }.map(\.job), at: time)
+        case .steps(_, let cursor, let limit):
+            try steps(
+                of: job, from: Int(clamping: try Self.number(in: cursor)), limit: bounded(limit),
+                stored: stored.filter { $0.fate == .complete }.map(\.job), at: time)
         case .groups, .schedules, .schedule, .times: fatalError("\(query) is not about a job")
         }
     }
 
-    private func copy(of job: Job, among stored: [Job], at time: JobTimestamp) throws(JobboardError) -> ParentsStep {
-        guard job.state == .complete else { return .page(RelatedJobs(jobs: [job], cursor: nil)) }
+    func copy(of job: Job, among stored: [Job], at time: JobTimestamp) throws(JobboardError) -> ParentsStep {
+        guard job.state == .complete else { return .page(RelatedJobs(jobs: [job.showingSteps(limits)], cursor: nil)) }
         if let error = deletion(of: job, at: time) { throw error }
         guard !stored.isEmpty else {
             return .needs(FinishedQuery(board: job.board, jobs: [.init(id: job.id, position: job.position)]))
         }
-        return .page(RelatedJobs(jobs: stored, cursor: nil))
+        return .page(RelatedJobs(jobs: stored.map { $0.showingSteps(limits) }, cursor: nil))
     }
 
     /// The single jobs come first, and then the parts of the batch by their numbers. It never leaves one out, and throws
@@ -84,7 +92,8 @@ extension BoardMachine {
                 }
                 return .needs(query)
             }
-            found.setCheckpoint(nil)
+            // An `on_trash` job needs the steps of its trashed parent.
+            if found.state == .trashed { found.setCheckpoint(nil) } else { found.dropCheckpointAndSteps() }
             page.jobs.append(found)
             (index, bytes) = (index + 1, bytes + found.answerBytes)
         }
@@ -159,7 +168,7 @@ extension BoardMachine {
                 page.cursor = "\(next.position - 1)"
                 break
             }
-            page.jobs.append(self.job(in: next.slot))
+            page.jobs.append(self.job(in: next.slot).withoutSteps)
             bytes += page.jobs[page.jobs.count - 1].answerBytes
         }
         return page

@@ -1,4 +1,4 @@
-/// A complete job stays in memory while a job that was posted after it is unfinished.
+/// A complete job stays in memory while a job that was posted after it is unfinished, or a step refers to its result.
 ///
 /// Pinned jobs are only ever forgotten in a step of deferred work, so that no rule finds a slot freed under its hands.
 extension BoardMachine {
@@ -35,7 +35,7 @@ extension BoardMachine {
             (slot, rest) = (next.slot, work)
             rest?.cursor = next.part.number
         }
-        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]) {
+        if let slot, slots[slot].has(.isPinned), !parentIndex.isNeeded(slots[slot]), !calls.isReferenced(slots[slot].position) {
             forgetRemembered(slots.completedEntry(slot))
         }
         return rest

@@ -29,11 +29,12 @@ extension BoardMachine {
         noteSharedChange(of: board)
     }
 
-    /// The job stays if a dependant needs it.
+    /// The job stays if a dependant or a caller needs it.
     private mutating func forgetOldest(on board: BoardIndex) {
         guard let entry = boards[board].completed.entries.first else { fatalError("no complete job is remembered") }
         leaveMemory(entry, of: board)
-        if parentIndex.hasPins, parentIndex.isNeeded(slots[entry.slot]) { pin(entry.slot) } else { forgetComplete(entry.slot) }
+        let isNeeded = parentIndex.hasPins && parentIndex.isNeeded(slots[entry.slot])
+        if isNeeded || calls.isReferenced(slots[entry.slot].position) { pin(entry.slot) } else { forgetComplete(entry.slot) }
     }
 
     /// Forgets a complete job out of turn.

@@ -22,7 +22,8 @@ extension BoardMachine {
         switch applied {
         case .posted(let first, let others):
             .posted(jobs(first, others), duplicates: others.isEmpty ? Self.oneNew : Self.oneNew + others.map { _ in false })
-        case .claimed(let first, let others): .claimed(jobs(first, others))
+        case .claimed(let first, let others):
+            .claimed(others.isEmpty ? [claimedJob(in: first)] : ([first] + others).map { claimedJob(in: $0) })
         case .changed(let job): .changed(job)
         case .other(let outcome): outcome
         case .exchanged(let outcomes, _): .exchanged(outcomes)

@@ -23,7 +23,7 @@ extension BoardMachine {
         if slots[slot].isReady, let index = group(of: slot), !follows(.losesTurns) {
             groups.holdTurn(of: index, slots[slot].priority)
         }
-        if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
+        leaveReadyOrWait(slot)
         lanes[lane(of: slot)].onBoard.remove(ordered(slot))
     }
 

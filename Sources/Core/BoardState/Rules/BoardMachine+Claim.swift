@@ -3,7 +3,7 @@ extension BoardMachine {
     @inline(__always)
     func claimable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
-        if slots[slot].isReady {
+        if slots[slot].isReady || slots[slot].has(.isSetAside) {
             if let policy = boards[slots[slot].board].policy, let pause = policy.pause(of: .claims, slots.name(of: slot)) {
                 throw pausedError(slot, pause)
             }
@@ -20,6 +20,7 @@ extension BoardMachine {
                 leaseUntil: job.leaseUntil)
         case .trashed: throw JobboardError(.unclaimable, "job \(id) is trashed", reason: .trashed)
         case .unclaimed where job.isDependent: throw JobboardError(.unclaimable, "job \(id) waits for other jobs", reason: .after)
+        case .unclaimed where job.isSuspended: throw StoredRefusal(.suspended, ["\(id)"]).error
         case .unclaimed:
             let end = job.notBefore.map { " until \($0)" } ?? ""
             throw JobboardError(.unclaimable, "job \(id) is delayed\(end)", reason: .delayed)
@@ -71,6 +72,7 @@ extension BoardMachine {
     /// Claims the first claimable jobs, by priority, the turns of groups, and posting order. Stops before `want.count` if the
     /// answer gets too large.
     mutating func claimNext(_ want: ClaimNext, on board: BoardIndex, session: OwningSlot?, events: inout [JobEvent]) -> Applied {
+        if boards[board].flow.setAside > 0 { bringBack(for: want, on: board) }
         guard boards[board].ready > 0 else { return .nothingClaimed }
         if want.name != nil, !boards[board].hasNames {
             let isBuilt = !hasManyJobs(board)
@@ -79,13 +81,18 @@ extension BoardMachine {
         }
         let limit = claimLimit(want, session)
         var claimed: [Slot] = []
-        var bytes = 0
-        for priority in JobPriority.allCases where want.includes(priority) {
+        var (bytes, skipped) = (0, 0)
+        claiming: for priority in JobPriority.allCases where want.includes(priority) {
             while claimed.count < limit, bytes < limits.claimBytes,
                 let slot = firstReady(want.name, board, priority)
             {
-                bytes += Job.answerBytes(
-                    texts: boardName(of: slot).utf8.count + slots.textBytes(of: slot), rare: slots[slot].rare)
+                if !want.seesSteps, slots[slot].extras != nil, hidesSteps(slot) {
+                    putAside(slot)
+                    skipped += 1
+                    if skipped < Self.mostSetAside { continue } else { break claiming }
+                }
+                bytes += answerBytes(of: slot)
+                guard claimed.isEmpty || bytes <= limits.mostClaimBytes else { break claiming }
                 take(slot, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: session, events: &events)
                 claimed.append(slot)
             }
@@ -108,8 +115,9 @@ extension BoardMachine {
     /// Whether `claimNext` would find a job. It may be false although there is one if the claim goes by an index that does not
     /// exist yet (`needsNameIndex`) or is incomplete (`isBuildingIndex`).
     package func hasClaimable(_ want: ClaimNext) -> Bool {
-        guard let board = boards.indexes[want.board], boards[board].ready > 0 else { return false }
+        guard let board = boards.indexes[want.board], boards[board].ready + boards[board].flow.setAside > 0 else { return false }
         if let policy = boards[board].policy, policy.stopsClaims(of: want.name) { return false }
+        if firstAside(for: want, on: board) != nil { return true }
         for priority in JobPriority.allCases where want.includes(priority) {
             if boards[board].flow.groups > 0, openGroup(on: board, priority, named: want.name) != nil { return true }
             if let name = want.name {

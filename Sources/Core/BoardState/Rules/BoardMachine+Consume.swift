@@ -51,8 +51,11 @@ extension BoardMachine {
         let (board, name) = (slots[slot].board, boardName(of: slot))
         let posted = followUps.isEmpty ? [] : ids(after: steps, followUps, on: name)
         let holders = followUps.isEmpty ? [:] : keyHolders(steps, followUps, on: name)
-        let checkpoint = slots[slot].extras?.values.checkpoint
+        let work = slots[slot].extras
         endClaim(slot, to: .complete)
+        if work?.values.workflow != nil {
+            changeWorkflow(of: slot) { ($0.steps, $0.inbox, $0.hook, $0.hasWaited) = (StepList(), [], nil, false) }
+        }
         disarmExpiry(slot)
         freeKey(slot)
         emit(.consumed, slot, owner: slots.owner(of: slot), fence: slots[slot].fence, into: &events)
@@ -65,9 +68,10 @@ extension BoardMachine {
             changeRare(of: slot) { $0.followUps = FollowUps(jobs: posted, content: content) }
         }
         let job = job(in: slot)
-        if finished != nil { keepOnDisk(job, details: details, checkpoint: checkpoint, slot) }
+        if finished != nil { keepOnDisk(job, details: details, work: work, slot) }
         if slots[slot].extras != nil { note(.complete, of: slot) }
         lanes[lane].complete.insert(ordered(slot))
+        if calls.hasPending { settleCalls(of: slot, into: &events) }
         // Insert the follow-ups before old jobs are forgotten, so that the board is not dropped in between.
         for index in steps.indices where steps[index].hasEffect {
             if steps[index].isNew {

@@ -85,11 +85,9 @@ extension BoardMachine {
 
     /// The same on every node, also on those that build no outcome.
     private func answerBytes(of applied: Applied) -> Int {
-        func bytes(_ slot: Slot) -> Int {
-            Job.answerBytes(texts: boardName(of: slot).utf8.count + slots.textBytes(of: slot), rare: slots[slot].rare)
-        }
-        return switch applied {
-        case .posted(let first, let others), .claimed(let first, let others): others.reduce(bytes(first)) { $0 + bytes($1) }
+        switch applied {
+        case .posted(let first, let others), .claimed(let first, let others):
+            others.reduce(answerBytes(of: first)) { $0 + answerBytes(of: $1) }
         case .changed(let job): job.answerBytes
         case .other(let outcome): outcome.answerBytes
         case .exchanged: preconditionFailure("an exchange within an exchange")

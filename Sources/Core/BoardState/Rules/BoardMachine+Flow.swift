@@ -16,6 +16,7 @@ extension BoardMachine {
             )
             if isLive { schedules.live[key].insert(entry) } else { schedules.live[key].remove(entry) }
         }
+        if values.workflow != nil { moveInWorkflow(slot, from: old, to: new) }
         if let name = values.group { move(slot, inGroup: name, from: old, to: new) }
         if new == nil { for source in sources(of: slot) { unlink(slot, from: source) } }
     }
@@ -61,8 +62,11 @@ extension BoardMachine {
     // MARK: Posts
 
     /// Checks the dependencies and quotas of a post's new jobs. `leaving`: a job that the same command consumes. Throws
-    /// `not_found`, `quota_exceeded` or `overloaded`.
-    func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Slot?) throws(JobboardError) {
+    /// `not_found`, `quota_exceeded` or `overloaded`. `caller`: the job on this board whose children they are.
+    func admit(_ jobs: [NewJob], _ steps: [PostStep], on name: String, leaving: Slot?, caller: Slot? = nil) throws(JobboardError)
+    {
+        // Callers that fill a quota could never end unless their children may exceed it.
+        func bound(_ most: Int, hasCaller: Bool) -> Int { hasCaller ? 2 * most + limits.stepsAtOnce : most }
         let board = boards.indexes[name]
         var earlier: Set<JobID> = []
         var added: [GroupKey: Int] = [:]
@@ -82,7 +86,8 @@ extension BoardMachine {
             added[key, default: 0] += 1
             guard let most = board.flatMap({ rule(for: group, on: $0) })?.policy.maxJobs else { continue }
             let stays = found.map { groups[$0].jobCount - ($0 == leaving.flatMap { self.group(of: $0) } ? 1 : 0) } ?? 0
-            guard stays + added[key, default: 0] <= most else {
+            let hasCaller = found != nil && found == caller.flatMap { self.group(of: $0) }
+            guard stays + added[key, default: 0] <= bound(most, hasCaller: hasCaller) else {
                 throw JobboardError(.quotaExceeded, "group \(group) on board \(name) would exceed its max_jobs of \(most)")
             }
         }
@@ -90,10 +95,11 @@ extension BoardMachine {
         guard newGroups == 0 || hasShare(of: limits.groups, all: groups.count, own: own, adding: newGroups) else {
             throw JobboardError(.overloaded, "the cluster has \(groups.count) groups, and at most \(limits.groups) are allowed")
         }
-        if !earlier.isEmpty, leaving == nil, let board { try checkPins(of: board) }
+        if !earlier.isEmpty, leaving == nil, caller == nil, let board { try checkPins(of: board) }
         guard !earlier.isEmpty, let board, let most = boards[board].policy?.settings.maxJobs else { return }
         let counts = boards[board].counts
-        guard counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count <= most else {
+        let count = counts.unclaimed + counts.claimed - (leaving == nil ? 0 : 1) + earlier.count
+        guard count <= bound(most, hasCaller: caller != nil) else {
             throw JobboardError(.quotaExceeded, "board \(name) would exceed its max_jobs of \(most)")
         }
     }

@@ -92,13 +92,24 @@ extension BoardMachine {
         NamedEntry(position: slots[slot].turn, slot: slot, priority: slots[slot].priority)
     }
 
-    /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs.
+    /// Makes an unclaimed job ready now, or after its delay, unless it waits for other jobs or for its steps.
     mutating func becomeReadyOrWait(_ slot: Slot) {
-        guard !slots[slot].isDependent else { return }
+        guard !slots[slot].isHeldBack else { return }
         if let moment = slots[slot].notBefore, moment > now {
             timers.insert(timer(.delay, moment, of: slot))
         } else {
             becomeReady(slot)
+        }
+    }
+
+    /// Undoes `becomeReadyOrWait`.
+    mutating func leaveReadyOrWait(_ slot: Slot) {
+        if slots[slot].isReady {
+            leaveReady(slot)
+        } else if slots[slot].has(.isSetAside) {
+            listAside(slot, false)
+        } else {
+            disarmDelay(slot)
         }
     }
 

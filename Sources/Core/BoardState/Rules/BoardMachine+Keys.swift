@@ -36,6 +36,8 @@ extension BoardMachine {
         switch (job.onConflict, holder) {
         case (.same, .job(let slot)): return .known(slot)
         case (.same, .gone): return .gone
+        case (.replace, .job(let slot)) where slots[slot].hasWaited, (.extendDelay, .job(let slot)) where slots[slot].hasWaited:
+            throw StoredRefusal(.keyOfRunningJob, ["\(id)"]).error
         case (.replace, .job(let slot)) where state == .unclaimed: return .replace(slot)
         case (.extendDelay, .job(let slot)) where state == .unclaimed: return .delay(slot)
         default:
@@ -96,6 +98,9 @@ extension BoardMachine {
                 ($0.lastFailure, $0.lostClaims, $0.lastProgress, $0.traceparent) = (nil, 0, nil, new.traceparent)
             }
             changeExtras(of: slot) { ($0.turn, $0.checkpoint) = (nil, nil) }
+            if slots[slot].workflow != nil || new.workflow != nil {
+                changeWorkflow(of: slot) { ($0.steps, $0.hook) = (StepList(), new.onTrash) }
+            }
         }
         takeTimes(of: new, slot)
         emit(.replaced, slot, into: &events)

@@ -11,9 +11,11 @@ extension BoardMachine {
     func plan(checked command: Command, in session: UInt64) throws(JobboardError) -> Plan {
         switch command {
         case .post(let board, let jobs): return try planPost(jobs, on: board)
-        case .claim(let board, let id, let who, let lease, let key):
+        case .claim(let board, let id, let who, let lease, let key, let seesSteps):
             let session = try sessionToOwn(key)
-            return .claim(try claimable(id, on: board), who: who, leaseMilliseconds: lease, session)
+            let slot = try claimable(id, on: board)
+            guard seesSteps || !hidesSteps(slot) else { throw StoredRefusal(.hidesSteps, ["\(id)"]).error }
+            return .claim(slot, who: who, leaseMilliseconds: lease, session)
         case .claimNext(let want):
             let session = try sessionToOwn(want.session)
             guard let board = boards.indexes[want.board], boards[board].policy?.stopsClaims(of: want.name) != true else {
@@ -66,6 +68,7 @@ extension BoardMachine {
             return .stepBulk(operation, changes: changes)
         case .stepStoredPurge(let step): return operation(of: step).map { .stepStoredPurge($0, step) } ?? .noOp(.done)
         case .flow(let board, let command): return try plan(command, on: board)
+        case .workflow(let command): return try plan(command)
         case .stepSchedule(let step): return schedule(of: step).map { .stepSchedule($0, step) } ?? .noOp(.done)
 
         case .openSession(let key, let ttl): return try planSession(key, ttlMilliseconds: ttl, in: session)
@@ -107,6 +110,7 @@ extension BoardMachine {
         case .postNew(let jobs, let board): return post(new: jobs, on: board, events: &events)
         case .post(let jobs, let steps, let board): return post(jobs, steps, on: board, events: &events)
         case .claim(let slot, let who, let lease, let session):
+            if !slots[slot].isReady { bringBack(slot) }
             take(slot, who: who, leaseMilliseconds: lease, session: session, events: &events)
             return .claimed(slot, [])
         case .claimNext(let want, let board, let session): return claimNext(want, on: board, session: session, events: &events)
@@ -130,6 +134,10 @@ extension BoardMachine {
         case .release(let slot, let reason, let toTrash):
             return .changed(release(slot, because: reason, toTrash: toTrash, into: &events))
 
+        case .record(let recording): return .changed(record(recording, into: &events))
+        case .signal(let slot, let signal, let wait): return .changed(deliver(signal, to: slot, wait: wait, into: &events))
+        case .restoreSteps(let slot, let reset, let revives):
+            return .changed(restore(slot, reset, revives: revives, into: &events))
         case .pause(let want): pause(want, into: &events)
         case .resume(let board, let pause, let flow): resume(board, pause, flow, into: &events)
         case .configure(let board, let settings): configure(board, settings, into: &events)

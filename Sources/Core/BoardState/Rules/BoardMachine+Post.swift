@@ -62,7 +62,7 @@ extension BoardMachine {
                 let slot = insert(job, on: boardForPost(name), holders: holders, events: &events)
                 answers.append(self.job(in: slot))
             } else {
-                answers.append(carryOut(step, job, on: name, answers, &events))
+                answers.append(carryOut(step, job, on: name, answers, &events).withoutSteps)
             }
         }
         return .other(.posted(answers, duplicates: steps.map { !$0.isNew }))
@@ -75,7 +75,7 @@ extension BoardMachine {
         return jobs.allSatisfy { job in board.map { known(job, on: $0) != nil } ?? false }
     }
 
-    private func checkNotPaused(_ steps: [PostStep], _ jobs: [NewJob], on name: String) throws(JobboardError) {
+    func checkNotPaused(_ steps: [PostStep], _ jobs: [NewJob], on name: String) throws(JobboardError) {
         guard let board = boards.indexes[name], boards[board].policy != nil else { return }
         for (step, job) in zip(steps, jobs) where step.hasEffect { try checkNotPaused(job.name, on: board) }
     }
@@ -103,15 +103,15 @@ extension BoardMachine {
     private func answer(_ step: PostStep, _ job: NewJob, on board: String, _ earlier: [Job]) -> Job {
         switch step {
         case .new, .replace, .delay, .amend: fatalError("a job has no answer before the post is carried out")
-        case .known(let slot): return self.job(in: slot)
+        case .known(let slot): return self.job(in: slot).withoutSteps
         case .same(let index): return earlier[index]
         case .gone: return goneHolder(of: job.key, on: board)
         }
     }
 
     /// Decides what a post does with each of its jobs. `leaving`: a job that the same command consumes, so that its key is free.
-    /// Throws `duplicate`, `invalid_argument` or `overloaded`.
-    func plan(_ jobs: [NewJob], on name: String, leaving: Slot?) throws(JobboardError) -> [PostStep] {
+    /// `caller`: the job on this board whose children they are. Throws `duplicate`, `invalid_argument` or `overloaded`.
+    func plan(_ jobs: [NewJob], on name: String, leaving: Slot?, caller: Slot? = nil) throws(JobboardError) -> [PostStep] {
         guard !jobs.isEmpty else { return [] }
         let board = boards.indexes[name]
         var steps: [PostStep] = []
@@ -139,7 +139,7 @@ extension BoardMachine {
         }
         try checkCapacity(news: steps.count(where: \.isNew), on: name)
         if hasQuota(board) || jobs.indices.contains(where: { jobs[$0].extras != nil }) {
-            try admit(jobs, steps, on: name, leaving: leaving)
+            try admit(jobs, steps, on: name, leaving: leaving, caller: caller)
         }
         return steps
     }
@@ -155,10 +155,11 @@ extension BoardMachine {
             case .new, .gone: sizes.append(job.answerBytes(on: name))
             case .same(let earlier): sizes.append(sizes[earlier])
             case .amend(let earlier, _): sizes.append(sizes[earlier] + job.answerBytes(on: name))
-            case .known(let slot), .delay(let slot): sizes.append(self.job(in: slot).answerBytes + grown[slot, default: 0])
+            case .known(let slot), .delay(let slot):
+                sizes.append(self.job(in: slot).withoutSteps.answerBytes + grown[slot, default: 0])
             case .replace(let slot):
-                grown[slot] = max(grown[slot, default: 0], job.details.count)
-                sizes.append(self.job(in: slot).answerBytes + grown[slot, default: 0])
+                grown[slot] = max(grown[slot, default: 0], job.details.count + (job.workflow?.cost ?? 0))
+                sizes.append(self.job(in: slot).withoutSteps.answerBytes + grown[slot, default: 0])
             }
         }
         let bytes = sizes.reduce(0, +)
@@ -219,13 +220,21 @@ extension BoardMachine {
 
     /// Adds a new job to a board. The job's position is that of its POSTED event.
     ///
-    /// `poster`: the job whose follow-up it is. `holders`: see `keyHolders`.
+    /// `poster`: the job whose follow-up or `on_trash` it is. `holders`: see `keyHolders`.
     mutating func insert(
-        _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, holders: KeyHolders = [:], events: inout [JobEvent]
+        _ new: NewJob, on board: BoardIndex, poster: Slot? = nil, caller: JobCaller? = nil, holders: KeyHolders = [:],
+        events: inout [JobEvent]
     ) -> Slot {
         let content = new.content(on: boards[board].name)
         let position = lastPosition + 1
-        let rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
+        var rare = new.options == nil && poster == nil ? nil : rareFields(of: new, on: board, poster, holders)
+        if let caller {
+            rare = RareFields.changing(rare) { values in
+                values.extras = JobExtras.changing(values.extras) {
+                    $0.workflow = JobWorkflow.changing($0.workflow) { $0.caller = caller }
+                }
+            }
+        }
         let record = JobRecord(new, rare: rare, content: content, board: board, position: position, at: now)
         let slot = slots.insert(record, name: new.name, details: new.details)
         slots.bytes += slots.cost(of: slot)

@@ -50,6 +50,7 @@ extension BoardMachine {
             disarmExpiry(slot)
             if slots[slot].state == .unclaimed { expire(slot, into: &events) }
         case .job(let slot, .run): _ = abandon(slot, delayMilliseconds: nil, failure: Self.ranTooLong, events: &events)
+        case .job(let slot, .step): return max(1, settleDueSteps(of: slot, into: &events))
         case .session(let slot): closeSession(slot)
         case .board(let board, .pause): endPause(timer, of: board, into: &events)
         case .board(let board, .memory): return max(1, tendMemory(of: board))
@@ -80,7 +81,7 @@ extension BoardMachine {
     /// Removes the timer of an unclaimed job that is not ready.
     @inline(__always)
     mutating func disarmDelay(_ slot: Slot) {
-        if let end = slots[slot].notBefore, !slots[slot].isDependent { timers.remove(timer(.delay, end, of: slot)) }
+        if let end = slots[slot].notBefore, !slots[slot].isHeldBack { timers.remove(timer(.delay, end, of: slot)) }
     }
 
     /// Arms the timer of a job that has an expiry time.

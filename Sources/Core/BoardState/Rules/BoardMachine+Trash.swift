@@ -45,15 +45,18 @@ extension BoardMachine {
         endClaim(slot, to: .trashed)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, owner: owner, fence: fence, failure: reason, into: &events)
+        finishTrashing(slot, into: &events)
         return job(in: slot).withoutBody
     }
 
     mutating func trashUnclaimed(_ slot: Slot, because reason: String?, into events: inout [JobEvent]) {
-        if slots[slot].isReady { leaveReady(slot) } else { disarmDelay(slot) }
+        leaveReadyOrWait(slot)
+        if slots[slot].isSuspended { changeWorkflow(of: slot) { $0.suspension = nil } }
         move(slot, from: .unclaimed, to: .trashed)
         slots.release(slot, to: .trashed, at: now)
         moveToTrash(slot, because: reason)
         emit(.trashed, slot, failure: reason, into: &events)
+        finishTrashing(slot, into: &events)
     }
 
     /// Moves a job that is already marked as trashed to the trash's order, and releases its key.
@@ -69,10 +72,13 @@ extension BoardMachine {
     }
 
     /// The slot of a job that can be restored. Throws `not_found`, `not_trashed`, or `duplicate` if another job on the board has
-    /// its key by now.
-    func restorable(_ id: JobID, on board: String) throws(JobboardError) -> Slot {
+    /// its key by now. `hasReset`: the request says what to do with the job's steps.
+    func restorable(_ id: JobID, on board: String, hasReset: Bool = false) throws(JobboardError) -> Slot {
         let slot = try find(id, on: board)
         guard slots[slot].state == .trashed else { throw notTrashed(slot) }
+        if !hasReset, let hook = slots[slot].workflow?.values.hookJob {
+            throw StoredRefusal(.hookHasFired, ["\(id)", "\(hook)"]).error
+        }
         guard let holder = holderOfLostKey(slot) else { return slot }
         let other = if case .job(let slot) = holder { slots[slot].id.description } else { "that is gone" }
         throw JobboardError(.duplicate, "job \(other) has the same key by now")
@@ -110,6 +116,7 @@ extension BoardMachine {
             values.parents?.batch?.restoredAt = lastPosition
         }
         if hadLostPins { movePins(of: slot, from: nil, to: .unclaimed) }
+        if slots[slot].workflow != nil { restoreWorkflow(of: slot) }
     }
 
     /// The slot of a job that can be deleted: a trashed or a complete one. Throws `not_found` or `not_trashed`.

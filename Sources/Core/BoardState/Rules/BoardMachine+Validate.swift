@@ -39,7 +39,7 @@ extension BoardMachine {
             try check(board: board)
             guard !jobs.isEmpty else { throw JobboardError(.invalidArgument, "a post needs at least one job") }
             try check(jobs)
-        case .claim(let board, _, let who, let lease, _):
+        case .claim(let board, _, let who, let lease, _, _):
             try check(board: board)
             try check(who: who)
             try check(lease: lease)
@@ -93,6 +93,7 @@ extension BoardMachine {
             }
             try check(settings)
         case .startBulk(let want): try check(want)
+        case .workflow(let command): try check(command)
         case .flow(let board, let command):
             try check(board: board)
             try check(command)
@@ -187,7 +188,7 @@ extension BoardMachine {
         try check(who, "who")
     }
 
-    private func check(_ credential: ClaimCredential) throws(JobboardError) {
+    func check(_ credential: ClaimCredential) throws(JobboardError) {
         try check(board: credential.board)
         try check(who: credential.who)
     }
@@ -243,7 +244,7 @@ extension BoardMachine {
 
     /// `most`: the maximum size; nil for that of details.
     func check(json: [UInt8], _ what: String, atMost most: Int? = nil) throws(JobboardError) {
-        let most = most ?? limits.jsonBytes
+        let most = most ?? (follows(.hasNoWorkflows) ? limits.oldJSONBytes : limits.jsonBytes)
         guard json.count <= most else { throw JobboardError(.tooLarge, "\(what) may have \(most) bytes, not \(json.count)") }
         guard json.isEmpty || JSONSyntax.isValid(json) else {
             throw JobboardError(.invalidArgument, "\(what) must be JSON, nested at most \(JSONSyntax.maxDepth) deep")

@@ -31,6 +31,7 @@ extension BoardMachine {
         try Self.demand(job.afterGroup == nil || job.afterGroup != job.group, "after_group: a job can't wait for its own group")
         try Self.demand(
             job.afterFailed == .trash || job.extras?.values.isWaiting == true, "after_failed requires after or after_group")
+        if let hook = job.onTrash { try check(hook: hook) }
         try check(delay: job.maxRunMilliseconds, "max_run")
         try Self.demand(job.maxRunMilliseconds != 0, "max_run must be at least 1 ms")
         if let found = job.extras?.values.parents {
@@ -107,7 +108,7 @@ extension BoardMachine {
         throw JobboardError(.invalidArgument, "\(what) must be from \(range.lowerBound) to \(range.upperBound), not \(value)")
     }
 
-    private static func demand(_ condition: Bool, _ message: @autoclosure () -> String) throws(JobboardError) {
+    static func demand(_ condition: Bool, _ message: @autoclosure () -> String) throws(JobboardError) {
         if !condition { throw JobboardError(.invalidArgument, message()) }
     }
 }

@@ -26,6 +26,11 @@ enum Plan {
     case set(Slot, JobChanges)
     case release(Slot, reason: String, toTrash: Bool)
 
+    // Workflows
+    indirect case record(BoardMachine.Recording)
+    indirect case signal(Slot, JobSignal, wait: Int?)
+    case restoreSteps(Slot, StepReset, revives: Bool)
+
     // Boards
     indirect case pause(PauseRequest)
     indirect case resume(BoardIndex, BoardPause, BoardFlow)

@@ -8,6 +8,8 @@ struct Timer: Sendable, Comparable {
         case expiry = 2
         /// A claim has reached its job's `max_run`.
         case run = 9
+        /// A sleep ends, or a wait for a signal times out.
+        case step = 10
     }
 
     enum OfBoard: UInt8, Sendable {

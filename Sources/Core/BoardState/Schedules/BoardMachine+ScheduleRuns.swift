@@ -43,7 +43,7 @@ extension BoardMachine {
     /// A job with `max_failures` ends on its own, so it stays unless the schedule has changed since.
     private mutating func supersedeFailingRun(of status: ScheduleStatus, _ key: BoardKey, into events: inout [JobEvent]) {
         guard !follows(.ignoresRunOutcomes), let slot = schedules.live[key]?.first(.normal)?.slot,
-            slots[slot].state == .unclaimed, slots[slot].failureCount > 0,
+            slots[slot].state == .unclaimed, slots[slot].failureCount > 0, !slots[slot].hasWaited,
             status.schedule.overlap != .allow || slots[slot].key != nil && !slots[slot].keyIsFree,
             slots[slot].maxFailures == nil || slots[slot].position < status.revision
         else { return }

@@ -26,13 +26,13 @@ extension BoardMachine {
     }
 
     private func jobs(of posted: [RetainedOutcome.Posted], on board: String) -> [Job] {
-        fitting(posted.map { job($0.id, postedAt: $0.position, on: board) })
+        fitting(posted.map { job($0.id, postedAt: $0.position, on: board).withoutSteps })
     }
 
     private func jobs(of claimed: [RetainedOutcome.Claimed], on board: String, by who: String?) -> [Job] {
         fitting(
             claimed.map { claimed in
-                var job = job(claimed.id, postedAt: claimed.position, on: board)
+                var job = job(claimed.id, postedAt: claimed.position, on: board).showingSteps(limits)
                 if job.state == .complete { job.isPartial = true }
                 job.claim(as: claimed, by: who)
                 return job

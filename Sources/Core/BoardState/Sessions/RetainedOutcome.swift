@@ -146,7 +146,7 @@ extension Job {
         return job
     }
 
-    /// The job without details, checkpoint, result and follow-ups, as in the answers to extend, abandon and others.
+    /// The job without details, checkpoint, steps, result and follow-ups, as in the answers to extend, abandon and others.
     package var withoutBody: Job {
         var job = self
         job.dropBody()
@@ -155,7 +155,8 @@ extension Job {
 
     mutating func dropBody() {
         if !details.isEmpty { details = [] }
-        if checkpoint != nil { setCheckpoint(nil) }
+        if extras != nil { dropCheckpointAndSteps() }
+        if onTrash != nil { changeWorkflow { $0.hook = nil } }
         guard let rare = rare?.values, rare.result != nil || rare.followUps != nil else { return }
         changeRare { ($0.result, $0.followUps) = (nil, nil) }
     }

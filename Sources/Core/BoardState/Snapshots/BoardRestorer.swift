@@ -182,7 +182,9 @@ package struct BoardRestorer: Sendable {
             }
         } else if saved.isReady {
             machine.becomeReady(slot)
-        } else if !machine.slots[slot].isDependent {
+        } else if machine.slots[slot].has(.isSetAside) {
+            machine.listAside(slot, true)
+        } else if !machine.slots[slot].isHeldBack {
             guard let moment = job.notBefore else { throw BrokenInvariant("\(job.id) is delayed without a time") }
             try start(.delay, moment, slot)
         }

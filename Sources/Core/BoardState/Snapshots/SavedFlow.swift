@@ -97,6 +97,7 @@ extension BoardRestorer {
         guard let values = saved.job.extras?.values else { return }
         let (job, board) = (saved.job, BoardIndex(Int(saved.board)))
         try checkParents(of: job)
+        try checkWorkflow(of: saved)
         try require(!machine.follows(.hasNoFlow) && values.after.count <= machine.limits.dependencies, "\(job.id): bad extras")
         let texts = [values.group, values.afterGroup, values.schedule].compactMap { $0?.utf8.count }
         try require(texts.allSatisfy { (1...machine.limits.groupBytes).contains($0) }, "\(job.id) has a name that is too long")
@@ -122,7 +123,7 @@ extension BoardRestorer {
 
     private static func arePasses(_ passes: SIMD8<UInt64>) -> Bool { passes.max() <= 1 << 63 }
 
-    private static func accept(_ check: () throws(JobboardError) -> Void) throws(BrokenInvariant) {
+    static func accept(_ check: () throws(JobboardError) -> Void) throws(BrokenInvariant) {
         do { try check() } catch { throw BrokenInvariant(error.message) }
     }
 }

@@ -154,6 +154,7 @@ extension Mixer {
         if let checkpoint = values.checkpoint { combine(checkpoint) }
         if let part = values.part { for number in [part.series, part.number] { combine(number) } }
         if !values.marks.isEmpty { combine(UInt64(values.marks.rawValue)) }
+        if let workflow = values.workflow { combine(workflow) }
         guard let parents = values.parents else { return }
         for parent in parents.jobs.map(Optional.some) + [parents.poster] {
             combine(parent?.position)

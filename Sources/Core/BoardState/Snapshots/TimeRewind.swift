@@ -66,6 +66,9 @@ struct TimeRewind {
                 if old.createdOn > right || !saved.expiryArmed { values.expiresOn = values.expiresOn.map { moved($0) } }
                 if case .time(let end)? = values.keyEnd { values.keyEnd = .time(moved(end)) }
                 if let end = old.runUntil { values.extras = JobExtras.changing(values.extras) { $0.runUntil = moved(end) } }
+                if let workflow = old.workflow {
+                    values.extras = JobExtras.changing(values.extras) { $0.workflow = moved(workflow) }
+                }
             }
         }
         var saved = saved

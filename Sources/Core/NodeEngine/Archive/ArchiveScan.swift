@@ -89,7 +89,7 @@ extension Engine {
             var page = JobsPage(jobs: [], cursor: nil, position: state.machine.lastPosition)
             for var job in current.compactMap(\.1?.job) {
                 guard [.inMemory, .onlyStored].contains(state.machine.match(of: job, at: time)) else { continue }
-                job.setCheckpoint(nil)
+                job.dropCheckpointAndSteps()
                 page.jobs.append(job)
             }
             if !archived(.finished, in: step.scan.rest(of: step.positions, at: next)).isEmpty {

@@ -65,7 +65,7 @@ struct ClaimQueue: Sendable {
         guard write.waits, !machine.needsNameIndex(want), machine.hasSession(write.call.session), machine.canOwn(want) else {
             return .propose
         }
-        let (claimable, taken) = (machine.claimableCount(board: want.board), jobsInFlight[want.board, default: 0])
+        let (claimable, taken) = (machine.offeredCount(board: want.board), jobsInFlight[want.board, default: 0])
         guard claimable <= taken || !machine.hasClaimable(want), machine.validate(write.call.command) == nil else {
             return .propose
         }
@@ -98,7 +98,7 @@ struct ClaimQueue: Sendable {
 
     /// Whether the board has more claimable jobs than the claims in flight can take.
     func hasSpareJobs(on board: String, in machine: borrowing BoardMachine) -> Bool {
-        machine.claimableCount(board: board) > jobsInFlight[board, default: 0]
+        machine.offeredCount(board: board) > jobsInFlight[board, default: 0]
     }
 
     func jobsInFlight(on board: String) -> Int { jobsInFlight[board, default: 0] }

@@ -67,7 +67,7 @@ extension Engine {
             }
             if let error = state.machine.deletion(of: job, at: time) { return reply(.failed(error), to: read.client) }
             if case .owner = read.purpose { return reply(.owner(nil), to: read.client) }
-            job.setCheckpoint(nil)
+            job.dropCheckpointAndSteps()
             guard case .subject(let query) = read.purpose else { return reply(.job(job), to: read.client) }
             answerRelated(query, of: job, read.client)
         case .parents where read.wanted.isOutline && !records.isEmpty:
@@ -220,6 +220,8 @@ extension Command {
         switch self {
         case .post(let board, let jobs): self = .post(board: board, jobs: jobs.map(resolved))
         case .consume(let claim, let result, let jobs): self = .consume(claim, result: result, followUps: jobs.map(resolved))
+        // The jobs were found on the caller's board.
+        case .workflow(.record(let want)) where want.childBoard == nil: self = want.mapping(children: resolved)
         case .purge(let board, _): if let job = found.first { self = .purgeFinished(board: board, job) }
         default: break
         }

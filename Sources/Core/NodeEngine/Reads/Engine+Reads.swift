@@ -149,7 +149,7 @@ extension Engine {
                     JobboardError(.invalidArgument, "too many boards to search for job \(id); specify its board"))
             }
             let found = if let board { state.machine.job(id, on: board) } else { state.machine.job(id) }
-            return found.map { .job($0) } ?? .failed(BoardMachine.noJob(id, on: board))
+            return found.map { .job($0.showingSteps(settings.limits)) } ?? .failed(BoardMachine.noJob(id, on: board))
         case .owner(let board, let id):
             guard let job = state.machine.job(id, on: board) else { return .failed(BoardMachine.noJob(id, on: board)) }
             return .owner(job.state == .claimed ? job.owner : nil)

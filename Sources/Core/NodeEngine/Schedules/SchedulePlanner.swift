@@ -125,7 +125,7 @@ package struct SchedulePlanner: Sendable {
         case .times(let timing, let count):
             try machine.check(timing)
             return .times(Self.times(of: timing, try calendar(timing), after: now, count: bounded(count)))
-        case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id):
+        case .parents(let id, _, _), .dependants(let id, _, _), .stored(let id), .steps(let id, _, _):
             guard let job = machine.job(id, on: board) else { throw BoardMachine.noJob(id, on: board) }
             if case .page(let page) = try machine.related(query, of: job, stored: [], at: now) { return .related(page) }
             throw JobboardError(.notFound, query.loss(of: id), reason: .forgotten)

@@ -1,3 +1,5 @@
+import BoardState
+
 /// The bytes of an applied state: `jsnp`, the state's `DataFormat` as a `u32`, then records. A record is a `u32` length and as
 /// many bytes, and starts with its kind where the place does not tell it.
 ///
@@ -28,8 +30,8 @@ enum SnapshotFormat {
     static let stateKind: UInt8 = 0
     static let endKind: UInt8 = 255
     static let prefixLength = 4
-    /// No record is longer; the longest is a job with details, a result and all other texts.
-    static let longestRecord = 1 << 20
+    /// No record is longer; the longest is a job with all its parts.
+    static let longestRecord = BoardLimits.frameBytes
 }
 
 /// A snapshot that is no snapshot: damaged, cut off, of a version that this one does not know, or of a state that no log

@@ -71,6 +71,8 @@ extension Engine {
     private mutating func identify(_ write: inout Write) -> JobboardError? {
         write.isIdentified = true
         hashTokens(in: &write.call.command)
+        // Nodes of 0.3.0 can't read the flag.
+        if state.machine.format < .four, write.call.command.seesSteps { write.call.command.seesSteps = false }
         if let key = write.callerSession { return identify(&write.call, inCallerSession: key) }
         if case .openSession(let key, _) = write.call.command {
             guard write.resumes, state.machine.session(with: key) == nil else { return nil }

@@ -11,10 +11,12 @@ package struct AccessRoles: OptionSet, Sendable, Hashable {
     /// 0.2.0 refuses an access file with one of these two.
     package static let cancel = AccessRoles(rawValue: 16)
     package static let schedule = AccessRoles(rawValue: 32)
-    package static let all: AccessRoles = [.read, .post, .work, .admin, .cancel, .schedule]
+    /// 0.3.0 refuses an access file with this one.
+    package static let signal = AccessRoles(rawValue: 64)
+    package static let all: AccessRoles = [.read, .post, .work, .admin, .cancel, .schedule, .signal]
 
     /// In the order of the bits.
-    private static let allNames = ["read", "post", "work", "admin", "cancel", "schedule"]
+    private static let allNames = ["read", "post", "work", "admin", "cancel", "schedule", "signal"]
 
     package init?(name: String) {
         guard let bit = Self.allNames.firstIndex(of: name) else { return nil }

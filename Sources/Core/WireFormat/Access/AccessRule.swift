@@ -19,6 +19,8 @@ package struct AccessRule: Sendable {
     package let scope: Scope
     /// The name of the owner in which the caller acts.
     let who: String?
+    /// Another board, on which the caller posts children and reads their results.
+    var childBoard: String?
 
     package init(_ action: StaticString, _ roles: AccessRoles, _ scope: Scope, who: String? = nil) {
         (self.action, self.roles, self.scope, self.who) = (action, roles, scope, who)
@@ -61,8 +63,9 @@ extension Query {
         case .bulkPreview(let want, _):
             AccessRule("preview bulk operations", want.action == .cancel ? [.read, .cancel] : .read, .board(want.board))
         case .entities(let board, _, _): AccessRule("list workers", .read, board.map { .board($0) } ?? .callersBoards)
-        // `Grant.redacted` hides the parents of jobs that a worker does not hold.
+        // `Grant.redacted` hides the parents and steps of jobs that a worker does not hold.
         case .flow(let board, .parents): AccessRule("read parents", [.read, .work], .board(board))
+        case .flow(let board, .steps): AccessRule("read steps", [.read, .work], .board(board))
         case .flow(let board, .dependants): AccessRule("list dependants", .read, .board(board))
         case .flow(let board, .stored): AccessRule("read stored jobs", .read, .board(board))
         case .flow(let board, .schedule), .flow(let board, .schedules), .flow(let board, .times):
@@ -85,7 +88,7 @@ extension Command {
         // `Grant.screen` checks the operations of an exchange.
         case .openSession, .closeSession, .exchange, .refuse: AccessRule("connect", .all, .own)
         case .post(let board, _): AccessRule("post jobs", .post, .board(board))
-        case .claim(let board, _, let who, _, _): AccessRule("claim jobs", .work, .board(board), who: who)
+        case .claim(let board, _, let who, _, _, _): AccessRule("claim jobs", .work, .board(board), who: who)
         case .claimNext(let want): AccessRule("claim jobs", .work, .board(want.board), who: want.who)
         case .extend(let claim, _, _, _), .abandon(let claim, _, _), .abandonUnstarted(let claim, _),
             .consume(let claim, _, _):
@@ -111,8 +114,22 @@ extension Command {
         case .startBulk(let want): AccessRule("start bulk operations", .admin, .board(want.board))
         case .cancelBulk: AccessRule("cancel bulk operations", .admin, .callersBoards)
         case .flow(let board, let command): AccessRule(command.action, command.roles, .board(board))
+        case .workflow(let command): command.accessRule
         case .stepBulk, .stepSchedule, .expireSession, .planArchive, .stepStoredPurge:
             AccessRule("send internal commands", .admin, .cluster)
+        }
+    }
+}
+
+extension WorkflowCommand {
+    fileprivate var accessRule: AccessRule {
+        switch self {
+        case .record(let want):
+            var rule = AccessRule("work on jobs", .work, .board(want.claim.board), who: want.claim.who)
+            rule.childBoard = want.childBoard
+            return rule
+        case .signal(let board, _, _, _): return AccessRule("send signals", .signal, .board(board))
+        case .restore(let board, _, _, _): return AccessRule("restore jobs", .admin, .board(board))
         }
     }
 }

@@ -34,6 +34,11 @@ package struct Grant: Sendable, Equatable {
             case .board, .callersBoards, .own: break
             }
         }
+        if let board = rule.childBoard {
+            for role in [AccessRoles.post, .read] {
+                if let refusal = refusal(of: AccessRule("call children", role, .board(board))) { return refusal }
+            }
+        }
         guard let who = rule.who, !owns(who) else { return nil }
         return forbidden("\(rule.action) as this worker: its name must start with \"\(whoPrefix ?? "")\"")
     }
@@ -61,14 +66,14 @@ package struct Grant: Sendable, Equatable {
         case .job(let job) where job.state != .claimed || !owns(job.owner ?? ""):
             return .failed(forbidden("read jobs that it does not hold: that needs the role read"))
         case .flow(.related(let page)) where !(page.owner.map(owns) ?? false):
-            return .failed(forbidden("read the parents of jobs that it does not hold: that needs the role read"))
+            return .failed(forbidden("read the parents or steps of jobs that it does not hold: that needs the role read"))
         case .bulkOperations(let all, let position):
             let cancels = Response.bulkOperations(all.filter { $0.request.action == .cancel }, position: position)
             return boards.map { Self.confined(cancels, to: $0) } ?? cancels
         case .bulkPreview(var preview):
             preview.sample = []
             return .bulkPreview(preview)
-        // Without `work`, this is the answer to a cancel.
+        // Without `work`, this is the answer to a cancel or a signal.
         case .outcome(.changed(let job)) where !roles.contains(.work): return .outcome(.changed(Self.forPoster(job, sent: nil)))
         case .replayed(.changed(let job)) where !roles.contains(.work): return .replayed(.changed(Self.forPoster(job, sent: nil)))
         case .outcome(let outcome): return .outcome(Self.redacted(outcome, posted, operations))
@@ -118,7 +123,11 @@ package struct Grant: Sendable, Equatable {
             (rare.result, rare.progress, rare.lastProgress, rare.lastFailure, rare.followUps) = (nil, nil, nil, nil, nil)
             if rare.tags != sent?.tags { rare.tags = [] }
             if rare.traceparent != sent?.traceparent { rare.traceparent = nil }
-            if rare.extras != nil { rare.extras = JobExtras.changing(rare.extras) { ($0.checkpoint, $0.runUntil) = (nil, nil) } }
+            if rare.extras != nil {
+                rare.extras = JobExtras.changing(rare.extras) {
+                    ($0.checkpoint, $0.runUntil, $0.workflow) = (nil, nil, sent?.workflow)
+                }
+            }
             if sent == nil { (rare.book, rare.extras) = (nil, nil) }
         }
         (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)

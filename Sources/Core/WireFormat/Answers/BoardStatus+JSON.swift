@@ -15,6 +15,9 @@ extension BoardsPage.Board: JSONObject {
         .key("limited", "Ready jobs that their groups hold back.") { $0.flow.limited },
         .key("dependent", "Unclaimed jobs that wait for other jobs.") { $0.flow.dependent },
         .key("schedules") { $0.flow.schedules },
+        .ifSet("suspended", "Unclaimed jobs that wait for a time, a signal or children. Omitted if there are none.") {
+            $0.flow.suspended > 0 ? $0.flow.suspended : nil
+        },
     ]).documented(inOrder: "groups limited dependent schedules paused").named("Board")
 }
 

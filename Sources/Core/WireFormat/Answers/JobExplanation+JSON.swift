@@ -33,5 +33,6 @@ extension WaitReason: JSONObject {
         .ifSet("text") { $0.text },
         .ifSet("jobs", "The number of jobs on the board that this applies to.") { $0.jobs },
         .ifSet("waits_for", as: dependencies, "Jobs that must end or start first.") { $0.waitsFor.unlessEmpty },
+        .ifSet("since", "When the job was suspended.") { $0.since },
     ]).named("WaitReason")
 }

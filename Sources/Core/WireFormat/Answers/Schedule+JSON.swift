@@ -51,7 +51,7 @@ extension ScheduleOutcome: JSONObject {
     ]).named("ScheduleOutcome")
 }
 
-/// A schedule's job in the form in which it can be posted, with only the fields that are set.
+/// A schedule's job, or a hook, in the form in which it can be posted, with only the fields that are set.
 package struct ScheduledJob: JSONObject {
     private let job: NewJob
 
@@ -69,6 +69,9 @@ package struct ScheduledJob: JSONObject {
         .ifSet("max_failures") { $0.job.failureLimit },
         .ifSet("max_lost_claims") { $0.job.lostClaimLimit },
         .ifSet("max_run_ms") { $0.job.maxRunMilliseconds },
+        .ifSet("delay_ms") { $0.job.delayMilliseconds },
+        .ifSet("not_before") { $0.job.notBefore },
+        .ifSet("on_trash") { $0.job.onTrash.map { RawJSON(bytes: ScheduledJob($0).jsonText) } },
         .ifSet("tags") { $0.job.tags.unlessEmpty },
         .ifSet("book") { $0.job.book },
         .ifSet("details") { $0.job.details.unlessEmpty.map(RawJSON.init) },

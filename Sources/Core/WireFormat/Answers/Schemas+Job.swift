@@ -5,6 +5,8 @@ extension Schemas {
     package static let newJob = Schema.named("NewJob", .object(JobField.inputs.map(posted)))
     package static let job = Schema.named("Job", .object(JobField.outputs.map(returned)))
 
+    private static let hook = Schema.named("TrashHook", .object(JobField.hookInputs.map(posted)))
+
     private static let keyEnd = Schema.pattern(
         "^(claimed|ended|[0-9]{4}-[0-9]{2}-[0-9]{2}[Tt][0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?([Zz]|[+-][0-9]{2}:[0-9]{2}))$",
         example: "claimed", rule: { "claimed, ended, or \(RFC3339.requirement(for: $0))" }, check: { KeyEnd(text: $0) != nil })
@@ -42,6 +44,8 @@ extension Schemas {
         case .group: group
         case .failedDependency: .word(FailedDependency.allCases.map(\.name))
         case .flag: .bool
+        case .hook: hook
+        case .object(let schema): schema
         case .number, .bounded: anyNumber
         }
     }

@@ -3,7 +3,8 @@ package import BoardRules
 extension ByteWriter {
     mutating func boards(_ page: BoardsPage) {
         let hasFlow = page.boards.contains { $0.flow != BoardsPage.FlowCounts() }
-        varint(flag(page.next != nil, 0) | flag(hasFlow, 1))
+        let hasSuspended = page.boards.contains { $0.flow.suspended > 0 }
+        varint(flag(page.next != nil, 0) | flag(hasFlow, 1) | flag(hasSuspended, 2))
         varint(page.position)
         if let name = page.next { string(name) }
         varint(UInt64(page.boards.count))
@@ -12,6 +13,7 @@ extension ByteWriter {
         }
         // At the end, where clients of 0.1.0 skip it.
         if hasFlow { for board in page.boards { flowCounts(board.flow) } }
+        if hasSuspended { for board in page.boards { varint(board.flow.suspended) } }
     }
 
     private mutating func board(_ board: BoardsPage.Board) {
@@ -31,6 +33,7 @@ extension ByteWriter {
         pauses(status.pauses)
         settings(status.settings)
         if status.summary.flow != BoardsPage.FlowCounts() { flowCounts(status.summary.flow) }
+        if status.summary.flow.suspended > 0 { varint(status.summary.flow.suspended) }
     }
 
     package mutating func pauses(_ pauses: [BoardPause]) {
@@ -68,13 +71,14 @@ extension ByteReader {
     private static let smallestBoard = 7
 
     mutating func boards() throws(WireError) -> BoardsPage {
-        let flags = try flags(known: 0b11)
+        let flags = try flags(known: 0b111)
         var page = BoardsPage(boards: [], next: nil, position: try varint())
         if flags.has(0) { page.next = try string() }
         for _ in 0..<(try count(minimumSize: Self.smallestBoard, maximum: AnswerBounds.boards)) {
             page.boards.append(try board())
         }
         if flags.has(1) { for index in page.boards.indices { page.boards[index].flow = try flowCounts() } }
+        if flags.has(2) { for index in page.boards.indices { page.boards[index].flow.suspended = try varint() } }
         return page
     }
 
@@ -95,6 +99,7 @@ extension ByteReader {
     mutating func boardStatus() throws(WireError) -> BoardStatus {
         var status = BoardStatus(summary: try board(), pauses: try pauses(), settings: try settings())
         if remaining > 0 { status.summary.flow = try flowCounts() }
+        if remaining > 0 { status.summary.flow.suspended = try varint() }
         return status
     }
 

@@ -27,7 +27,7 @@ extension ByteWriter {
             varint(
                 flag(reason.until != nil, 0) | flag(reason.failures != nil, 1) | flag(reason.owner != nil, 2)
                     | flag(reason.fence != nil, 3) | flag(reason.text != nil, 4) | flag(reason.jobs != nil, 5)
-                    | flag(reason.session != nil, 6) | flag(!reason.waitsFor.isEmpty, 7))
+                    | flag(reason.session != nil, 6) | flag(!reason.waitsFor.isEmpty, 7) | flag(reason.since != nil, 8))
             string(reason.kind.rawValue)
             if let until = reason.until { timestamp(until) }
             if let failures = reason.failures { varint(UInt64(failures)) }
@@ -37,6 +37,7 @@ extension ByteWriter {
             if let jobs = reason.jobs { varint(UInt64(jobs)) }
             if let session = reason.session { varint(session) }
             if !reason.waitsFor.isEmpty { jobIDs(reason.waitsFor) }
+            if let since = reason.since { timestamp(since) }
             endFrame(item)
         }
     }
@@ -69,7 +70,7 @@ extension ByteReader {
         var reasons: [WaitReason] = []
         for _ in 0..<count {
             var item = try item()
-            let flags = try item.flags(known: 0b1111_1111)
+            let flags = try item.flags(known: 0b1_1111_1111)
             var reason = WaitReason(WaitReason.Kind(rawValue: try item.string()))
             if flags.has(0) { reason.until = try item.timestamp() }
             if flags.has(1) { reason.failures = try item.number() }
@@ -79,6 +80,7 @@ extension ByteReader {
             if flags.has(5) { reason.jobs = try item.number() }
             if flags.has(6) { reason.session = try item.varint() }
             if flags.has(7) { reason.waitsFor = try item.jobIDs() }
+            if flags.has(8) { reason.since = try item.timestamp() }
             try item.finish()
             reasons.append(reason)
         }

@@ -12,7 +12,7 @@ extension ByteWriter {
             case .priority(let priorities): u8(priorities.mask)
             case .failures(let number), .claims(let number), .age(let number), .position(let number): varint(number)
             case .board(let text), .name(let text), .namePrefix(let text), .owner(let text), .tag(let text), .failure(let text),
-                .key(let text), .group(let text), .schedule(let text):
+                .key(let text), .group(let text), .schedule(let text), .waitsFor(let text):
                 string(text)
             }
         }
@@ -47,6 +47,7 @@ extension ByteReader {
         case .key: .key(try name())
         case .group: .group(try name())
         case .schedule: .schedule(try name())
+        case .waitsFor: .waitsFor(try name())
         }
     }
 }

@@ -10,6 +10,7 @@ private enum FlowQueryTag: UInt8 {
     case parents = 5
     case dependants = 6
     case stored = 7
+    case steps = 8
 }
 
 private enum FlowAnswerTag: UInt8 {
@@ -40,6 +41,7 @@ extension ByteWriter {
             varint(UInt64(count))
         case .parents(let job, let cursor, let limit): related(.parents, job, cursor, limit)
         case .dependants(let job, let cursor, let limit): related(.dependants, job, cursor, limit)
+        case .steps(let job, let cursor, let limit): related(.steps, job, cursor, limit)
         case .stored(let job):
             u8(FlowQueryTag.stored.rawValue)
             jobID(job)
@@ -133,6 +135,7 @@ extension ByteReader {
         case .parents: .parents(try jobID(), from: try name(), limit: try varint32())
         case .dependants: .dependants(try jobID(), from: try name(), limit: try varint32())
         case .stored: .stored(try jobID())
+        case .steps: .steps(try jobID(), from: try name(), limit: try varint32())
         }
     }
 

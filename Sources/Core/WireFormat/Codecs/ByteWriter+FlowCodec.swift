@@ -24,7 +24,8 @@ extension ByteWriter {
                 | flag(values.afterFailed != .trash, 3) | flag(values.maxDelayMilliseconds != nil, 4)
                 | flag(values.schedule != nil, 5) | flag(values.scheduledFor != nil, 6) | flag(values.turn != nil, 7)
                 | flag(values.maxRunMilliseconds != nil, 8) | flag(values.parents != nil, 9) | flag(values.runUntil != nil, 10)
-                | flag(values.checkpoint != nil, 11) | flag(values.part != nil, 12) | flag(!values.marks.isEmpty, 13))
+                | flag(values.checkpoint != nil, 11) | flag(values.part != nil, 12) | flag(!values.marks.isEmpty, 13)
+                | flag(values.workflow != nil, 14))
         if let value = values.group { string(value) }
         if !values.after.isEmpty { varint(UInt64(values.after.count)) }
         for dependency in values.after {
@@ -43,6 +44,7 @@ extension ByteWriter {
         if let value = values.checkpoint { byteString(value) }
         if let value = values.part { part(value) }
         if !values.marks.isEmpty { u8(values.marks.rawValue) }
+        if let value = values.workflow { workflow(value) }
     }
 
     mutating func flowCommand(_ command: FlowCommand) {
@@ -125,8 +127,9 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func jobExtras(isPosted: Bool) throws(WireError) -> JobExtras? {
-        let flags = try flags(known: isPosted ? 0b11_0001_1111 : 0b11_1111_1110_1111)
+    mutating func jobExtras(isPosted: Bool, mayHaveHook: Bool = true) throws(WireError) -> JobExtras? {
+        let flags = try flags(known: isPosted ? 0b100_0011_0001_1111 : 0b111_1111_1110_1111)
+        guard mayHaveHook || !flags.has(14) else { throw WireError("a hook within a hook") }
         var values = JobExtras.Values()
         if flags.has(0) { values.group = try name() }
         for _ in 0..<(flags.has(1) ? try count(minimumSize: 16, maximum: RequestBounds.dependencies) : 0) {
@@ -144,6 +147,7 @@ extension ByteReader {
         if flags.has(11) { values.checkpoint = try byteString() }
         if flags.has(12) { values.part = try part() }
         if flags.has(13) { values.marks = JobExtras.Marks(rawValue: try u8()) }
+        if flags.has(14) { values.workflow = try workflow(isPosted: isPosted) }
         guard flags.has(13) != values.marks.isEmpty else { throw WireError("a field for no marks") }
         guard flags != 0, flags.has(1) != values.after.isEmpty, flags.has(3) == (values.afterFailed != .trash) else {
             throw WireError("a field for no group, no dependency or the default rule")

@@ -195,15 +195,16 @@ extension ByteReader {
         JobBook(uuid: try jobID(), name: try string())
     }
 
-    mutating func newJob() throws(WireError) -> NewJob {
+    /// `mayHaveHook`: false within a hook, which bounds the recursion.
+    mutating func newJob(mayHaveHook: Bool = true) throws(WireError) -> NewJob {
         let flags = try flags(known: 0x3fff)
         let priority = try priority()
         var job = NewJob(id: try jobID(), name: try name(), details: try byteString(), priority: priority)
-        if flags != 0 { job.options = try postOptions(flags) }
+        if flags != 0 { job.options = try postOptions(flags, mayHaveHook: mayHaveHook) }
         return job
     }
 
-    private mutating func postOptions(_ flags: UInt64) throws(WireError) -> PostOptions? {
+    private mutating func postOptions(_ flags: UInt64, mayHaveHook: Bool) throws(WireError) -> PostOptions? {
         var job = PostOptions.Values()
         if flags.has(0) { job.book = JobBook(uuid: try jobID(), name: try name()) }
         if flags.has(1) { job.key = try name() }
@@ -224,7 +225,7 @@ extension ByteReader {
             job.onConflict = try tag("conflict of keys")
             guard job.onConflict != .same else { throw WireError("a field for the usual conflict of keys") }
         }
-        if flags.has(13) { job.extras = try jobExtras(isPosted: true) }
+        if flags.has(13) { job.extras = try jobExtras(isPosted: true, mayHaveHook: mayHaveHook) }
         return PostOptions(job)
     }
 

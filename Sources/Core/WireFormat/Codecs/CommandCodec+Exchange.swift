@@ -59,7 +59,7 @@ extension CommandCodec {
 extension CommandCodec.Tag {
     fileprivate var isOperation: Bool {
         switch self {
-        case .post, .claim, .claimNext, .extend, .abandon, .consume, .trash: true
+        case .post, .claim, .claimNext, .extend, .abandon, .consume, .trash, .record, .signal: true
         default: false
         }
     }
@@ -69,6 +69,7 @@ extension Command {
     var newJobCount: Int {
         switch self {
         case .post(_, let jobs), .consume(_, _, let jobs): jobs.count
+        case .workflow(.record(let want)): want.steps.count { $0.child != nil }
         default: 0
         }
     }

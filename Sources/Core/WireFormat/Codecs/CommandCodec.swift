@@ -22,6 +22,9 @@ package enum CommandCodec {
         case purge = 11
         case set = 12
         case exchange = 13
+        case record = 16
+        case signal = 17
+        case restoreSteps = 18
         case pause = 30
         case resume = 31
         case configure = 32
@@ -89,8 +92,8 @@ package enum CommandCodec {
         case .post(let board, let jobs):
             writer.string(board)
             writer.newJobs(jobs)
-        case .claim(let board, let job, let who, let leaseMilliseconds, let session):
-            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1))
+        case .claim(let board, let job, let who, let leaseMilliseconds, let session, let seesSteps):
+            writer.varint(flag(leaseMilliseconds != nil, 0) | flag(session != nil, 1) | flag(seesSteps, 2))
             writer.string(board)
             writer.jobID(job)
             writer.string(who)
@@ -170,6 +173,7 @@ package enum CommandCodec {
             writer.string(board)
             writer.u8(FlowTag.purgeFinished.rawValue)
             writer.finished(job)
+        case .workflow(let command): append(command, to: &writer)
         case .stepSchedule(let step): writer.scheduleStep(step)
         case .planArchive(let part, let plan): writer.archivePlan(plan, of: part)
         case .stepStoredPurge(let step): writer.storedPurgeStep(step)
@@ -218,6 +222,7 @@ package enum CommandCodec {
         case .cancelBulk: .cancelBulk
         case .stepBulk: .stepBulk
         case .flow, .revive, .cancel, .purgeFinished: .flow
+        case .workflow(let command): tag(command)
         case .stepSchedule: .stepSchedule
         case .planArchive: .planArchive
         case .stepStoredPurge: .stepStoredPurge
@@ -235,11 +240,11 @@ package enum CommandCodec {
         case .post:
             return .post(board: try reader.name(), jobs: try reader.newJobs())
         case .claim:
-            let flags = try reader.flags(known: 0b11)
+            let flags = try reader.flags(known: 0b111)
             return .claim(
                 board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
                 leaseMilliseconds: try flags.has(0) ? reader.varint32() : nil,
-                session: try flags.has(1) ? reader.sessionKey() : nil)
+                session: try flags.has(1) ? reader.sessionKey() : nil, seesSteps: flags.has(2))
         case .claimNext:
             return .claimNext(try decodeClaimNext(&reader))
         case .extend:
@@ -301,6 +306,9 @@ package enum CommandCodec {
         case .cancelBulk: return .cancelBulk(try reader.varint())
         case .stepBulk: return .stepBulk(try reader.varint(), changes: try reader.varint32())
         case .flow: return try reader.flowCommand()
+        case .record: return .workflow(try decodeRecord(&reader))
+        case .signal: return .workflow(try decodeSignal(&reader))
+        case .restoreSteps: return .workflow(try decodeRestore(&reader))
         case .stepSchedule: return .stepSchedule(try reader.scheduleStep())
         case .planArchive: return .planArchive(try reader.archivePart(), try reader.archivePlan())
         case .stepStoredPurge: return .stepStoredPurge(try reader.storedPurgeStep())
@@ -308,7 +316,7 @@ package enum CommandCodec {
     }
 
     /// Bit 0 of the flags says whether the credential has a fence; the other bits belong to the command.
-    private static func append(_ credential: ClaimCredential, _ flags: UInt64, to writer: inout ByteWriter) {
+    static func append(_ credential: ClaimCredential, _ flags: UInt64, to writer: inout ByteWriter) {
         writer.varint(flags | flag(credential.fence != nil, 0))
         writer.string(credential.board)
         writer.jobID(credential.job)
@@ -316,7 +324,7 @@ package enum CommandCodec {
         if let fence = credential.fence { writer.varint(fence) }
     }
 
-    private static func decodeCredential(_ flags: UInt64, _ reader: inout ByteReader) throws(WireError) -> ClaimCredential {
+    static func decodeCredential(_ flags: UInt64, _ reader: inout ByteReader) throws(WireError) -> ClaimCredential {
         ClaimCredential(
             board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
             fence: try flags.has(0) ? reader.varint() : nil)
@@ -325,7 +333,7 @@ package enum CommandCodec {
     static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {
         writer.varint(
             flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
-                | flag(claim.session != nil, 3))
+                | flag(claim.session != nil, 3) | flag(claim.seesSteps, 4))
         writer.string(claim.board)
         writer.string(claim.who)
         writer.varint(UInt64(claim.count))
@@ -336,7 +344,7 @@ package enum CommandCodec {
     }
 
     static func decodeClaimNext(_ reader: inout ByteReader) throws(WireError) -> ClaimNext {
-        let flags = try reader.flags(known: 0b1111)
+        let flags = try reader.flags(known: 0b1_1111)
         var claim = ClaimNext(board: try reader.name(), who: try reader.name(), count: try reader.varint32())
         if flags.has(0) { claim.leaseMilliseconds = try reader.varint32() }
         if flags.has(1) {
@@ -345,6 +353,7 @@ package enum CommandCodec {
         }
         if flags.has(2) { claim.name = try reader.name() }
         if flags.has(3) { claim.session = try reader.sessionKey() }
+        claim.seesSteps = flags.has(4)
         return claim
     }
 }

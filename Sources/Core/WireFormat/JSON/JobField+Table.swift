@@ -93,6 +93,24 @@ extension JobField {
         JobField(
             "posted_by", .uuid, "The job that posted it as a follow-up.",
             get: .inExtras { $0.postedBy.map { .text($0.description) } }),
+        JobField(
+            "on_trash", .hook, "A job that is posted when this one is trashed, with this one as its parent.",
+            get: .inExtras { $0.onTrash.map { .json(ScheduledJob($0).jsonText) } }, set: .job { $0.onTrash = $1 }),
+        JobField(
+            "on_trash_job", .uuid, "The job that on_trash has posted.",
+            get: .inExtras { $0.onTrashJob.map { .text($0.description) } }),
+        JobField(
+            "called_by", .object(JobLink.jsonSchema), "The job that posted it as a child.",
+            get: .inExtras { $0.calledBy.map { .json($0.jsonText) } }),
+        JobField(
+            "suspended", .object(JobSuspension.jsonSchema), "What the job waits for. Its state is UNCLAIMED.",
+            get: .inExtras { $0.suspension.map { .json($0.jsonText) } }),
+        JobField(
+            "steps", .object([JobStep].jsonSchema), "In order. Only claims and reads of one job have them.",
+            get: .inExtras { $0.steps.unlessEmpty.map { .json($0.jsonText) } }),
+        JobField(
+            "signals", .object([JobSignal].jsonSchema), "The signals that no wait has taken yet.",
+            get: .inExtras { $0.signals.unlessEmpty.map { .json($0.jsonText) } }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(
@@ -115,6 +133,10 @@ extension JobField {
 
     /// The fields that a post can set.
     package static let inputs = all.filter { $0.input != nil }
+    /// Those that an `on_trash` job can set.
+    static let hookInputs = inputs.filter { field in
+        !["uuid", "key", "after", "on_", "max_delay", "traceparent"].contains { field.key.hasPrefix($0) }
+    }
     /// The fields of a job's JSON.
     package static let outputs = all.filter { $0.output != nil }
     /// Those that a job without extras can have, so that writing it does not pay for the others.

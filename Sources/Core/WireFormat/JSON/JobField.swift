@@ -10,6 +10,10 @@ package final class JobField: Sendable {
         case uuid, uuids, board, name, text, state, priority, json, book, time, keyEnd, keyConflict, tags, flag, group,
             failedDependency
         case number
+        /// A job to post when this one is trashed.
+        case hook
+        /// Only in answers.
+        case object(Schema)
         /// A number that must be in this range when it is posted.
         case bounded(ClosedRange<UInt64>)
     }
@@ -58,6 +62,7 @@ package final class JobField: Sendable {
         case texts(@Sendable (inout NewJob, [String]) -> Void)
         case uuids(@Sendable (inout NewJob, [JobID]) -> Void)
         case failedDependency(@Sendable (inout NewJob, FailedDependency) -> Void)
+        case job(@Sendable (inout NewJob, NewJob) -> Void)
     }
 
     /// The JSON key.

@@ -67,6 +67,12 @@ package enum NewJobJSON {
             guard let items = value.items else { throw invalid("\"\(key)\" must be an array of UUIDs") }
             store(&job, try items.map { item throws(JobboardError) in try uuid(key, item) })
         case .texts(let store): store(&job, try strings(key, value))
+        case .job(let store):
+            do throws(JobboardError) {
+                store(&job, try read(value, of: text))
+            } catch {
+                throw invalid("\(key): \(error.message)")
+            }
         case nil: break
         }
     }

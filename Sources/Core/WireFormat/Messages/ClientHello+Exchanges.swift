@@ -1,4 +1,4 @@
-/// A node says in its hello that its version knows exchanges. Its cluster's format may still refuse them.
+/// A node says in its hello that its version knows exchanges and workflows. Its cluster's format may still refuse them.
 extension ClientHello {
     /// The type of the extension, which has no value.
     private static let exchangesType: UInt64 = 5

@@ -9,7 +9,7 @@ extension Command {
     package var sharedBytes: Int? {
         switch self {
         case .post(let board, let jobs): sharedBytes(names: board.utf8.count, body: 0, jobs)
-        case .claim(let board, _, let who, _, _): sharedBytes(names: board.utf8.count + who.utf8.count, body: 0)
+        case .claim(let board, _, let who, _, _, _): sharedBytes(names: board.utf8.count + who.utf8.count, body: 0)
         case .claimNext(let want) where want.count <= Self.mostSharedJobs:
             sharedBytes(names: want.board.utf8.count + want.who.utf8.count + (want.name?.utf8.count ?? 0), body: 0)
         case .consume(let claim, let result, let jobs): sharedBytes(names: claim.nameBytes, body: result?.count ?? 0, jobs)
@@ -18,6 +18,9 @@ extension Command {
         case .abandon(let claim, _, let text), .trash(let claim, let text):
             sharedBytes(names: claim.nameBytes, body: text?.utf8.count ?? 0)
         case .abandonUnstarted(let claim, _): sharedBytes(names: claim.nameBytes, body: 0)
+        case .workflow(.record(let want)) where want.steps.count + (want.wait?.names.count ?? 0) <= Self.mostSharedJobs:
+            sharedBytes(names: facts.longestName, body: facts.jsonBytes, want.children)
+        case .workflow(.signal(_, _, _, let value)): sharedBytes(names: facts.longestName, body: value.count)
         default: nil
         }
     }

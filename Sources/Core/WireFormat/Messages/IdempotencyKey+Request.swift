@@ -34,15 +34,16 @@ extension Command {
     /// and a session's token must not be derivable from what is logged.
     fileprivate var normalized: Command {
         switch self {
-        case .claim(let board, let job, let who, let lease, _):
+        case .claim(let board, let job, let who, let lease, _, _):
             return .claim(board: board, job: job, who: who, leaseMilliseconds: lease)
         case .claimNext(var claim):
-            claim.session = nil
+            (claim.session, claim.seesSteps) = (nil, false)
             return .claimNext(claim)
         case .post(let board, let jobs): return .post(board: board, jobs: jobs.map(\.normalized))
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result, followUps: followUps.map(\.normalized))
         case .exchange(let operations): return .exchange(operations.map(\.normalized))
+        case .workflow(.record(let want)): return want.mapping(children: \.normalized)
         default: return self
         }
     }
@@ -58,6 +59,9 @@ extension Command {
         case .consume(let credential, let result, let followUps):
             return .consume(credential, result: result.map(JSONSyntax.compacted), followUps: followUps.map(\.compacted))
         case .exchange(let operations): return .exchange(operations.map(\.compacted))
+        case .workflow(.record(let want)): return want.mapping(values: JSONSyntax.compacted, children: \.compacted)
+        case .workflow(.signal(let board, let target, let name, let value)):
+            return .workflow(.signal(board: board, to: target, name: name, value: JSONSyntax.compacted(value)))
         case .flow(let board, .setSchedule(var schedule)):
             schedule.job = schedule.job.compacted
             return .flow(board: board, .setSchedule(schedule))
@@ -70,6 +74,7 @@ extension NewJob {
     fileprivate var compacted: NewJob {
         var job = self
         job.details = JSONSyntax.compacted(details)
+        if let hook = onTrash { job.onTrash = hook.compacted }
         return job
     }
 }

@@ -12,6 +12,7 @@ enum RequestBounds {
     static let tags = 4 * limits.tags
     static let dependencies = 2 * limits.dependencies
     static let rates = 16
+    static let steps = 2 * limits.stepsAtOnce
     /// The maximum length of the cursor of a listing, and of that of a watch, which may follow many parts of a cluster one day.
     static let cursorBytes = 255
     static let watchCursorBytes = 4096
@@ -30,6 +31,7 @@ package enum AnswerBounds {
 
     package static let jobs = max(Int(limits.pageJobs), limits.postJobs, Int(limits.claimCount))
     package static let operations = limits.exchangeOperations
+    static let steps = limits.steps
     /// Also the maximum number of groups, schedules and times in an answer.
     static let boards = Int(limits.pageBoards)
     static let groupRules = limits.groupRules
@@ -83,8 +85,18 @@ extension Command {
         if facts.newJobs.count > RequestBounds.newJobs {
             return JobboardError(.tooLarge, "a post can have at most \(BoardLimits().postJobs) jobs, not \(facts.newJobs.count)")
         }
+        if case .workflow(.record(let want)) = self, max(want.steps.count, want.wait?.names.count ?? 0) > RequestBounds.steps {
+            return JobboardError(
+                .invalidArgument, "one request can record or wait for at most \(BoardLimits().stepsAtOnce) steps")
+        }
         var (tags, dependencies) = (facts.tags.count, 0)
         for job in facts.newJobs where job.options != nil {
+            if let hook = job.onTrash {
+                guard hook.workflow == nil else {
+                    return JobboardError(.invalidArgument, "on_trash can't have an on_trash of its own")
+                }
+                if let refusal = Command.post(board: "", jobs: [hook]).refusal { return refusal }
+            }
             tags = max(tags, job.tags.count)
             dependencies = max(dependencies, job.extras?.values.after.count ?? 0)
         }

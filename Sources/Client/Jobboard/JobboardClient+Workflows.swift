@@ -1,0 +1,76 @@
+public import BoardRules
+import WireFormat
+
+/// A page of a job's steps.
+public struct StepsPage: Sendable, Equatable {
+    /// In the order in which they were recorded.
+    public let steps: [JobStep]
+    /// The offset at which the next page starts; nil at the end.
+    public let next: Int?
+    /// The number of all the job's steps.
+    public let total: Int
+
+    package init(_ page: RelatedJobs) {
+        (steps, next, total) = (page.jobs.first?.steps ?? [], page.cursor.flatMap { Int($0) }, page.total ?? 0)
+    }
+}
+
+// These calls need format 4, and throw `unsupported` before. A `Worker` makes most of them for its handlers.
+extension JobboardClient {
+    /// Adds steps to a claimed job, all or none. A step whose name the job already has is left out, so a repeated call is
+    /// harmless.
+    /// - Parameters:
+    ///   - steps: at most 1,000.
+    ///   - childBoard: the board of the children among them; nil for the job's own.
+    ///   - wait: ends the claim until these steps are settled. That is no failure, and the next claim is no new attempt.
+    /// - Returns: the job without its steps.
+    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`, `too_large`; and what a post of the children throws.
+    @discardableResult
+    public func record(
+        _ steps: [NewStep], of id: JobID, worker: String, fence: UInt64? = nil, childBoard: String? = nil,
+        suspendingFor wait: StepWait? = nil, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        let want = StepRequest(credential(id, worker, fence, board), steps: steps, childBoard: childBoard, wait: wait)
+        return try await change(.workflow(.record(want)), timeout: timeout)
+    }
+
+    /// Sends a signal to a job. The job's oldest pending wait for that name takes it, or else its next one.
+    /// - Parameter json: JSON text of at most 64 KiB; empty for none.
+    /// - Returns: the job without its steps.
+    /// - Throws: `not_found`; `unclaimable` if the job has ended; `quota_exceeded` if its inbox is full; `too_large`.
+    @discardableResult
+    public func signal(
+        _ target: SignalTarget, _ name: String, json: [UInt8] = [], board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        let board = board ?? self.board
+        do throws(JobboardError) {
+            return try await change(.workflow(.signal(board: board, to: target, name: name, value: json)), timeout: timeout)
+        } catch {
+            // The rules don't see the jobs that are only on disk.
+            guard error.code == .notFound, case .job(let id) = target,
+                (try? await job(id, board: board, timeout: timeout))?.state == .complete
+            else { throw error }
+            throw StoredRefusal(.signalComplete, ["\(id)"]).error
+        }
+    }
+
+    /// Puts a job from the trash back on the board, and says what becomes of its steps. A job whose `onTrash` has fired can only
+    /// be restored this way.
+    /// - Throws: `not_found`, `not_trashed`, `duplicate`; `invalid_argument` if the job has no such step.
+    @discardableResult
+    public func restore(
+        _ id: JobID, _ reset: StepReset, withDependants: Bool = false, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> Job {
+        try await change(
+            .workflow(.restore(board: board ?? self.board, job: id, reset, revives: withDependants)), timeout: timeout)
+    }
+
+    /// One page of a job's steps, also of a complete job. Until the job is complete, it has the results of its children
+    /// however large they are. A page may be shorter than `limit`.
+    /// - Throws: `not_found`, with the reason `forgotten` if no node has the steps or a child's result any more.
+    public func stepsPage(
+        of id: JobID, from offset: Int = 0, limit: Int = 1000, board: String? = nil, timeout: Duration? = nil
+    ) async throws(JobboardError) -> StepsPage {
+        StepsPage(try await related(.steps(id, from: "\(offset)", limit: UInt32(clamping: limit)), board, timeout))
+    }
+}

@@ -1,0 +1,121 @@
+/// A named entry of a job: a result, a sleep, a wait for a signal, or the call of a child. It is settled once.
+public struct JobStep: Sendable, Equatable {
+    /// What settles the step.
+    @nonexhaustive public enum Kind: UInt8, Sendable, CaseIterable {
+        /// The job's owner, with a result or an error.
+        case value = 0
+        /// Time.
+        case sleep = 1
+        /// A signal, or else its timeout.
+        case signal = 2
+        /// The end of another job.
+        case child = 3
+
+        /// The name in the command line and in JSON.
+        public var name: String { ["value", "sleep", "signal", "child"][Int(rawValue)] }
+    }
+
+    /// How the step stands.
+    @nonexhaustive public enum State: UInt8, Sendable, CaseIterable {
+        /// Not settled yet.
+        case pending = 0
+        /// `value` is the result, the signal's value or the child's result.
+        case done = 1
+        /// `value` is the error that the owner kept, or the trashed child's last failure as a JSON string, cut to 1 KiB.
+        case failed = 2
+        /// No signal came in time.
+        case timedOut = 3
+        /// The work was done, but its result could not be stored.
+        case unstored = 4
+        /// The child had failed when the job was restored. Recording the step calls it again.
+        case reopened = 5
+
+        /// The name in the command line and in JSON.
+        public var name: String { ["pending", "done", "failed", "timed_out", "unstored", "reopened"][Int(rawValue)] }
+    }
+
+    package indirect enum Subject: Sendable, Equatable {
+        case signal(String)
+        case child(JobLink)
+    }
+
+    /// Unique in its job. Names are compared by their bytes.
+    public let name: String
+    /// JSON text; empty for none.
+    public package(set) var value: [UInt8] = []
+    /// When it was recorded.
+    public package(set) var startedOn: JobTimestamp
+    /// Negative for none. Optionals would make each step a quarter larger.
+    private var (storedEnd, storedUntil) = (-1 as Int64, -1 as Int64)
+    package var subject: Subject?
+    /// What settles the step.
+    public let kind: Kind
+    /// How the step stands.
+    public package(set) var state = State.pending
+    /// The child's result is too large to be copied into `value`. Reading the job's steps gives it.
+    public package(set) var isReferenced = false
+
+    package init(_ name: String, _ kind: Kind, startedOn: JobTimestamp) {
+        (self.name, self.kind, self.startedOn) = (name, kind, startedOn)
+    }
+
+    /// When it was settled.
+    public package(set) var endedOn: JobTimestamp? {
+        get { storedEnd < 0 ? nil : JobTimestamp(milliseconds: storedEnd) }
+        set { storedEnd = newValue?.milliseconds ?? -1 }
+    }
+
+    /// When the sleep ends, or the wait for a signal times out.
+    public package(set) var until: JobTimestamp? {
+        get { storedUntil < 0 ? nil : JobTimestamp(milliseconds: storedUntil) }
+        set { storedUntil = newValue?.milliseconds ?? -1 }
+    }
+
+    /// The name of the signal that it waits for.
+    public var signal: String? { if case .signal(let name) = subject { name } else { nil } }
+    /// The job that it has called.
+    public var child: JobLink? { if case .child(let link) = subject { link } else { nil } }
+
+    /// What it counts towards the 3 MiB of a job's steps and signals.
+    public var byteCount: Int {
+        StateCost.step + name.utf8.count + value.count + (signal?.utf8.count ?? child?.board.utf8.count ?? 0)
+    }
+
+    /// Whether a checkpoint's `$steps` can show it.
+    package var isPlain: Bool { kind == .value && state == .done }
+    /// Whether it waits for a time or a signal.
+    package var isOpen: Bool { state == .pending && kind != .child }
+
+    package mutating func settle(as state: State, value: [UInt8] = [], at now: JobTimestamp) {
+        (self.state, self.value, endedOn) = (state, value, now)
+    }
+}
+
+/// Names a job, which may be on another board.
+public struct JobLink: Sendable, Equatable {
+    /// The job's board.
+    public let board: String
+    /// The job's UUID.
+    public let id: JobID
+    /// Its posting position, since an id can be reused after a purge.
+    package let position: UInt64
+
+    package init(board: String, id: JobID, position: UInt64) { (self.board, self.id, self.position) = (board, id, position) }
+}
+
+/// A signal in a job's inbox, which no wait has taken yet.
+public struct JobSignal: Sendable, Equatable {
+    /// The name that a wait must ask for.
+    public let name: String
+    /// JSON text; empty for none.
+    public let value: [UInt8]
+    /// When it arrived.
+    public package(set) var sentOn: JobTimestamp
+
+    package init(_ name: String, value: [UInt8], sentOn: JobTimestamp) {
+        (self.name, self.value, self.sentOn) = (name, value, sentOn)
+    }
+
+    /// What it counts towards the 3 MiB of a job's steps and signals.
+    public var byteCount: Int { StateCost.step + name.utf8.count + value.count }
+}

@@ -1,0 +1,157 @@
+/// What steps, signals, children and `on_trash` add to a job. It needs format 4. See `Docs/Design/Workflows.md`.
+package final class JobWorkflow: Sendable, Equatable {
+    package struct Values: Sendable, Equatable {
+        package var steps = StepList()
+        /// The oldest first.
+        package var inbox: [JobSignal] = []
+        package var suspension: JobSuspension?
+        package var caller: JobCaller?
+        /// Posted when the job is trashed. Its id means nothing.
+        package var hook: NewJob?
+        /// The job that the hook has posted since the last restore. A post that names one makes a job whose hook won't fire.
+        package var hookJob: JobID?
+        /// The job has suspended, or has recorded a sleep, a wait or a call. It then counts as running between its claims.
+        package var hasWaited = false
+
+        package init() {}
+
+        /// What counts towards `BoardLimits.steps` and `BoardLimits.stepBytes`.
+        package var entryCount: Int { steps.count + inbox.count }
+        package var entryBytes: Int { inbox.reduce(steps.bytes) { $0 + $1.byteCount } }
+
+        /// Looks only at the first steps of a suspension, since a page of a list examines thousands of jobs.
+        func waits(for name: String) -> Bool {
+            guard let suspension else { return false }
+            return name == "*"
+                || suspension.awaited.prefix(64).contains { offset in
+                    steps[offset].name.hasSameBytes(as: name) || steps[offset].signal?.hasSameBytes(as: name) == true
+                }
+        }
+
+        /// Stores a step that was pending, and ends the suspension if that was all it waited for.
+        package mutating func settle(_ step: JobStep, at offset: Int) {
+            steps[offset] = step
+            guard var rest = suspension, let place = rest.awaited.firstIndex(of: offset) else { return }
+            rest.awaited.remove(at: place)
+            suspension = rest.needsAll ? JobSuspension(for: rest.awaited, of: steps, needsAll: true, since: rest.since) : nil
+        }
+    }
+
+    package let values: Values
+    /// The accounted size in bytes, which is at least its size in an answer.
+    package let cost: Int
+
+    /// Nil if all values are the defaults.
+    package init?(_ values: Values) {
+        guard values != Values() else { return nil }
+        self.values = values
+        cost =
+            StateCost.workflow + values.entryBytes + (values.suspension?.cost ?? 0)
+            + (values.caller.map { StateCost.parent + $0.link.board.utf8.count } ?? 0)
+            + (values.hook.map { StateCost.job + $0.textBytes } ?? 0)
+    }
+
+    package static func changing(_ workflow: JobWorkflow?, _ change: (inout Values) -> Void) -> JobWorkflow? {
+        var values = workflow?.values ?? Values()
+        change(&values)
+        return JobWorkflow(values)
+    }
+
+    package static func == (left: JobWorkflow, right: JobWorkflow) -> Bool { left === right || left.values == right.values }
+}
+
+/// What a job waits for after it has given up its claim.
+public struct JobSuspension: Sendable, Equatable {
+    /// When the job gave up its claim.
+    public package(set) var since: JobTimestamp
+    /// The first of the pending steps that it waits for.
+    public package(set) var step: JobStep
+    /// How many steps it still waits for.
+    public package(set) var count: Int
+    /// Whether all of them must be settled. Otherwise any one wakes the job.
+    public package(set) var needsAll: Bool
+    /// Their offsets, ascending; empty in an answer without the steps.
+    package var awaited: [Int] = []
+
+    package init(since: JobTimestamp, step: JobStep, count: Int, needsAll: Bool) {
+        (self.since, self.step, self.count, self.needsAll) = (since, step, count, needsAll)
+    }
+
+    /// Nil if there is nothing to wait for.
+    package init?(for awaited: [Int], of steps: StepList, needsAll: Bool, since: JobTimestamp) {
+        guard let first = awaited.first else { return nil }
+        self.init(since: since, step: steps[first], count: awaited.count, needsAll: needsAll)
+        self.awaited = awaited
+    }
+
+    fileprivate var cost: Int { step.byteCount + 8 * awaited.count }
+}
+
+/// The job that posted this one as its child.
+package struct JobCaller: Sendable, Equatable {
+    /// Also the most ancestors that a rule looks at.
+    package static let longestLead: UInt8 = 63
+
+    package let link: JobLink
+    /// The child goes on when its caller is trashed.
+    package let isDetached: Bool
+    /// The number of its ancestors in its own group. In a `fifo` group, a greater one goes first.
+    package let lead: UInt8
+
+    package init(_ link: JobLink, isDetached: Bool, lead: UInt8) {
+        (self.link, self.isDetached, self.lead) = (link, isDetached, lead)
+    }
+}
+
+extension NewJob {
+    /// A job that the cluster posts to the same board when this one is trashed for any cause, with this one as its parent. It
+    /// gets a new id each time, and can't have a key, dependencies, an `onTrash` or more than 256 KiB of details.
+    public var onTrash: NewJob? {
+        get { workflow?.values.hook }
+        set {
+            var hook = newValue
+            hook?.id = JobID(high: 0, low: 0)
+            hook?.traceparent = nil
+            changeWorkflow { $0.hook = hook }
+        }
+    }
+
+    package var workflow: JobWorkflow? { extras?.values.workflow }
+
+    package mutating func changeWorkflow(_ change: (inout JobWorkflow.Values) -> Void) {
+        extras = JobExtras.changing(extras) { $0.workflow = JobWorkflow.changing($0.workflow, change) }
+    }
+}
+
+extension Job {
+    /// The job's steps, in the order in which they were recorded. Only claims and reads of a single job have them. Those of a
+    /// complete job are in its stored copy.
+    public var steps: [JobStep] { workflow.map { Array($0.values.steps) } ?? [] }
+    /// The signals that no wait has taken yet, the oldest first. An answer has them if it has the `steps`.
+    public var signals: [JobSignal] { workflow?.values.inbox ?? [] }
+    /// What the job waits for; nil unless it is suspended. A suspended job is `unclaimed`.
+    public var suspension: JobSuspension? { workflow?.values.suspension }
+    /// The job that posted this one as its child.
+    public var calledBy: JobLink? { workflow?.values.caller?.link }
+    /// The job that is posted when this one is trashed.
+    public var onTrash: NewJob? { workflow?.values.hook }
+    /// The job that `onTrash` has posted. A restore then needs a `StepReset`.
+    public var onTrashJob: JobID? { workflow?.values.hookJob }
+
+    package var workflow: JobWorkflow? { extras?.values.workflow }
+
+    package mutating func changeWorkflow(_ change: (inout JobWorkflow.Values) -> Void) {
+        changeRare { $0.extras = JobExtras.changing($0.extras) { $0.workflow = JobWorkflow.changing($0.workflow, change) } }
+    }
+
+    /// The job without its steps and signals.
+    package var withoutSteps: Job {
+        guard workflow != nil else { return self }
+        var job = self
+        job.changeWorkflow { values in
+            (values.steps, values.inbox) = (StepList(), [])
+            values.suspension?.awaited = []
+        }
+        return job
+    }
+}

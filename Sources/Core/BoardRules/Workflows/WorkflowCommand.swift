@@ -1,0 +1,175 @@
+/// The commands about steps and signals. Each needs format 4.
+package enum WorkflowCommand: Sendable, Equatable {
+    case record(StepRequest)
+    case signal(board: String, to: SignalTarget, name: String, value: [UInt8])
+    /// `revives`: as `Command.revive`.
+    case restore(board: String, job: JobID, StepReset, revives: Bool)
+
+    var facts: CommandFacts {
+        var facts = CommandFacts(answer: .changed)
+        facts.fixedGrowth = StateCost.rareFields + StateCost.extras + StateCost.workflow
+        switch self {
+        case .record(let want):
+            (facts.board, facts.job, facts.who, facts.newJobs) = (want.claim.board, want.claim.job, want.claim.who, want.children)
+            let names = want.steps.flatMap { [$0.name, $0.signal ?? ""] } + (want.wait?.names ?? []) + [want.childBoard ?? ""]
+            facts.name = names.max { $0.utf8.count < $1.utf8.count }
+            facts.jsonBytes = want.steps.reduce(0) { $0 + $1.value.count }
+            facts.fixedGrowth += names.reduce(StateCost.step * (1 + want.steps.count)) { $0 + 8 + $1.utf8.count }
+            let link = StateCost.extras + StateCost.workflow + StateCost.parent + 2 * want.boardOfChildren.utf8.count
+            facts.fixedGrowth += facts.newJobs.count * link + (want.childBoard == nil ? 0 : StateCost.board)
+        case .signal(let board, let target, let name, let value):
+            (facts.board, facts.name, facts.jsonBytes) = (board, name, value.count)
+            facts.fixedGrowth += StateCost.step + name.utf8.count
+            switch target {
+            case .job(let id): facts.job = id
+            case .key(let key): if key.utf8.count > name.utf8.count { facts.name = key }
+            }
+        case .restore(let board, let job, let reset, _):
+            (facts.board, facts.job, facts.fixedGrowth) = (board, job, 0)
+            if case .fromStep(let name) = reset { facts.name = name }
+        }
+        return facts
+    }
+}
+
+/// Adds steps to a claimed job, all or none, and may end the claim to wait for some. A step whose name exists is left out.
+package struct StepRequest: Sendable, Equatable {
+    package var claim: ClaimCredential
+    package var steps: [NewStep]
+    /// Nil for the job's own board.
+    package var childBoard: String?
+    package var wait: StepWait?
+
+    package init(_ claim: ClaimCredential, steps: [NewStep], childBoard: String? = nil, wait: StepWait? = nil) {
+        (self.claim, self.steps, self.childBoard, self.wait) = (claim, steps, childBoard == claim.board ? nil : childBoard, wait)
+    }
+
+    package var boardOfChildren: String { childBoard ?? claim.board }
+    package var children: [NewJob] { steps.compactMap(\.child) }
+
+    /// The request with other JSON values and children.
+    package func mapping(values: ([UInt8]) -> [UInt8] = { $0 }, children: (NewJob) -> NewJob) -> Command {
+        var want = self
+        for offset in steps.indices {
+            switch steps[offset].action {
+            case .value(let json): want.steps[offset].action = .value(values(json))
+            case .error(let json): want.steps[offset].action = .error(values(json))
+            case .child(let job, let isDetached): want.steps[offset].action = .child(children(job), isDetached: isDetached)
+            case .unstored, .sleep, .signal: break
+            }
+        }
+        return .workflow(.record(want))
+    }
+}
+
+/// A step to record.
+public struct NewStep: Sendable, Equatable {
+    /// What the step is.
+    @nonexhaustive public enum Action: Sendable, Equatable {
+        /// A result, as JSON text of at most 1 MiB.
+        case value([UInt8])
+        /// An error that later runs get too, as JSON text.
+        case error([UInt8])
+        /// The work was done, but its result can't be stored. This keeps later runs from repeating it.
+        case unstored
+        /// Settled at the deadline.
+        case sleep(StepDeadline)
+        /// Takes the oldest signal with this name, or waits for one.
+        case signal(String, timeout: StepDeadline? = nil)
+        /// Posts a job, and is settled when that ends. Trashing the caller cancels the child, unless it is detached.
+        indirect case child(NewJob, isDetached: Bool = false)
+    }
+
+    /// 1 to 255 bytes.
+    public var name: String
+    /// What the step is.
+    public var action: Action
+
+    /// Creates a step.
+    public init(_ name: String, _ action: Action) { (self.name, self.action) = (name, action) }
+
+    package var child: NewJob? { if case .child(let job, _) = action { job } else { nil } }
+    package var signal: String? { if case .signal(let name, _) = action { name } else { nil } }
+
+    package var value: [UInt8] {
+        switch action {
+        case .value(let json), .error(let json): json
+        case .unstored, .sleep, .signal, .child: []
+        }
+    }
+
+    package var deadline: StepDeadline? {
+        switch action {
+        case .sleep(let end): end
+        case .signal(_, let timeout): timeout
+        case .value, .error, .unstored, .child: nil
+        }
+    }
+}
+
+/// When a sleep ends, or a wait times out.
+@nonexhaustive public enum StepDeadline: Sendable, Equatable {
+    /// This long after the step is recorded.
+    case after(milliseconds: UInt64)
+    /// At this time.
+    case at(JobTimestamp)
+
+    /// This long after the step is recorded, rounded up to milliseconds.
+    public static func after(_ duration: Duration) -> StepDeadline { .after(milliseconds: duration.clampedMilliseconds) }
+}
+
+/// The steps that a suspended job waits for.
+public struct StepWait: Sendable, Equatable {
+    /// 1 to 1,000 steps that the job has, or gets in the same request.
+    public var names: [String]
+    /// Whether all of them must be settled. Otherwise any one wakes the job.
+    public var needsAll: Bool
+
+    /// Creates a wait.
+    public init(_ names: [String], needsAll: Bool = true) { (self.names, self.needsAll) = (names, needsAll) }
+}
+
+/// The job that a signal is for.
+@nonexhaustive public enum SignalTarget: Sendable, Equatable {
+    /// The job with this id.
+    case job(JobID)
+    /// The job that holds this key.
+    case key(String)
+}
+
+/// What a restore does with the job's steps.
+@nonexhaustive public enum StepReset: Sendable, Equatable {
+    /// Keeps them, even if the job's `onTrash` has fired.
+    case keepSteps
+    /// Drops this step and all later ones.
+    case fromStep(String)
+    /// Drops all steps, the checkpoint and the last progress.
+    case afresh
+}
+
+extension Command {
+    /// Whether it is a claim whose worker knows steps. Other claims skip the jobs whose checkpoint can't show their steps.
+    package var seesSteps: Bool {
+        get {
+            switch self {
+            case .claim(_, _, _, _, _, let seesSteps): seesSteps
+            case .claimNext(let want): want.seesSteps
+            case .exchange(let operations): operations.contains(where: \.seesSteps)
+            default: false
+            }
+        }
+        set {
+            switch self {
+            case .claim(let board, let job, let who, let lease, let session, _):
+                self = .claim(board: board, job: job, who: who, leaseMilliseconds: lease, session: session, seesSteps: newValue)
+            case .claimNext(var want):
+                want.seesSteps = newValue
+                self = .claimNext(want)
+            case .exchange(var operations):
+                for offset in operations.indices { operations[offset].seesSteps = newValue }
+                self = .exchange(operations)
+            default: break
+            }
+        }
+    }
+}

@@ -1,0 +1,192 @@
+/// Jobs that other jobs call. A child's end settles its callers' steps, and trashing a job cancels the children that it posted.
+extension BoardMachine {
+    /// What a request does for its calls, in their order.
+    struct Calls {
+        enum Call {
+            /// The next one of `jobs`.
+            case post(isDetached: Bool)
+            /// The child of a reopened step, which is restored if it is in the trash.
+            case again(Slot)
+        }
+
+        var all: [Call] = []
+        var jobs: [NewJob] = []
+        var steps: [PostStep] = []
+    }
+
+    /// A job that a step has called.
+    enum Child {
+        case job(Slot)
+        /// A key's holder that the board has forgotten.
+        case gone(Job)
+    }
+
+    func planCalls(of recording: Recording) throws(JobboardError) -> Calls {
+        var planned = Calls()
+        let (slot, board) = (recording.slot, recording.want.boardOfChildren)
+        for (new, offset) in recording.steps {
+            guard case .child(let job, let isDetached) = new.action else { continue }
+            if let earlier = offset.flatMap({ slots[slot].steps[$0].child }), earlier.board == board,
+                let child = self.slot(of: earlier), slots[child].state != .trashed || mayCallAgain(child, from: slot)
+            {
+                planned.all.append(.again(child))
+            } else {
+                planned.all.append(.post(isDetached: isDetached))
+                planned.jobs.append(job)
+            }
+        }
+        guard !planned.all.isEmpty else { return planned }
+        let isOwnBoard = recording.want.childBoard == nil
+        planned.steps = try plan(planned.jobs, on: board, leaving: nil, caller: isOwnBoard ? slot : nil)
+        // On its own board, a child continues work that was accepted, like a follow-up.
+        if !isOwnBoard { try checkNotPaused(planned.steps, planned.jobs, on: board) }
+        try checkJoins(of: planned, by: slot)
+        return planned
+    }
+
+    private func mayCallAgain(_ child: Slot, from caller: Slot) -> Bool {
+        slots[child].workflow?.values.caller?.link.position == slots[caller].position && holderOfLostKey(child) == nil
+    }
+
+    /// Checks the calls of jobs that exist already.
+    private func checkJoins(of planned: Calls, by caller: Slot) throws(JobboardError) {
+        let joined =
+            planned.steps.compactMap(\.slot) + planned.all.compactMap { if case .again(let slot) = $0 { slot } else { nil } }
+        guard !joined.isEmpty else { return }
+        let lineage = lineage(of: caller)
+        for slot in joined where slots[slot].isOnBoard {
+            guard !lineage.contains(slot) else { throw StoredRefusal(.callsItself, ["\(slots[slot].id)"]).error }
+            guard calls.pendingCalls(of: slots[slot].position).count(where: { _ in true }) < limits.callers else {
+                throw StoredRefusal(.tooManyCallers, ["\(slots[slot].id)", "\(limits.callers)"]).error
+            }
+        }
+    }
+
+    /// The job, its caller, and so on, as far as they are in memory.
+    private func lineage(of slot: Slot) -> [Slot] {
+        let all = sequence(first: slot) { slots[$0].workflow?.values.caller.flatMap { self.slot(of: $0.link) } }
+        return Array(all.prefix(Int(JobCaller.longestLead)))
+    }
+
+    func slot(of link: JobLink) -> Slot? {
+        boards.indexes[link.board].flatMap { slots.find(link.id, on: $0) }.flatMap {
+            slots[$0].position == link.position ? $0 : nil
+        }
+    }
+
+    private func link(to slot: Slot) -> JobLink {
+        JobLink(board: boardName(of: slot), id: slots[slot].id, position: slots[slot].position)
+    }
+
+    /// Posts or restores the children, and returns one for each call.
+    mutating func carryOut(_ planned: Calls, of caller: Slot, on board: String, into events: inout [JobEvent]) -> [Child] {
+        guard !planned.all.isEmpty else { return [] }
+        var posted = post(planned, of: caller, on: board, into: &events)[...]
+        return planned.all.map { call in
+            guard case .again(let slot) = call else { return posted.removeFirst() }
+            // A job of this request may have taken its key.
+            if slots[slot].state == .trashed, holderOfLostKey(slot) == nil {
+                _ = restore(slot, slots[slot].hasFiredHook ? .afresh : .keepSteps, revives: true, into: &events)
+            }
+            return .job(slot)
+        }
+    }
+
+    private mutating func post(_ planned: Calls, of caller: Slot, on board: String, into events: inout [JobEvent]) -> [Child] {
+        let (jobs, steps) = (planned.jobs, planned.steps)
+        let (ids, holders) = (ids(after: steps, jobs, on: board), keyHolders(steps, jobs, on: board))
+        let detached = planned.all.compactMap { if case .post(let isDetached) = $0 { isDetached } else { nil } }
+        let lineage = lineage(of: caller).filter { boardName(of: $0) == board }
+        return jobs.indices.map { index in
+            let job = jobs[index]
+            if case .gone = steps[index] { return .gone(goneHolder(of: job.key, on: board)) }
+            if steps[index].isNew {
+                let lead = job.group.map { name in
+                    lineage.count { slots[$0].extras?.values.group?.hasSameBytes(as: name) == true }
+                }
+                let calledBy = JobCaller(link(to: caller), isDetached: detached[index], lead: UInt8(lead ?? 0))
+                return .job(insert(job, on: boardForPost(board), caller: calledBy, holders: holders, events: &events))
+            }
+            if steps[index].hasEffect { _ = carryOut(steps[index], job, on: board, [], &events) }
+            guard let slot = try? find(ids[index], on: board) else { fatalError("child \(ids[index]) is missing") }
+            return .job(slot)
+        }
+    }
+
+    /// The step with its child, and settled if that has ended. `bytes`: the size of its job's steps and signals.
+    func step(_ step: JobStep, calling child: Child, besides bytes: Int) -> JobStep {
+        var step = step
+        switch child {
+        case .gone(let job):
+            step.subject = .child(JobLink(board: job.board, id: job.id, position: job.position))
+            step.settle(as: job.state == .complete ? .done : .failed, at: now)
+            step.isReferenced = job.state == .complete
+        case .job(let slot):
+            step.subject = .child(link(to: slot))
+            guard !slots[slot].isOnBoard else { break }
+            let isComplete = slots[slot].state == .complete
+            let value = isComplete ? slots[slot].rare?.values.result ?? [] : Self.excerpt(of: slots[slot].lastFailure)
+            // Copies take at most a third of the room, so that a child's end always fits and leaves room for other steps.
+            let fits = value.count <= limits.copiedResultBytes && bytes + value.count <= limits.stepBytes / 3
+            step.settle(as: isComplete ? .done : .failed, value: fits ? value : [], at: now)
+            step.isReferenced = isComplete && !fits && !value.isEmpty
+        }
+        return step
+    }
+
+    /// The end of a failure's text, where a traceback names the error, as a JSON string.
+    private static func excerpt(of failure: String?) -> [UInt8] {
+        failure.map { JSONMember.quoted($0.utf8.suffix(1024).drop(while: UTF8.isContinuation)) } ?? []
+    }
+
+    /// The job was consumed or trashed.
+    mutating func settleCalls(of child: Slot, into events: inout [JobEvent]) {
+        for edge in Array(calls.pendingCalls(of: slots[child].position)) {
+            let values = slots[edge.slot].workflow?.values ?? JobWorkflow.Values()
+            let settled = step(values.steps[edge.step], calling: .job(child), besides: values.entryBytes)
+            calls.list(values.steps[edge.step], at: edge.step, of: slots[edge.slot], in: edge.slot, false)
+            calls.list(settled, at: edge.step, of: slots[edge.slot], in: edge.slot, true)
+            settle([(settled, edge.step)], of: edge.slot, into: &events)
+        }
+    }
+
+    /// To be called before a job loses its steps from this offset on.
+    mutating func forgetCalls(of slot: Slot, from start: Int) {
+        let steps = slots[slot].steps
+        guard !steps.arePlain else { return }
+        for offset in start..<steps.count {
+            let step = steps[offset]
+            calls.list(step, at: offset, of: slots[slot], in: slot, false)
+            guard step.isReferenced, let child = step.child.flatMap(self.slot(of:)), slots[child].has(.isPinned) else { continue }
+            schedule(DeferredWork(.job(slots[child].position), .release, on: slots[child].board))
+        }
+    }
+
+    // MARK: Cancelling
+
+    mutating func scheduleCancelOfChildren(of slot: Slot) {
+        guard calls.child(of: slots[slot].position, after: 0) != nil else { return }
+        schedule(DeferredWork(.job(slots[slot].position), .cancel, on: slots[slot].board))
+    }
+
+    /// Cancels the next child of a job that was trashed, unless the job is back and still waits for it.
+    mutating func cancelChild(_ work: DeferredWork, into events: inout [JobEvent]) {
+        let caller = work.source.position
+        guard let edge = calls.child(of: caller, after: work.cursor) else { return }
+        var rest = work
+        rest.cursor = edge.to
+        if calls.child(of: caller, after: edge.to) != nil { schedule(rest) }
+        if let call = calls.isCalled(edge.to, by: caller), slots[call.slot].isOnBoard { return }
+        _ = cancel(edge.slot, into: &events)
+    }
+}
+
+extension BoardMachine.PostStep {
+    /// The job that was there before the post.
+    fileprivate var slot: Slot? {
+        switch self {
+        case .known(let slot), .replace(let slot), .delay(let slot): slot
+        case .new, .same, .gone, .amend: nil
+        }
+    }
+}

@@ -1,0 +1,63 @@
+/// The questions about a job's steps.
+extension BoardMachine {
+    /// The most reasons that an explanation gives for sleeps and signals.
+    private static var mostStepReasons: Int { 16 }
+
+    /// The answer is the job's outline with a page of its steps, in which references have their results.
+    func steps(of job: Job, from start: Int, limit: Int, stored: [Job], at time: JobTimestamp) throws(JobboardError)
+        -> ParentsStep
+    {
+        var job = job
+        if job.state == .complete {
+            let copy = try copy(of: job, among: stored, at: time)
+            guard case .page(let page) = copy, let found = page.jobs.first else { return copy }
+            job = found
+        }
+        let all = job.workflow?.values.steps ?? StepList()
+        var (steps, next) = (StepList(), min(start, all.count))
+        while next < all.count, steps.count < limit, steps.bytes < limits.pageBytes {
+            var step = all[next]
+            // A complete job has let its children go.
+            if step.isReferenced, job.state != .complete, let link = step.child {
+                guard let result = try result(of: link, stored: stored, at: time) else {
+                    guard steps.isEmpty else { break }
+                    return .needs(FinishedQuery(board: link.board, jobs: [.init(id: link.id, position: link.position)]))
+                }
+                (step.value, step.isReferenced) = (result, false)
+            }
+            steps.append(step)
+            next += 1
+        }
+        var outline = job.outline
+        outline.changeWorkflow { $0.steps = steps }
+        var page = RelatedJobs(jobs: [outline], cursor: next < all.count ? "\(next)" : nil)
+        (page.total, page.owner) = (all.count, job.state == .claimed ? job.owner : nil)
+        return .page(page)
+    }
+
+    /// Nil if the child may be on a disk. Throws if it was deleted.
+    private func result(of link: JobLink, stored: [Job], at time: JobTimestamp) throws(JobboardError) -> [UInt8]? {
+        if let slot = slot(of: link) { return slots[slot].rare?.values.result ?? [] }
+        guard let child = stored.first(where: { $0.position == link.position }) else { return nil }
+        guard deletion(of: child, at: time) == nil else {
+            throw JobboardError(.notFound, "the result of child \(link.id) is forgotten: it was deleted", reason: .forgotten)
+        }
+        return child.result ?? []
+    }
+
+    func workflowReasons(of slot: Slot) -> [WaitReason] {
+        if slots[slot].has(.isSetAside) { return [WaitReason(.needsNewerWorker)] }
+        guard let values = slots[slot].workflow?.values, let suspension = values.suspension else { return [] }
+        let awaited = suspension.awaited.map { values.steps[$0] }
+        var reasons = awaited.filter(\.isOpen).prefix(Self.mostStepReasons).map {
+            WaitReason($0.kind == .sleep ? .sleep : .signal, until: $0.until, text: $0.signal ?? $0.name)
+        }
+        let children = awaited.compactMap(\.child)
+        if !children.isEmpty {
+            reasons.append(WaitReason(.children, text: awaited.first { $0.kind == .child }?.name, jobs: children.count))
+            reasons[reasons.count - 1].waitsFor = children.prefix(limits.dependencies).map(\.id)
+        }
+        for index in reasons.indices { reasons[index].since = suspension.since }
+        return reasons
+    }
+}

@@ -1,0 +1,57 @@
+/// The arguments about steps, signals and hooks.
+extension BoardMachine {
+    func check(_ command: WorkflowCommand) throws(JobboardError) {
+        switch command {
+        case .record(let want): try check(want)
+        case .signal(let board, let target, let name, let value):
+            try check(board: board)
+            if case .key(let key) = target { try check(key, "a key") }
+            try check(name, "a signal's name")
+            try check(json: value, "a signal's value", atMost: limits.signalBytes)
+        case .restore(let board, _, let reset, _):
+            try check(board: board)
+            if case .fromStep(let name) = reset { try check(name, "a step's name") }
+        }
+    }
+
+    private func check(_ want: StepRequest) throws(JobboardError) {
+        try check(want.claim)
+        if let board = want.childBoard { try check(board: board) }
+        try Self.demand(!want.steps.isEmpty || want.wait != nil, "give at least one step")
+        try Self.demand(want.steps.count <= limits.stepsAtOnce, "one request can record at most \(limits.stepsAtOnce) steps")
+        var names: Set<[UInt8]> = []
+        for step in want.steps {
+            try check(step)
+            try Self.demand(want.steps.count == 1 || names.insert(Array(step.name.utf8)).inserted, "two steps have the same name")
+        }
+        try check(want.children)
+        guard let wait = want.wait else { return }
+        try Self.demand(
+            (1...limits.stepsAtOnce).contains(wait.names.count), "a job must wait for 1 to \(limits.stepsAtOnce) steps")
+        for name in wait.names { try check(name, "a step's name") }
+    }
+
+    private func check(_ step: NewStep) throws(JobboardError) {
+        try check(step.name, "a step's name")
+        try check(json: step.value, "a step's value")
+        if let name = step.signal { try check(name, "a signal's name") }
+        switch step.deadline {
+        case .after(let milliseconds): try check(delay: milliseconds, "a sleep or timeout")
+        case .at(let time): try check(time, "until")
+        case nil: break
+        }
+    }
+
+    func check(hook: NewJob) throws(JobboardError) {
+        try Self.demand(hook.workflow == nil, "on_trash can't have an on_trash of its own")
+        try Self.demand(hook.key == nil, "on_trash can't have a key")
+        let waits = hook.extras.map { $0.values.isWaiting || $0.values.parents != nil } ?? false
+        try Self.demand(!waits, "on_trash can't have after or after_group")
+        do throws(JobboardError) {
+            try check(json: hook.details, "the details", atMost: limits.hookBytes)
+            try check([hook])
+        } catch {
+            throw JobboardError(error.code, "on_trash: \(error.message)")
+        }
+    }
+}
