@@ -39,7 +39,7 @@ struct BoardClient: Sendable {
         // On its own, the gateway goes by the client that is never idle.
         configuration.homeHistory = settings.local.history ?? { near.knownHistory?.history }
         own = try JobboardClient(configuration, logger: logger, eventLoopGroup: group)
-        (leading, self.near) = (own, near)
+        (leading, self.near) = (JobboardClient(sharing: own, seesSteps: false), near)
     }
 
     /// Throws unless the gateway belongs to the cluster that a caller has used so far.
@@ -63,7 +63,7 @@ struct BoardClient: Sendable {
     }
 
     func shutdown() async {
-        await leading.shutdown()
+        await own.shutdown()
         await near.shutdown()
     }
 
@@ -77,6 +77,13 @@ struct BoardClient: Sendable {
     }
 
     // MARK: Writes
+
+    /// The same client, for a worker that knows steps. It must come before `withIdempotencyKey`.
+    var seeingSteps: BoardClient {
+        var client = self
+        client.leading = JobboardClient(sharing: leading, seesSteps: true)
+        return client
+    }
 
     /// The same client, with all writes under an idempotency key. `onReplay`: called when a write gets the answer of an earlier
     /// one.

@@ -32,7 +32,7 @@ struct ExchangeRequest {
         }
         number = try sequence.map(Self.number)
         var random = SplitMix64(seed: Self.seed(sequence, key))
-        var newJobs = 0
+        var (newJobs, steps) = (0, 0)
         commands.reserveCapacity(items.count)
         operations.reserveCapacity(items.count)
         for item in items {
@@ -41,12 +41,14 @@ struct ExchangeRequest {
                     try (try? JSONCursor.read(text, in: item) { try reader.operation(&$0, as: .operation) })
                     ?? reader.operation(RequestJSON(Array(text[item]), limits: reader.limits))
                 try add(fields, using: &random)
-                newJobs += fields.newJobs.count
+                newJobs += fields.createdJobs.count
+                steps += fields.recording.steps.count + (fields.recording.wait?.names.count ?? 0)
             } catch {
                 try Self.checkSyntax(of: item, in: text, reader.limits)
                 operations.append(.malformed(Problem(error)))
             }
             try Self.check(newJobs, "new jobs", limit: Schemas.exchangeJobs)
+            try Self.check(steps, "steps to record or wait for", limit: Schemas.exchangeSteps)
             try Self.check(commands.count, "operations, counting each board of a claim", limit: Schemas.limits.exchangeOperations)
         }
     }
@@ -55,7 +57,7 @@ struct ExchangeRequest {
         if fields.boards.isEmpty {
             let command = try fields.command()
             // The library would refuse the whole exchange for it. The schemas leave only options that can be too large.
-            if fields.newJobs.contains(where: { $0.options != nil }), let refusal = command.refusal { throw refusal }
+            if fields.createdJobs.contains(where: { $0.options != nil }), let refusal = command.refusal { throw refusal }
             commands.append(command)
             operations.append(.command(returnsJob: fields.returnsJob))
         } else {

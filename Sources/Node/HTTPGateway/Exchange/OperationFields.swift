@@ -6,10 +6,17 @@ struct OperationFields {
     enum Action: String, CaseIterable {
         case post, claim, extend, consume, abandon, trash
         case claimNext = "claim_next"
+        case record, signal
+    }
+
+    struct Recording {
+        var steps: [NewStep] = []
+        var childBoard: String?
+        var wait: StepWait?
     }
 
     var action = Action.post
-    /// The board, the worker and the lease of any action, and what claims ask for. An empty board or worker is missing.
+    /// The board, the worker and the lease of any action, and what claims ask for or the name of a signal. An empty board or worker is missing.
     var want: ClaimNext
     var boards: [MultiBoardClaim.Board] = []
     var job = JobID(high: 0, low: 0)
@@ -18,25 +25,32 @@ struct OperationFields {
     /// The failure of an abandon, or the reason of a trash.
     var text: String?
     var isUnstarted = false
-    /// The result of a consume, or the progress of an extend.
+    /// The result of a consume, the progress of an extend, or the value of a signal.
     var json: [UInt8]?
     var checkpoint: [UInt8]?
     /// The jobs of a post, or the follow-ups of a consume.
     var newJobs: [NewJob] = []
     var returnsJob = false
+    var recording = Recording()
+    /// Names the job of a signal, instead of `job`.
+    var key: String?
+
+    /// The jobs that the operation may create.
+    var createdJobs: [NewJob] { action == .record ? recording.steps.compactMap(\.child) : newJobs }
 
     /// For a claim of the next jobs, that from `want.board`.
     func command() throws(Problem) -> Command {
         guard !want.board.isEmpty || !boards.isEmpty else { throw .missing("board") }
         guard action != .post else { return .post(board: want.board, jobs: newJobs) }
-        guard !want.who.isEmpty else { throw .missing("who") }
+        guard !want.who.isEmpty || action == .signal else { throw .missing("who") }
         guard want.session == nil || want.leaseMilliseconds == nil else { throw .leaseWithSession }
         let claim = ClaimCredential(board: want.board, job: job, who: want.who, fence: fence)
         switch action {
         case .post, .claimNext: return .claimNext(want)
         case .claim:
             return .claim(
-                board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session)
+                board: want.board, job: job, who: want.who, leaseMilliseconds: want.leaseMilliseconds, session: want.session,
+                seesSteps: want.seesSteps)
         case .extend: return .extend(claim, leaseMilliseconds: want.leaseMilliseconds, progress: json, checkpoint: checkpoint)
         case .consume:
             var followUps = newJobs
@@ -50,6 +64,12 @@ struct OperationFields {
             guard text == nil else { throw .invalid("unstarted and failure are mutually exclusive", key: "unstarted") }
             return .abandonUnstarted(claim, delayMilliseconds: delayMilliseconds)
         case .trash: return .trash(claim, reason: text)
+        case .record:
+            return .workflow(
+                .record(StepRequest(claim, steps: recording.steps, childBoard: recording.childBoard, wait: recording.wait)))
+        case .signal:
+            let target = key.map { SignalTarget.key($0) } ?? .job(job)
+            return .workflow(.signal(board: want.board, to: target, name: want.name ?? "", value: json ?? []))
         }
     }
 }

@@ -22,11 +22,14 @@ extension OperationReader {
         case unstarted, progress, checkpoint, `return`
         case lease = "lease_ms"
         case delay = "delay_ms"
+        case steps, suspend, value, key
+        case childBoard = "child_board"
 
         static let all = allCases
         static let words = Vocabulary(all.map(\.rawValue))
         static let posted = words.set(of: ["job", "jobs"])
         static let claimedFrom = words.set(of: ["board", "boards"])
+        static let signalled = words.set(of: ["uuid", "key"])
     }
 
     private static let actions = OperationFields.Action.allCases
@@ -38,6 +41,7 @@ extension OperationReader {
 
     func operation(_ cursor: inout JSONCursor, as form: Form) throws -> OperationFields {
         var fields = OperationFields(want: ClaimNext(board: board, who: who))
+        fields.want.seesSteps = seesSteps
         var action = 0
         var nulls: UInt64 = 0
         let seen = try cursor.object(Key.words) { cursor, index in
@@ -49,7 +53,8 @@ extension OperationReader {
         let given = seen & ~nulls
         fields.action = Self.actions[action]
         guard let keys = form.keys[action], keys.required & ~given == 0, seen & ~keys.allowed == 0,
-            fields.action != .post || (given & Key.posted).nonzeroBitCount == 1, given & Key.claimedFrom != Key.claimedFrom
+            fields.action != .post || (given & Key.posted).nonzeroBitCount == 1, given & Key.claimedFrom != Key.claimedFrom,
+            fields.action != .signal || (given & Key.signalled).nonzeroBitCount == 1
         else { throw JSONCursor.Unusual() }
         return fields
     }
@@ -78,6 +83,11 @@ extension OperationReader {
             fields.want.priorities = JobPriorities(try cursor.array(0...Self.priorities.count, Self.priority))
         case .boards: fields.boards = try cursor.array(Schemas.claimedBoards, Self.weightedBoard)
         case .return: fields.returnsJob = try cursor.word(Self.returnWords) == 0
+        case .steps: fields.recording.steps = try steps(&cursor)
+        case .suspend: fields.recording.wait = try wait(&cursor)
+        case .childBoard: fields.recording.childBoard = try cursor.text(Schemas.board)
+        case .value: fields.json = try cursor.json(atMost: Schemas.limits.signalBytes)
+        case .key: fields.key = try cursor.text(Schemas.name)
         }
     }
 
@@ -115,7 +125,7 @@ extension OperationReader {
     }
 
     /// A job with a rare field goes to the general reader alone, so that it does not slow down its neighbours.
-    private func newJob(_ cursor: inout JSONCursor) throws -> NewJob {
+    func newJob(_ cursor: inout JSONCursor) throws -> NewJob {
         var ahead = cursor
         if let job = try? usualJob(&ahead) {
             cursor = ahead

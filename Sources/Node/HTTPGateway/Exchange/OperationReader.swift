@@ -12,6 +12,8 @@ struct OperationReader {
     /// The default for new jobs.
     var traceparent: String?
     var limits = GatewayLimits()
+    /// Whether claims are for a worker that knows steps.
+    var seesSteps = false
 
     /// One operation of an exchange. Keys are named as by the action's own route, so that refusals are the same.
     func operation(_ item: RequestJSON) throws -> OperationFields {
@@ -22,6 +24,9 @@ struct OperationReader {
         try Schema.object(Schemas.keys(of: action, checksJobs: false)).check(value, at: "")
         guard !item.has("board") || !item.has("boards") else {
             throw Problem.invalid("board and boards are mutually exclusive", key: "boards")
+        }
+        guard action != .signal || item.has("uuid") != item.has("key") else {
+            throw Problem.invalid("a signal must have either uuid or key", key: "uuid")
         }
         var fields = try fields(of: action, in: item)
         guard action == .post else { return fields }
@@ -59,6 +64,7 @@ struct OperationReader {
             priorities: JobPriorities(words: item.strings("priorities")), name: item.string("name"),
             session: item.session?.asKey)
         var fields = OperationFields(action: action, want: want)
+        fields.want.seesSteps = seesSteps
         fields.boards = (item.items("boards") ?? []).map { value in
             let board = RequestJSON(text: item.text, value: value)
             return MultiBoardClaim.Board(name: board.string("board") ?? "", weight: board.number("weight") ?? 1)
@@ -67,9 +73,11 @@ struct OperationReader {
         (fields.fence, fields.delayMilliseconds) = (item.number("fence"), item.number("delay_ms"))
         (fields.text, fields.isUnstarted) = (item.string("failure") ?? item.string("reason"), item.flag("unstarted") ?? false)
         fields.json = item.json(action == .extend ? "progress" : "result")
-        fields.checkpoint = item.has("checkpoint") ? item.json("checkpoint") : nil
+        fields.checkpoint = item.jsonUnlessNull("checkpoint")
         fields.newJobs = try item.object("post").map(newJobs) ?? []
         fields.returnsJob = item.string("return").map(Spelling.word) == "job"
+        if action == .record { fields.recording = try recording(in: item) }
+        if action == .signal { (fields.key, fields.json) = (item.string("key"), item.jsonUnlessNull("value")) }
         return fields
     }
 

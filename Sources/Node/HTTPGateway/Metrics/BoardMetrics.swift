@@ -34,6 +34,7 @@ enum BoardMetrics {
             ("board_groups", "Groups that have jobs, by board.", \.groups),
             ("board_limited", "Ready jobs that their groups hold back, by board.", \.limited),
             ("board_dependent", "Jobs that wait for other jobs, by board.", \.dependent),
+            ("board_suspended", "Jobs that wait for a time, a signal or their children, by board.", \.suspended),
             ("board_schedules", "Schedules by board.", \.schedules),
         ]
         for (name, help, value) in flow {
@@ -65,6 +66,7 @@ enum BoardMetrics {
             rest.flow.groups += board.flow.groups
             rest.flow.limited += board.flow.limited
             rest.flow.dependent += board.flow.dependent
+            rest.flow.suspended += board.flow.suspended
             rest.flow.schedules += board.flow.schedules
             if let since = board.readySince { rest.readySince = min(rest.readySince ?? since, since) }
         }

@@ -18,6 +18,7 @@ final class RecentHour: Sendable {
     static let series =
         ["at"] + events.map(\.name) + [
             "jobs_ready", "jobs_waiting", "jobs_claimed", "jobs_trashed", "oldest_ready_ms", "commit_p99_ms", "sync_p99_ms",
+            "jobs_suspended",
         ]
 
     /// Events a second.
@@ -105,10 +106,14 @@ final class RecentHour: Sendable {
         let oldest = boards?.compactMap(\.readySince).min().map { Double(max(0, now.milliseconds - $0.milliseconds)) }
         // Jobs that their groups hold back count as waiting.
         func ready(_ board: BoardsPage.Board) -> UInt64 { board.ready - min(board.ready, board.flow.limited) }
-        let gauges = [
-            sum(ready), sum { $0.unclaimed - ready($0) }, sum(\.claimed), sum(\.trashed), oldest ?? boards.map { _ in 0 },
+        func waiting(_ board: BoardsPage.Board) -> UInt64 {
+            let others = board.unclaimed - ready(board)
+            return others - min(others, board.flow.suspended)
+        }
+        let gauges: [Double?] = [
+            sum(ready), sum(waiting), sum(\.claimed), sum(\.trashed), oldest ?? boards.map { _ in 0 },
             commitP99.map { Double($0) / 1000 },
-            status.map { Double($0.syncP99Microseconds) / 1000 },
+            status.map { Double($0.syncP99Microseconds) / 1000 }, sum(\.flow.suspended),
         ]
         let rows = BoardMetrics.rows(boards ?? [])
         state.withLockedValue { state in

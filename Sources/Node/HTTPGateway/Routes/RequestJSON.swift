@@ -28,6 +28,8 @@ struct RequestJSON: Sendable {
         value?.members?.first { $0.name == name }.map { Array(text[$0.value.range]) }
     }
 
+    func jsonUnlessNull(_ name: String) -> [UInt8]? { member(name).map { Array(text[$0.range]) } }
+
     func milliseconds(_ name: String) -> Duration? {
         number(name).map { .milliseconds(Int64(clamping: $0)) }
     }
@@ -51,7 +53,7 @@ struct RequestJSON: Sendable {
 
 extension RequestJSON {
     /// What clients may fill with JSON of their own.
-    private static let opaque: Set<String> = ["details", "result", "progress"]
+    private static let opaque: Set<String> = ["details", "result", "progress", "value"]
 
     /// Builds the tree of a text. Its fields are not checked yet.
     init(_ text: [UInt8], deepest: Int? = nil, limits: GatewayLimits) throws(Problem) {

@@ -107,8 +107,8 @@ struct Parameter: Sendable {
     let isList: Bool
     /// For a header field.
     let field: RequestHead.Field?
-    /// Of a list.
-    static let mostValues = 16
+    /// Of a list. It must have room for all kinds of events.
+    static let mostValues = 32
 
     init(_ name: String, _ schema: Schema, _ note: String? = nil, isList: Bool = false) {
         self.name = name

@@ -24,7 +24,8 @@ extension RouteRequest {
     }
 
     func reader(_ services: Services) -> OperationReader {
-        OperationReader(traceparent: traceparent, limits: services.shared.settings.limits)
+        OperationReader(
+            traceparent: traceparent, limits: services.shared.settings.limits, seesSteps: services.client.leading.seesSteps)
     }
 
     /// The request of a single route that ends a claim.
@@ -41,7 +42,7 @@ extension RouteRequest {
         return plain.split(separator: ",").first { $0.hasPrefix("return=") }?.prefix { $0 != ";" } == "return=minimal"
     }
 
-    /// The answer to an extend, or to the end of a claim.
+    /// The answer to an extend, a record, a signal, or the end of a claim.
     func response(_ job: Job) -> RouteResponse { prefersMinimal ? .minimal { $0.write(stateOf: job) } : .job(job) }
 
     /// What a pause is about; nil if the request does not say.

@@ -35,6 +35,9 @@ final class RouteRequest: Sendable {
     /// The caller's name for a request that changes something.
     var idempotencyKey: String? { head.method == .POST ? head[.idempotencyKey].map(Self.unquoted) : nil }
 
+    /// Whether the worker that claims knows steps.
+    var seesSteps: Bool { head[.steps].flatMap { Spelling.wholeNumber($0) } == 1 }
+
     /// Quotes around a header field's value, as in a structured field, don't belong to it.
     static func unquoted(_ text: String) -> String {
         text.utf8.count >= 2 && text.hasPrefix("\"") && text.hasSuffix("\"") ? String(text.dropFirst().dropLast()) : text

@@ -4,10 +4,8 @@ import NIOHTTP1
 import WireFormat
 
 extension RouteTable {
-    static let pageOfNames = [
-        Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
-        Parameter("cursor", .text(bytes: 1...128), "The cursor of the previous page."),
-    ]
+    static let pageSize = Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100.")
+    static let pageOfNames = [pageSize, Parameter("cursor", .text(bytes: 1...128), "The cursor of the previous page.")]
 
     static let groups: [Route] = [
         Route(

@@ -36,7 +36,7 @@ extension RouteTable {
                     "stored", .bool,
                     "Lists the complete jobs in the archive, with their details and results, the most recently consumed first."),
                 Parameter("older_than_ms", Schemas.anyNumber, "Only jobs that were posted at least this long ago."),
-                Parameter("limit", .number(1...largestNumber), "The page size; capped at 1,000. Default: 100."),
+                pageSize,
                 Parameter("cursor", .text(bytes: 1...255), "The cursor of the previous page; use the same filter."),
             ] + reading, answers: [.json("A page.", Answers.jobsPage)], refusals: ["unsupported", "unavailable"],
             handler: list),
@@ -60,7 +60,7 @@ extension RouteTable {
         Route(
             method: .POST, path: "/v1/boards/{board}/jobs/{id}/claim", operation: "claimJob", access: .node,
             summary: "Claims a specific job.",
-            body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
+            headers: [seesSteps], body: Schemas.claim, answers: [.json("The job with its fence.", Schemas.job)],
             refusals: ["not_found", "unclaimable", "session_expired", "unavailable"]
         ) { request, services in
             let client = services.client.leading
@@ -77,7 +77,7 @@ extension RouteTable {
             answers: [.json("The job." + orMinimal, Schemas.job)],
             refusals: holding + ["too_large", "unsupported"]
         ) { request, services in
-            let checkpoint = request.body.has("checkpoint") ? request.body.json("checkpoint") : nil
+            let checkpoint = request.body.jsonUnlessNull("checkpoint")
             return request.response(
                 try await services.client.leading.extend(
                     request.job, worker: request.who, fence: request.fence, lease: request.body.milliseconds("lease_ms"),

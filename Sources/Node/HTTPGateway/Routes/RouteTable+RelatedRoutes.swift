@@ -27,7 +27,7 @@ extension RouteTable {
         },
         Route(
             method: .GET, path: "/v1/boards/{board}/jobs/{id}/stored", operation: "getStoredJob", access: .node,
-            summary: "Shows a job with its details and last checkpoint, which for a complete one come from disk.",
+            summary: "Shows a job with its details, steps and last checkpoint, which for a complete one come from disk.",
             answers: [.json("The job.", Schemas.job)], refusals: relating
         ) { request, services in
             let job = try await services.client.leading.storedJob(request.job, board: request.board)

@@ -14,9 +14,14 @@ enum RouteTable {
             "min_position", Schemas.cursor, "Waits until this node has applied that position, or the event with that cursor."),
     ]
 
-    private static let ofJobs: [Route] = jobs + trash + related + histories + explanations
+    private static let ofJobs: [Route] = jobs + trash + related + workflows + histories + explanations
     private static let ofWorkers: [Route] = claims + exchanges + sessions
     private static let ofBoards = boards + groups + schedules
+
+    /// For every route that claims.
+    static let seesSteps = Parameter(
+        "Jobboard-Steps", .number(0...1),
+        "1 if the worker reads a job's steps. Otherwise it only gets jobs whose steps are all in the checkpoint.")
 
     static let idempotencyKey = Parameter(
         "Idempotency-Key", Schemas.idempotencyKey,

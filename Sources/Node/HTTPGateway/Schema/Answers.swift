@@ -21,6 +21,11 @@ enum Answers {
         .keys(of: dependantsPage) { $0 },
         .key("total", "The number of all parents.") { $0.total ?? $0.jobs.count },
     ])
+    static let stepsPage = JSONTable<StepsPage>([
+        .key("steps", "A page can be short even if more steps follow.") { $0.steps },
+        .cursor { $0.next?.description },
+        .key("total", "The number of all steps.") { $0.total },
+    ])
     static let owner = JSONTable<Job>([.key("owner", as: Schemas.name) { $0.state == .claimed ? $0.owner : nil }])
     static let count = JSONTable<Int>([.key("count") { $0 }])
     static let finished = JSONTable<(outcomes: [ClaimEnding.Outcome], jobs: [Job], problem: Problem?)>([

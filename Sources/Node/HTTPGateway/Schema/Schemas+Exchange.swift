@@ -6,6 +6,8 @@ extension Schemas {
     static let operations = 1...1024
     /// The most new jobs in an exchange.
     static let exchangeJobs = 2 * limits.postJobs
+    /// The most steps that an exchange records or waits for.
+    static let exchangeSteps = 1 << 17
     static let action = Schema.word(OperationFields.Action.allCases.map(\.rawValue))
 
     private static let sequence = Schema.object([
@@ -41,6 +43,8 @@ extension Schemas {
             .optional("who", name),
         ]
         let job = Schema.Field.required("uuid", uuid)
+        let returned = Schema.Field.optional("return", .word(["job"]), "Answers with the whole job instead of its state.")
+        let held = common + [job, .optional("fence", anyNumber), returned]
         switch kind {
         case .post:
             let any = Schema.json(bytes: .max)
@@ -50,9 +54,10 @@ extension Schemas {
             ]
         case .claim: return common + [job] + length
         case .claimNext: return common + wanted + [.optional("boards", weightedBoards.schema, "Instead of board.")]
-        case .extend, .consume, .abandon, .trash:
-            let returned = Schema.Field.optional("return", .word(["job"]), "Answers with the whole job instead of its state.")
-            return common + [job, .optional("fence", anyNumber), returned] + (endingKeys(of: kind) ?? extending)
+        case .extend, .consume, .abandon, .trash: return held + (endingKeys(of: kind) ?? extending)
+        case .record: return held + recording
+        case .signal:
+            return common + [.optional("uuid", uuid), .optional("key", name, "Instead of uuid."), returned] + signalling
         }
     }
 
@@ -62,7 +67,7 @@ extension Schemas {
         case .consume: consuming
         case .abandon: abandoning + [unstarted]
         case .trash: trashing
-        case .post, .claim, .claimNext, .extend: nil
+        case .post, .claim, .claimNext, .extend, .record, .signal: nil
         }
     }
 
@@ -88,7 +93,7 @@ extension Schemas {
                 "posted", .array(posted, count: 1...limits.postJobs),
                 "After a post. A plain new job has only uuid, position and created_on; any other new job lacks its details."),
             .optional("jobs", .array(job, count: 0...Int(limits.claimCount)), "After a claim."),
-            .optional("state", state, "After an extend, a consume, an abandon or a trash."),
+            .optional("state", state, "After any action but a post or a claim."),
             .optional("follow_ups", followUps), .optional("lease_until", moment),
             .optional("job", job, "Instead of state, if the operation asks for it."),
         ]))

@@ -70,7 +70,7 @@ extension Schemas {
     static let weightedBoards = Schema.Field.required("boards", .array(weighted, count: claimedBoards))
     static let claimFromBoards = Schema.object(next + [weightedBoards])
 
-    private static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
+    static let credential: [Schema.Field] = [.required("who", name), .optional("fence", anyNumber)]
     static let extending: [Schema.Field] = [
         .optional("lease_ms", lease, "Has no effect on a claim that a session owns."),
         .optional("progress", .json(bytes: limits.progressBytes), "The progress so far, which the next owner can resume from."),

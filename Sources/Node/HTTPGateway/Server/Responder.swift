@@ -89,6 +89,9 @@ final class Responder: Sendable {
             if notes.isKnown, let history = request[.cluster] { try await services.client.checkHistory(history) }
             let parsed = try await parser.parse(request, address, route, path, handler)
             if route.isWait(parsed) { notes.operation = nil }
+            if parsed.seesSteps {
+                services = Services(client: services.client.seeingSteps, grant: services.grant, shared: services.shared)
+            }
             // A body counts until its request is answered. Those of waits are small, and waits are limited in number.
             let held = route.waits ? 0 : parsed.body.text.count
             guard services.meters.takeBody(held, limit: services.settings.limits.bodyBytesInAll) else {
@@ -189,7 +192,7 @@ final class Responder: Sendable {
                 (
                     "Access-Control-Allow-Headers",
                     "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, If-None-Match, X-Request-Id, "
-                        + "Jobboard-Cluster, traceparent, tracestate, Prefer"
+                        + "Jobboard-Cluster, Jobboard-Steps, traceparent, tracestate, Prefer"
                 ),
                 ("Access-Control-Max-Age", "600"),
             ], body: .bytes([]))

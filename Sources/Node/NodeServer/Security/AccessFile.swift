@@ -135,7 +135,8 @@ package struct AccessFile: Sendable, Equatable {
         var grant = Grant(principal: try fields.name("name"), roles: [])
         for name in try fields.texts("roles") {
             guard let role = AccessRoles(name: Spelling.word(name)) else {
-                throw ConfigurationError("unknown role \"\(name)\" in \(place); use read, post, work, cancel, schedule or admin")
+                throw ConfigurationError(
+                    "unknown role \"\(name)\" in \(place); use read, post, work, cancel, schedule, signal or admin")
             }
             grant.roles.insert(role)
         }

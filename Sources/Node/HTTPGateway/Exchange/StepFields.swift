@@ -1,0 +1,54 @@
+import BoardRules
+import WireFormat
+
+/// The keys of one step to record, checked separately. Both readers fill it, so that the rules between keys exist once.
+struct StepFields {
+    enum Kind: String, CaseIterable {
+        case value, error, unstored, sleep, signal, child
+    }
+
+    var name = ""
+    var kind = Kind.value
+    var value: [UInt8]?
+    var delay: UInt64?
+    var timeout: UInt64?
+    var until: JobTimestamp?
+    var signal: String?
+    var job: NewJob?
+    var isDetached: Bool?
+
+    /// `index`: its place in the request, for refusals.
+    func step(at index: Int) throws(Problem) -> NewStep {
+        func path(_ key: String) -> String { "steps[\(index)].\(key)" }
+        if let key = strayKey {
+            throw .invalid("\(Schema.quoted(path(key))) is not allowed for a step of the kind \(kind.rawValue)", key: path(key))
+        }
+        guard until == nil || (delay ?? timeout) == nil else {
+            throw .invalid("until and \(kind == .sleep ? "delay_ms" : "timeout_ms") are mutually exclusive", key: path("until"))
+        }
+        let deadline = until.map { StepDeadline.at($0) } ?? (delay ?? timeout).map { StepDeadline.after(milliseconds: $0) }
+        switch kind {
+        case .value: return NewStep(name, .value(value ?? []))
+        case .error: return NewStep(name, .error(value ?? []))
+        case .unstored: return NewStep(name, .unstored)
+        case .sleep:
+            guard let deadline else { throw .invalid("a sleep needs delay_ms or until", key: path("delay_ms")) }
+            return NewStep(name, .sleep(deadline))
+        case .signal: return NewStep(name, .signal(signal ?? name, timeout: deadline))
+        case .child:
+            guard let job else { throw .missing(path("job")) }
+            return NewStep(name, .child(job, isDetached: isDetached ?? false))
+        }
+    }
+
+    /// A key that belongs to another kind.
+    private var strayKey: String? {
+        if value != nil, kind != .value, kind != .error { return "value" }
+        if delay != nil, kind != .sleep { return "delay_ms" }
+        if timeout != nil, kind != .signal { return "timeout_ms" }
+        if until != nil, kind != .sleep, kind != .signal { return "until" }
+        if signal != nil, kind != .signal { return "signal" }
+        if job != nil, kind != .child { return "job" }
+        return isDetached != nil && kind != .child ? "detach" : nil
+    }
+}

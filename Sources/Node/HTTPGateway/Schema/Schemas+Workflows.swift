@@ -1,0 +1,53 @@
+import BoardRules
+import WireFormat
+
+/// The schemas of requests about steps and signals.
+extension Schemas {
+    static let newSteps = 0...limits.stepsAtOnce
+    static let awaitedSteps = 1...limits.stepsAtOnce
+
+    private static let newStep = Schema.named(
+        "NewStep",
+        .object([
+            .required("name", name, "Unique in the job. A step whose name the job already has is skipped."),
+            .optional(
+                "kind", .word(StepFields.Kind.allCases.map(\.rawValue)),
+                "Default: value. unstored marks work that was done, but whose result can't be stored."),
+            .optional("value", json, "For value and error."),
+            .optional("delay_ms", delay, "How long a sleep lasts."),
+            .optional("timeout_ms", delay, "How long to wait for a signal. Default: without end."),
+            .optional("until", moment, "Instead of delay_ms or timeout_ms."),
+            .optional("signal", name, "The name of the signal to wait for. Default: the step's name."),
+            .optional("job", newJob, "The child to post."),
+            .optional("detach", .bool, "The child goes on when this job is trashed."),
+        ]))
+    private static let suspend = Schema.object([
+        .optional("all", .array(name, count: awaitedSteps), "Until all of these steps are settled."),
+        .optional("any", .array(name, count: awaitedSteps), "Instead of all: until one of them is."),
+    ])
+
+    static let recording: [Schema.Field] = [
+        .optional("steps", .array(newStep, count: newSteps), "Added in order, all or none."),
+        .optional("child_board", board, "The board of the children among the steps. Default: the job's own."),
+        .optional("suspend", suspend, "Also ends the claim, without a failure, to wait for steps."),
+    ]
+    static let record = Schema.object(credential + recording)
+
+    static let signalling: [Schema.Field] = [
+        .required("name", name, "The signal's name."),
+        .optional("value", .json(bytes: limits.signalBytes), "What the job's wait for the signal returns."),
+    ]
+    static let signal = Schema.object(signalling)
+    static let signalByKey = Schema.object([.required("key", name, "The key that the job holds.")] + signalling)
+
+    static let restoreSteps = Schema.object([
+        .optional("keep_steps", .bool, "Keeps all steps, even if the job's on_trash has fired."),
+        .optional("from_step", name, "Drops this step and all later ones."),
+        .optional("afresh", .bool, "Drops all steps, the checkpoint and the last progress."),
+        .optional("with_dependants", .bool, "Also restores the jobs that were trashed because of this one."),
+    ])
+
+    static let stepOffset = Schema.pattern("^[0-9]{1,9}$", example: "100") { text in
+        (1...9).contains(text.utf8.count) && text.utf8.allSatisfy { $0 &- UInt8(ascii: "0") < 10 }
+    }
+}
