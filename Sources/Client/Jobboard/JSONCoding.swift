@@ -22,6 +22,13 @@ enum JSONCoding {
             throw JobboardError(.invalidArgument, "can't decode \(what) as \(type): \(error)", underlying: error)
         }
     }
+
+    /// For steps and signals, where no value is the same as `null`.
+    static func decode<Value: Decodable>(
+        _ type: Value.Type, orNullFrom json: [UInt8], what: String
+    ) throws(JobboardError) -> Value {
+        try decode(type, from: json.isEmpty ? Array("null".utf8) : json, what: what)
+    }
 }
 
 extension Job {

@@ -101,6 +101,32 @@ public protocol JobBoard: Sendable {
     @discardableResult
     func cancel(_ id: JobID, board: String?, timeout: Duration?) async throws(JobboardError) -> Job
 
+    /// Adds steps to a claimed job, all or none. A step whose name the job already has is left out.
+    /// - Parameters:
+    ///   - steps: at most 1,000.
+    ///   - childBoard: the board of the children among them; nil for the job's own.
+    ///   - wait: ends the claim until these steps are settled.
+    /// - Throws: `not_found`, `not_claimed`, `not_owner`, `stale_fence`, `too_large`, `unsupported`, and the errors of `post` for
+    ///   the children; `invalid_argument` if there is neither a step nor a wait.
+    @discardableResult
+    func record(
+        _ steps: [NewStep], of id: JobID, worker: String, fence: UInt64?, childBoard: String?, suspendingFor wait: StepWait?,
+        board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job
+    /// Sends a signal to a job. The job's oldest pending wait for that name takes it, or else its next one.
+    /// - Parameter json: JSON text of at most 64 KiB; empty for none.
+    /// - Throws: `not_found`; `unclaimable` if the job has ended; `quota_exceeded` if its inbox is full; `too_large`,
+    ///   `unsupported`.
+    @discardableResult
+    func signal(
+        _ target: SignalTarget, _ name: String, json: [UInt8], board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> Job
+    /// One page of a job's steps, with the results of its children however large they are.
+    /// - Throws: `not_found`, with the reason `forgotten` if the steps or a result are no longer kept; `unsupported`.
+    func stepsPage(
+        of id: JobID, from offset: Int, limit: Int, board: String?, timeout: Duration?
+    ) async throws(JobboardError) -> StepsPage
+
     /// One page of a job's parents, in any state: the jobs of its `after` in order, then those of its `afterGroup` in posting
     /// order. A follow-up without dependencies has the job that posted it.
     /// - Parameter cursor: from the previous page; empty for the first.

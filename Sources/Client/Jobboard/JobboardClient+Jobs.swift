@@ -143,7 +143,7 @@ extension JobboardClient {
     /// is remembered, the answer is the same if the follow-up jobs have the same ids. The first result stays.
     /// - Parameters:
     ///   - fence: as for `extend`.
-    ///   - resultJSON: a result to keep with the job, as JSON text of at most 256 KiB.
+    ///   - resultJSON: a result to keep with the job, as JSON text of at most 1 MiB, or 256 KiB before format 4.
     ///   - followUps: jobs to post to the same board in the same atomic step.
     ///   - board: as for `claim`.
     /// - Returns: the complete job, whose `followUps` are the ids of the jobs posted with it.

@@ -18,7 +18,8 @@ extension JobboardClient {
         try await related(.dependants(id, from: cursor, limit: UInt32(clamping: limit)), board, timeout)
     }
 
-    /// A job with its details, its steps and its last checkpoint, even if it is complete. Those of a complete job come from a node's disk.
+    /// A job with its details, its steps and its last checkpoint, even if it is complete. Those of a complete job come from a
+    /// node's disk.
     /// - Throws: `not_found`, with the reason `forgotten` if the job is known but no node has stored it.
     public func storedJob(_ id: JobID, board: String? = nil, timeout: Duration? = nil) async throws(JobboardError) -> Job {
         guard let job = try await related(.stored(id), board, timeout).jobs.first else { throw Self.unexpectedResponse }

@@ -10,12 +10,15 @@ public struct StepsPage: Sendable, Equatable {
     /// The number of all the job's steps.
     public let total: Int
 
+    /// A page for your own implementation of `JobBoard`.
+    public init(steps: [JobStep], next: Int?, total: Int) { (self.steps, self.next, self.total) = (steps, next, total) }
+
     package init(_ page: RelatedJobs) {
         (steps, next, total) = (page.jobs.first?.steps ?? [], page.cursor.flatMap { Int($0) }, page.total ?? 0)
     }
 }
 
-// These calls need format 4, and throw `unsupported` before. A `Worker` makes most of them for its handlers.
+// These calls need format 4, and throw `unsupported` before. A `JobboardWorker` makes most of them for its handlers.
 extension JobboardClient {
     /// Adds steps to a claimed job, all or none. A step whose name the job already has is left out, so a repeated call is
     /// harmless.

@@ -6,7 +6,7 @@ extension JobboardError {
     /// This error with the message that users see. All other fields are unchanged.
     package var reworded: JobboardError {
         var rest = ArraySlice(message.utf8)
-        let job = Rewording.jobOfPost.consume(&rest) ?? []
+        let job = (Rewording.jobOfPost.consume(&rest) ?? []) + (Rewording.hook.consume(&rest) ?? [])
         for rewording in Rewording.all {
             guard let start = rewording.consume(&rest) else { continue }
             var error = self
@@ -69,24 +69,29 @@ private struct Rewording {
 extension Rewording {
     /// Precedes a message about one job of several in a post.
     static let jobOfPost = Rewording("job % of %: ", "job % of %: ")
+    /// Precedes a message about a job's `on_trash`.
+    static let hook = Rewording("on_trash: ", "on_trash: ")
 
     static let all: [Rewording] = (sizes + jobs + boards + sessions).map { Rewording($0.0, $0.1) }
 
     /// The rules build these messages from a subject and the limit that it exceeds.
     private static let sizes: [(String, String)] =
         combine(
-            ["who", "a job's name", "a key", "traceparent", "an entity's kind", "an entity's name"],
+            [
+                "who", "a job's name", "a key", "traceparent", "an entity's kind", "an entity's name", "a step's name",
+                "a signal's name",
+            ],
             (" has 1 to % bytes", " must be 1 to % bytes"))
         + combine(
             ["the reason", "the reason of a pause", "the reason of a bulk operation", "a book's name"],
             (" has at most % bytes", " must be at most % bytes"))
         + combine(
-            ["the details", "the result", "the progress", "an entity's details"],
+            ["the details", "the result", "the progress", "an entity's details", "a step's value", "a signal's value"],
             (" may have % bytes", " must be at most % bytes"))
         + combine(
             [
                 "the delay", "the length of a pause", "the time to expiry", "the time for which a key is held",
-                "the time for which complete jobs are kept", "the time for which trashed jobs are kept",
+                "the time for which complete jobs are kept", "the time for which trashed jobs are kept", "a sleep or timeout",
             ], (" is at most % ms", " must be at most % ms"))
         + [
             ("the text of a failure" + " has at most % bytes", "the failure message must be at most % bytes"),

@@ -107,7 +107,7 @@ extension InMemoryJobBoard {
             try state.read { machine throws(JobboardError) in machine.job(id, on: board) }
         }
         guard let job else { throw BoardMachine.noJob(id, on: board) }
-        return job
+        return job.showingSteps(BoardLimits())
     }
 
     /// What happened to one job, oldest first.
@@ -160,7 +160,7 @@ extension InMemoryJobBoard {
         try change { $0.run(command) }.get()
     }
 
-    private func change(_ command: Command) throws(JobboardError) -> Job {
+    func change(_ command: Command) throws(JobboardError) -> Job {
         guard case .changed(let job) = try run(command) else { preconditionFailure("unexpected response to a change") }
         return job
     }

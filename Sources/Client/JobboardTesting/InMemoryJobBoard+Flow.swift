@@ -33,7 +33,7 @@ extension InMemoryJobBoard {
         try related(.dependants(id, from: cursor, limit: UInt32(clamping: limit)), on: board ?? name)
     }
 
-    private func related(_ query: FlowQuery, on board: String) throws(JobboardError) -> RelatedJobs {
+    func related(_ query: FlowQuery, on board: String) throws(JobboardError) -> RelatedJobs {
         let answer = try change { $0.answer(query, on: board) }.get()
         guard case .related(let page) = answer else { preconditionFailure("unexpected response to a read of related jobs") }
         return page

@@ -26,13 +26,22 @@ public final class InMemoryJobBoard: NotifyingJobBoard {
     /// - Parameters:
     ///   - name: the board that a call uses if it names none.
     ///   - clock: pass one to share it with other boards or workers.
-    public init(name: String = "default", clock: VirtualClock = VirtualClock()) {
+    public convenience init(name: String = "default", clock: VirtualClock = VirtualClock()) {
+        self.init(name: name, clock: clock, isFinalized: true)
+    }
+
+    /// - Parameter isFinalized: false for the rules of format 3, until `finalize`.
+    package init(name: String = "default", clock: VirtualClock = VirtualClock(), isFinalized: Bool) {
         self.name = name
         self.clock = clock
-        state = Mutex(InMemoryState(at: clock.now.elapsed))
+        state = Mutex(InMemoryState(at: clock.now.elapsed, isFinalized: isFinalized))
         clock.whenMoved { [weak self] now in
             self?.change { state in state.move(to: now.elapsed) }
         }
+    }
+
+    package func finalize() {
+        change { $0.finalize() }
     }
 
     /// False after `close`.

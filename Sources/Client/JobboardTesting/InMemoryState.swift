@@ -36,13 +36,11 @@ struct InMemoryState: Sendable {
         var continuation: AsyncThrowingStream<JobEvent, any Error>.Continuation
     }
 
-    private var machine = {
-        var machine = BoardMachine()
-        machine.raise(to: .newest)
-        return machine
-    }()
+    private var machine = BoardMachine()
     private var planner = SchedulePlanner(timeZoneFile: systemTimeZoneFile)
     private var now: Duration
+    /// How far the board's date is ahead of the clock.
+    private var skipped = Duration.zero
     private var session: UInt64 = 0
     private var sequence: UInt64 = 0
     private var sessions: UInt64 = 0
@@ -53,10 +51,19 @@ struct InMemoryState: Sendable {
     /// Callers to resume after the lock is released.
     private var decided: [@Sendable () -> Void] = []
     private(set) var isClosed = false
+    var skipsSleeps = false
 
-    init(at now: Duration) {
+    init(at now: Duration, isFinalized: Bool) {
         self.now = now
+        machine.raise(to: isFinalized ? .newest : .three)
         beginBlock()
+    }
+
+    mutating func finalize() { machine.raise(to: .newest) }
+
+    mutating func skip(_ duration: Duration) {
+        skipped += .milliseconds(min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds))
+        move(to: now)
     }
 
     mutating func takeDecided() -> [@Sendable () -> Void] {
@@ -81,7 +88,8 @@ struct InMemoryState: Sendable {
     /// The next time at which something ends by itself.
     private var nextDeadline: Duration? {
         let times = [machine.nextDeadline, machine.nextScheduleTime].compactMap { $0 }
-        return (times.map { .milliseconds($0.milliseconds - Self.epoch) } + owningSessions.map(\.deadline)).min()
+        return (times.map { Duration.milliseconds($0.milliseconds - Self.epoch) - skipped } + owningSessions.map(\.deadline))
+            .min()
     }
 
     private mutating func fireSchedules() {
@@ -195,7 +203,7 @@ struct InMemoryState: Sendable {
     }
 
     private func timestamp(_ moment: Duration) -> JobTimestamp {
-        JobTimestamp(milliseconds: Self.epoch + Int64(moment.clampedMilliseconds))
+        JobTimestamp(milliseconds: Self.epoch + Int64((moment + skipped).clampedMilliseconds))
     }
 
     private mutating func beginBlock() {
@@ -207,6 +215,9 @@ struct InMemoryState: Sendable {
     private mutating func apply(_ command: Command) -> Outcome {
         var events: [JobEvent] = []
         defer { publish(events) }
+        var command = skipsSleeps ? command.skippingSleeps : command
+        // As a client asks, and a leader passes on.
+        command.seesSteps = machine.format >= .four
         // The board rules want a session, but no command is ever sent twice here. So if the session has expired, a new one will
         // do.
         for _ in 0..<2 {

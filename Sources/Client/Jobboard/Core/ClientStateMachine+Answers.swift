@@ -105,6 +105,12 @@ extension ClientStateMachine {
         default:
             var error = error
             if !calls[number].work.changes, error.outcome == .unknown { error.outcome = .notApplied }
+            // A node that can't decode a request names only an unknown tag or flag.
+            if error.code == .unsupported, case .ready(_, let health) = state, health.exchangesFrom == .never,
+                calls[number].work.isOfWorkflows
+            {
+                error.message = "workflows need format 4; upgrade all nodes and run 'jobboard upgrade finalize'"
+            }
             settle(number, .failed(error), actions: &actions)
         }
     }

@@ -7,6 +7,7 @@ extension JobLoop {
     private enum Part: Sendable {
         case answered(JobboardWorker.Verdict)
         case threw(any Error)
+        case suspended(SuspensionPlan)
         /// The handler has not returned, although this timeout has cancelled it.
         case overdue(Duration)
         /// Whether the outcome has been reported.
@@ -43,7 +44,7 @@ extension JobLoop {
                 switch part {
                 // No other worker can get the job, so the handler may finish.
                 case .consumed: isConsumed = true
-                case .answered where isConsumed && !isDeciding: group.cancelAll()
+                case .answered where isConsumed && !isDeciding, .suspended where isConsumed && !isDeciding: group.cancelAll()
                 case .threw(let error) where isConsumed && !isDeciding:
                     claim.logger.warning("the handler failed after consuming its job", metadata: ["jobboard.error": "\(error)"])
                     group.cancelAll()
@@ -56,6 +57,9 @@ extension JobLoop {
                     trouble = error as? JobboardWorker.CannotRun
                     let report = Self.report(of: error)
                     group.addTask { .decided(await carryOut(report, job)) }
+                case .suspended(let plan) where isOpen:
+                    isDeciding = true
+                    group.addTask { .decided(await carryOut(.suspend(plan), job)) }
                 case .overdue(let timeout) where isOpen:
                     isDeciding = true
                     claim.logger.error("the handler still runs after its timeout; it keeps its slot until it returns")
@@ -71,7 +75,7 @@ extension JobLoop {
                     lost = (end, now)
                     group.cancelAll()
                     if !isDeciding { logLoss(of: job, end, now: now) }
-                case .answered, .threw, .overdue, .released: break
+                case .answered, .threw, .suspended, .overdue, .released: break
                 }
             }
             return trouble
@@ -112,7 +116,12 @@ extension JobLoop {
     }
 
     private func callHandler(_ claim: JobboardWorker.Context) async -> Part {
-        do { return .answered(try await handler(claim)) } catch { return .threw(error) }
+        let part: Part
+        do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
+        // Whatever middleware has made of the error.
+        if let waits = claim.steps.gate.waits { return .suspended(SuspensionPlan(waits)) }
+        guard case .threw(let error) = part, let wait = (error as? JobboardWorker.Suspend)?.wait else { return part }
+        return .suspended(SuspensionPlan(wait))
     }
 
     private func wait(_ length: Duration, then part: Part) async -> Part {
@@ -126,6 +135,10 @@ extension JobLoop {
 
     private static func report(of error: any Error) -> Report {
         if let reject = error as? JobboardWorker.Reject { return .trash(reject.reason) }
+        // Each retry would find the same outcome of the step.
+        if error is JobboardWorker.SignalTimedOut || error is JobboardWorker.ChildFailed || error is JobboardWorker.StepFailed {
+            return .trash("\(error)")
+        }
         // A handler that could not begin has not failed, nor has one that was cancelled, whatever it throws: libraries report a
         // cancellation with errors of their own.
         if error is JobboardWorker.CannotRun || Task.isCancelled { return .verdict(.abandon()) }

@@ -5,8 +5,9 @@ extension JobLoop {
     /// What the board is told about a job.
     enum Report: Sendable {
         case verdict(JobboardWorker.Verdict)
-        /// The job's handler has not begun.
-        case unstarted
+        /// The claim is not to count: the handler has not begun, or the job must ask again for its children.
+        case unstarted(delay: Duration?)
+        case suspend(SuspensionPlan)
         /// The job must not run again, for this reason.
         case trash(String)
         /// The job has failed, since its outcome is refused for now. The outcome is saved for the next attempt.
@@ -18,7 +19,7 @@ extension JobLoop {
 
     /// Gives back a job without running its handler.
     func giveBack(_ job: Job) async {
-        _ = await carryOut(.unstarted, job)
+        _ = await carryOut(.unstarted(delay: nil), job)
     }
 
     /// Sends the report until the cluster answers or the task is cancelled, because the claim is lost or the worker is shut down.
@@ -40,6 +41,7 @@ extension JobLoop {
                     fullSince = since
                     mayPass = clock.now - since < Self.quotaWait
                 }
+                if case .suspend(let plan) = report, Self.holdsBack(plan, error) { mayPass = false }
                 guard mayPass, !Task.isCancelled else {
                     logger.warning("can't report the job's outcome", metadata: details)
                     guard !mayPass, let other = Self.replacement(of: report, refusedWith: error, job, checkpoints) else {
@@ -66,6 +68,15 @@ extension JobLoop {
             guard refusesContent(error, hasFollowUps: !followUps.isEmpty) else { return nil }
             // The work is done, and doing it again would end in the same refusal.
             return Report.trash("the handler finished, but its result or follow-ups were refused: \(error)")
+        case .suspend(let plan):
+            if holdsBack(plan, error) { return Report.unstarted(delay: .milliseconds(Int.random(in: 2000...4000))) }
+            let reason = "the job's waits or children were refused: \(error)"
+            if error.code == .forbidden || error.code == .unsupported
+                || mayAcceptLater(plan.children, of: job, refusedWith: error)
+            {
+                return Report.verdict(.abandon(failure: reason))
+            }
+            return refusesContent(error, hasFollowUps: !plan.children.isEmpty) ? Report.trash(reason) : nil
         case .postpone(_, _, let refusal):
             return Report.verdict(.abandon(failure: "\(refusal)"))
         case .trash(let reason):
@@ -73,6 +84,12 @@ extension JobLoop {
             return Report.verdict(.abandon(failure: reason))
         case .verdict(.abandon), .unstarted: return nil
         }
+    }
+
+    /// Whether the children must wait for space. The job then frees its slot, since this worker may be the one to make space.
+    private static func holdsBack(_ plan: SuspensionPlan, _ error: JobboardError) -> Bool {
+        let codes: [JobboardError.Code] = [.quotaExceeded, .paused, .overloaded, .readOnly]
+        return codes.contains(error.code) && !plan.children.isEmpty
     }
 
     /// A quota may get space, a dependency may be posted, and a key's holder may end. If `not_found` is about the job itself, the
@@ -130,9 +147,17 @@ extension JobLoop {
             let text: String? = failure.map { Self.shortened($0) }
             _ = try await board.abandon(
                 job.id, worker: worker, fence: fence, delay: delay, failure: text, board: job.board, timeout: nil)
-        case .unstarted:
-            guard let board = board as? any UnstartedJobBoard else { return try await perform(.verdict(.abandon()), job) }
-            try await board.abandonUnstarted(job.id, worker: worker, fence: fence, delay: nil, board: job.board, timeout: nil)
+        case .unstarted(let delay):
+            guard let board = board as? any UnstartedJobBoard else {
+                return try await perform(.verdict(.abandon(delay: delay)), job)
+            }
+            try await board.abandonUnstarted(job.id, worker: worker, fence: fence, delay: delay, board: job.board, timeout: nil)
+        case .suspend(let plan):
+            for (number, request) in plan.requests.enumerated() {
+                _ = try await board.record(
+                    request.steps, of: job.id, worker: worker, fence: fence, childBoard: request.childBoard,
+                    suspendingFor: number == plan.requests.count - 1 ? plan.wait : nil, board: job.board, timeout: nil)
+            }
         case .postpone(let outcome, let checkpoints, let refusal):
             try await checkpoints.save(outcome: outcome.json)
             try await perform(.verdict(.abandon(failure: "\(refusal); the outcome is saved for the next attempt")), job)
@@ -147,7 +172,7 @@ extension JobLoop {
     }
 
     /// The board refuses a longer text, and the failure would not be counted.
-    private static func shortened(_ text: String) -> String {
+    static func shortened(_ text: String) -> String {
         let most = BoardLimits().failureBytes
         guard text.utf8.count > most else { return text }
         // The ellipsis takes three bytes, and so does the replacement of a character that is cut in two.

@@ -16,8 +16,9 @@ struct JobLoop: Sendable {
     let logger: Logger
     let options: JobboardWorker.HandlerOptions
     let handler: JobboardWorker.Handler
-    /// Whether the board is known to store checkpoints, which steps need.
+    /// Whether the board is known to store checkpoints, which steps need unless it records them.
     let hasCheckpoints = NIOLockedValueBox<Bool>(false)
+    let records = NIOLockedValueBox<Records>(.unknown)
 
     func run() async throws {
         try await withThrowingTaskGroup(of: Step.self) { group in

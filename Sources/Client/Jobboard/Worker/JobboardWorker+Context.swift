@@ -14,12 +14,13 @@ extension JobboardWorker {
         /// A logger that adds the job's id to every line, as `jobboard.job`.
         public var logger: Logger
         private let board: any JobBoard
-        let checkpoints: CheckpointStore
+        let steps: StepStore
+        var checkpoints: CheckpointStore { steps.checkpoints }
 
         init(_ job: Job, loop: JobLoop) {
-            let checkpoints = CheckpointStore(job, loop: loop)
-            self.checkpoints = checkpoints
-            self.job = checkpoints.jobWithoutSteps
+            let steps = StepStore(job, loop: loop)
+            self.steps = steps
+            self.job = steps.checkpoints.jobWithoutSteps
             board = loop.board
             worker = loop.worker
             fence = job.fence ?? 0
@@ -38,7 +39,20 @@ extension JobboardWorker {
 
         /// Stores a checkpoint that is given as JSON text; empty removes it. The results of steps stay.
         public func saveCheckpoint(json: [UInt8]) async throws(JobboardError) {
+            guard !steps.gate.isUnwinding else { throw JobboardError(.notClaimed, "job \(job.id) is being suspended") }
             try await checkpoints.save(json)
+        }
+
+        /// Calls a handler, and throws `Suspend` if the job must wait, even if the handler has caught that.
+        func run(_ handler: Handler) async throws -> Verdict {
+            do {
+                let verdict = try await handler(self)
+                guard steps.gate.isUnwinding else { return verdict }
+            } catch {
+                guard steps.gate.isUnwinding, !(error is Suspend) else { throw error }
+            }
+            logger.warning("the handler caught Suspend; the job is suspended all the same")
+            throw Suspend()
         }
     }
 

@@ -2,7 +2,8 @@ public import Metrics
 
 extension JobboardWorker {
     /// Reports metrics through swift-metrics. Each has the dimension `job`, the job's name:
-    /// - `jobboard_worker_jobs_total`: handled jobs, with the dimension `verdict`: `consumed`, `abandoned` or `failed`
+    /// - `jobboard_worker_jobs_total`: handled jobs, with the dimension `verdict`: `consumed`, `abandoned`, `suspended` or
+    ///   `failed`
     /// - `jobboard_worker_job_duration_seconds`: how long handlers ran
     /// - `jobboard_worker_jobs_running`: handlers that are running now
     public struct MetricsMiddleware: Middleware {
@@ -26,7 +27,13 @@ extension JobboardWorker {
                     .record(duration: ContinuousClock.now - began)
                 Counter(label: "jobboard_worker_jobs_total", dimensions: [job, ("verdict", word)], factory: factory).increment()
             }
-            let verdict = try await next(context)
+            let verdict: Verdict
+            do {
+                verdict = try await next(context)
+            } catch let suspend as Suspend {
+                word = "suspended"
+                throw suspend
+            }
             switch verdict {
             case .consume: word = "consumed"
             case .abandon(_, failure: nil): word = "abandoned"

@@ -22,7 +22,7 @@ public import ServiceLifecycle
 /// must be safe to repeat, or be protected by `context.fence`.
 public final class JobboardWorker: Service, Sendable {
     /// Does a job and returns what happens to it. If the handler throws, the job is given back as a failure with the error's
-    /// text, unless the error is `CannotRun` or `Reject`.
+    /// text, unless the error is `CannotRun`, `Reject`, `Suspend` or the outcome of a step.
     public typealias Handler = @Sendable (_ context: Context) async throws -> Verdict
 
     private struct Registered {
@@ -144,9 +144,7 @@ public final class JobboardWorker: Service, Sendable {
             JobLoop(
                 board: board, worker: name, jobNames: registered.names, configuration: configuration, sessions: sessions,
                 clock: clock, logger: logger, options: registered.options,
-                handler: middleware.reversed().reduce(registered.handler) { next, middleware in
-                    { context in try await middleware.handle(context, next: next) }
-                })
+                handler: wrapped(registered.handler))
         }
         guard !loops.isEmpty else { throw JobboardError(.invalidArgument, "no handler is registered") }
         do {
@@ -156,6 +154,13 @@ public final class JobboardWorker: Service, Sendable {
             throw error
         }
         await sessions.close()
+    }
+
+    private func wrapped(_ handler: @escaping Handler) -> Handler {
+        let innermost: Handler = { context in try await context.run(handler) }
+        return middleware.reversed().reduce(innermost) { next, middleware in
+            { context in try await middleware.handle(context, next: next) }
+        }
     }
 
     /// Whether the cluster has given this worker a job that it is not done with, even if the worker does not know that yet.

@@ -35,9 +35,9 @@ package struct SavedOutcome: Sendable, Equatable {
     }
 
     /// Writes the fields that are set, as `NewJobJSON` reads them.
-    private static func write(_ job: NewJob, to writer: inout JSONWriter) {
+    private static func write(_ job: NewJob, isHook: Bool = false, to writer: inout JSONWriter) {
         let texts: [(String, String?)] = [
-            ("uuid", job.id.description), ("name", job.name), ("priority", job.priority.name), ("key", job.key),
+            ("uuid", isHook ? nil : job.id.description), ("name", job.name), ("priority", job.priority.name), ("key", job.key),
             ("key_until", job.keyUntil == .ended ? nil : job.keyUntil.text),
             ("on_conflict", job.onConflict == .same ? nil : job.onConflict.name),
             ("not_before", job.notBefore.map { RFC3339.text($0) }), ("traceparent", job.traceparent), ("group", job.group),
@@ -67,6 +67,10 @@ package struct SavedOutcome: Sendable, Equatable {
             writer.field("uuid", book.uuid.description)
             writer.field("name", book.name)
             writer.endObject()
+        }
+        if let hook = job.onTrash {
+            writer.key("on_trash")
+            write(hook, isHook: true, to: &writer)
         }
         if !job.details.isEmpty {
             writer.key("details")

@@ -85,6 +85,17 @@ public final class JobboardTestCluster: Sendable {
         change { $0.cutLinks.remove(link) }
     }
 
+    /// From now on, the sleeps of workflows end as soon as they begin. Waits for signals keep their timeouts.
+    public func skipSleeps() {
+        change { $0.skipsSleeps = true }
+    }
+
+    /// Moves the nodes' date ahead, but not `clock`. Sleeps, timeouts, delays and leases that are due then end. Unlike with
+    /// `clock.advance`, days take no longer than seconds, and running workers keep their sessions.
+    public func skipTime(_ duration: Duration) {
+        change { $0.skippedMilliseconds += min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds) }
+    }
+
     private func transport(_ link: Int) -> ClientTransport {
         ClientTransport { [self] configuration, flag in
             let number = world.withLock { world in

@@ -6,7 +6,7 @@ import NodeEngine
 extension TestWorld {
     private var moment: Consensus.Moment {
         let milliseconds = UInt64(now / 1_000_000)
-        return Consensus.Moment(monotonic: milliseconds, wall: 1_767_225_600_000 + milliseconds)
+        return Consensus.Moment(monotonic: milliseconds, wall: 1_767_225_600_000 + skippedMilliseconds + milliseconds)
     }
 
     mutating func start(_ node: Int) {

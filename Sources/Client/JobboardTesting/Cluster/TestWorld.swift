@@ -52,6 +52,9 @@ struct TestWorld {
     var lines: [Int: Line] = [:]
     /// The links of clients that are cut off from all nodes.
     var cutLinks: Set<Int> = []
+    var skipsSleeps = false
+    /// How far the nodes' date is ahead of the clock.
+    var skippedMilliseconds: UInt64 = 0
     private(set) var now: Int64
     private var queue = Heap<Planned>()
     private var order: UInt64 = 0
@@ -132,8 +135,12 @@ struct TestWorld {
         case .transfer(let node, let peer, let transfer): step(node, [.transfer(from: peer, transfer)])
         case .connect(let line): connect(line)
         case .greet(let line, let hello): talk(line) { $0.greeted(hello, on: line.connection, now: $1) }
-        case .request(let line, let number, let request):
+        case .request(let line, let number, var request):
             guard isOpen(line) else { return }
+            if skipsSleeps, case .write(var call, let sending) = request {
+                call.command = call.command.skippingSleeps
+                request = .write(call, sending)
+            }
             step(line.node, [.request(ClientReference(connection: line.number, request: number), request)])
         case .reply(let line, let number, let response):
             talk(line) { $0.received(response, number: number, on: line.connection, now: $1) }

@@ -1,15 +1,13 @@
 import BoardRules
 import NIOConcurrencyHelpers
 
-/// The checkpoint of a job during one run, which the steps and the handler's own value share.
+/// The checkpoint of a job during one run, with the handler's own value and the steps that are not recorded.
 final class CheckpointStore: Sendable {
     private typealias Change = @Sendable (inout StepEnvelope) -> Void
 
     private struct State: Sendable {
-        /// As the board has it.
+        /// As the board has it, without the steps that are recorded.
         var envelope: StepEnvelope
-        /// The steps that this run has begun, except for those that threw.
-        var names: Set<String> = []
         var lastWrite: Task<JobboardError?, Never>?
     }
 
@@ -17,10 +15,13 @@ final class CheckpointStore: Sendable {
     private let loop: JobLoop
     private let state: NIOLockedValueBox<State>
 
-    init(_ job: Job, loop: JobLoop) {
+    /// - Parameter isRecorded: whether the job has a step of this name. A claim may show those in the checkpoint too.
+    init(_ job: Job, loop: JobLoop, isRecorded: (String) -> Bool) {
+        var envelope = StepEnvelope(job.checkpoint ?? [])
+        envelope.removeSteps(where: isRecorded)
         self.job = job
         self.loop = loop
-        state = NIOLockedValueBox(State(envelope: StepEnvelope(job.checkpoint ?? [])))
+        state = NIOLockedValueBox(State(envelope: envelope))
     }
 
     /// The job as its handler sees it: the checkpoint is the handler's own value, without the steps.
@@ -59,59 +60,31 @@ final class CheckpointStore: Sendable {
         if let error { throw error }
     }
 
-    func hasResult(of step: String) -> Bool { state.withLockedValue { $0.envelope.result(of: step) != nil } }
+    func result(of step: String) -> [UInt8]? { state.withLockedValue { $0.envelope.result(of: step) } }
 
-    /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
-    func step<Value>(
-        _ name: String, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
-    ) async throws -> [UInt8] {
-        let isNew: Bool = state.withLockedValue { $0.names.insert(name).inserted }
-        guard isNew else { throw JobboardWorker.Reject("the step name '\(name)' is used twice in one run") }
-        if let stored = state.withLockedValue({ $0.envelope.result(of: name) }) { return stored }
-        let value: Value
-        do {
-            try requireFirstRun(of: name)
-            // A write that changes nothing finds out whether the board has checkpoints, before any work is done.
-            if !loop.hasCheckpoints.withLockedValue({ $0 }) { try await store(name, change: { _ in }) }
-            try Task.checkCancellation()
-            value = try await body()
-        } catch {
-            state.withLockedValue { _ = $0.names.remove(name) }
-            throw error
-        }
-        do {
-            let json = try encode(value)
-            try await store(name, change: { envelope in envelope.add(json, of: name) })
-            return json
-        } catch let reject as JobboardWorker.Reject {
-            try? await store(name, change: { envelope in envelope.markUnstored(name) })
-            throw reject
-        }
-    }
+    func isUnstored(_ step: String) -> Bool { state.withLockedValue { $0.envelope.isUnstored(step) } }
 
-    /// Work whose result can't be stored would otherwise be repeated each time that the job is restored.
-    private func requireFirstRun(of step: String) throws {
+    /// Makes sure that at least the mark of a step can be stored, before any work is done.
+    func prepare(_ step: String) async throws {
         var envelope: StepEnvelope = state.withLockedValue { $0.envelope }
-        guard !envelope.isUnstored(step) else {
-            throw JobboardWorker.Reject(
-                "step '\(step)' has run before, but its result couldn't be stored; rename it to repeat it")
-        }
         envelope.markUnstored(step)
-        guard envelope.json.count > BoardLimits().checkpointBytes else { return }
-        throw JobboardWorker.Reject("can't store step '\(step)': the job's checkpoint is full")
+        guard envelope.json.count <= BoardLimits().checkpointBytes else {
+            throw JobboardWorker.Reject("can't store step '\(step)': the job's checkpoint is full")
+        }
+        // A write that changes nothing finds out whether the board has checkpoints.
+        if !loop.hasCheckpoints.withLockedValue({ $0 }) { try await store(step, change: { _ in }) }
     }
 
-    /// Writes until the board answers or the task is cancelled, as it is when the claim ends.
+    func add(_ result: [UInt8], of step: String) async throws {
+        try await store(step, change: { envelope in envelope.add(result, of: step) })
+    }
+
+    func markUnstored(_ step: String) async throws {
+        try await store(step, change: { envelope in envelope.markUnstored(step) })
+    }
+
     private func store(_ step: String, change: @escaping Change) async throws {
-        var pauses = JobLoop.backoff(shortest: 200, longest: 2000)
-        while let error = await write(change) {
-            switch error.code {
-            case .unsupported, .tooLarge, .invalidArgument: throw JobboardWorker.Reject("can't store step '\(step)': \(error)")
-            default: break
-            }
-            guard error.isRetriable else { throw error }
-            try await loop.clock.sleep(for: .nanoseconds(pauses.next()))
-        }
+        try await loop.store(step) { await write(change) }
     }
 
     /// Each write replaces the whole checkpoint, so it waits for the one before. It has a task of its own, which a cancellation

@@ -10,39 +10,54 @@ extension JobboardWorker.Context {
     /// ```
     ///
     /// A step that is cut off before its result is stored runs again, and one that threw may be tried again under its name. While
-    /// the cluster is unavailable, storing is retried for as long as the claim lasts. All results share the 64 KiB of the job's
-    /// checkpoint. A step whose result can't be stored does not run again when the job is restored, unless it is renamed.
+    /// the cluster is unavailable, storing is retried for as long as the claim lasts. A step whose result can't be stored does
+    /// not run again when the job is restored, unless it is renamed or dropped.
+    ///
+    /// A result has at most 1 MiB, and a job has at most 10,000 steps with 3 MiB. Before format 4, all results share the 64 KiB
+    /// of the job's checkpoint. So do those of steps whose name is empty, longer than 255 bytes or has control characters.
     /// - Returns: the stored result, decoded from JSON, also if `body` has just run.
     /// - Throws: what `body` throws; `Reject` if the name is used twice in one run, if the result can't be stored or decoded, or
     ///   if the cluster lacks format 3; `JobboardError` if the claim is lost, or the result of an earlier run can't be decoded;
-    ///   `CancellationError`.
+    ///   `Suspend` if the handler is unwinding; `CancellationError`.
     @discardableResult
     public func step<Value: Codable>(_ name: String, _ body: () async throws -> Value) async throws -> Value {
+        try await step(name, keepsError: false, body)
+    }
+
+    /// Runs a step that has no result, unless an earlier run has finished it.
+    public func step(_ name: String, _ body: () async throws -> Void) async throws {
+        try await step(name, keepsError: false, body)
+    }
+
+    /// Runs a step whose error may be stored too, so that the handler can branch on it.
+    /// - Parameter keepsError: if `body` throws, this run and all later ones get `StepFailed`. `Reject`, `CannotRun` and errors
+    ///   after a cancellation are never kept. Needs format 4.
+    @discardableResult
+    public func step<Value: Codable>(_ name: String, keepsError: Bool, _ body: () async throws -> Value) async throws -> Value {
         let what = "the result of step '\(name)'"
-        let isEarlier = checkpoints.hasResult(of: name)
         return try await loggingRejection(of: name) { () async throws -> Value in
-            let json = try await checkpoints.step(name, body: body) { (value: Value) throws -> [UInt8] in
+            let stored = try await steps.run(name, keepsError: keepsError, body: body) { (value: Value) throws -> [UInt8] in
                 try JobboardWorker.encodeResult(value, what: what)
             }
             do throws(JobboardError) {
-                return try JSONCoding.decode(Value.self, from: json, what: what)
+                return try JSONCoding.decode(Value.self, orNullFrom: stored.json, what: what)
             } catch {
                 // Another version of the program may have stored it, and may get the next attempt.
-                if isEarlier { throw error }
+                if stored.isEarlier { throw error }
                 throw JobboardWorker.Reject(error.message)
             }
         }
     }
 
-    /// Runs a step that has no result, unless an earlier run has finished it.
-    public func step(_ name: String, _ body: () async throws -> Void) async throws {
-        _ = try await loggingRejection(of: name) { () async throws -> [UInt8] in
-            try await checkpoints.step(name, body: body) { (_: Void) -> [UInt8] in Array("null".utf8) }
+    /// Runs a step that has no result, and whose error may be stored.
+    public func step(_ name: String, keepsError: Bool, _ body: () async throws -> Void) async throws {
+        try await loggingRejection(of: name) { () async throws -> Void in
+            _ = try await steps.run(name, keepsError: keepsError, body: body) { (_: Void) -> [UInt8] in Array("null".utf8) }
         }
     }
 
     /// A handler that catches all errors would otherwise skip work unnoticed.
-    private func loggingRejection<Value>(of name: String, _ step: () async throws -> Value) async throws -> Value {
+    func loggingRejection<Value>(of name: String, _ step: () async throws -> Value) async throws -> Value {
         do {
             return try await step()
         } catch let reject as JobboardWorker.Reject {

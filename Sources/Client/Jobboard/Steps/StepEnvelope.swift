@@ -76,6 +76,10 @@ struct StepEnvelope: Sendable {
         steps.append(Member(name: step, json: result))
     }
 
+    mutating func removeSteps(where isRemoved: (String) -> Bool) {
+        steps.removeAll { isRemoved($0.name) }
+    }
+
     func isUnstored(_ step: String) -> Bool { unstored.contains { $0.name == step } }
 
     mutating func markUnstored(_ step: String) {

@@ -1,0 +1,80 @@
+public import BoardRules
+
+extension JobboardWorker {
+    /// Unwinds a handler whose job must wait. Let it pass. The job is suspended whatever the handler does after it, and all later
+    /// steps throw it too.
+    public struct Suspend: Error, Sendable, CustomStringConvertible {
+        /// Set by a handler that has recorded its steps in another way.
+        let wait: StepWait?
+
+        package init(wait: StepWait? = nil) { self.wait = wait }
+
+        /// What the error means.
+        public var description: String { "the job is being suspended" }
+    }
+
+    /// No signal came in time. Every later run gets this too, so the job is trashed if its handler throws it.
+    public struct SignalTimedOut: Error, Sendable, Equatable, CustomStringConvertible {
+        /// The name of the step.
+        public let step: String
+        /// The name of the signal.
+        public let signal: String
+
+        /// What happened, in one line.
+        public var description: String { "step '\(step)' timed out waiting for the signal '\(signal)'" }
+    }
+
+    /// A child was trashed. Every later run gets this too, so the job is trashed if its handler throws it. Restoring the job
+    /// calls the child again.
+    public struct ChildFailed: Error, Sendable, Equatable, CustomStringConvertible {
+        /// The name of the step.
+        public let step: String
+        /// The child.
+        public let child: JobLink
+        /// The last 1 KiB of the child's failure; `cancelled` if it was cancelled. Nil if it has none, or the job had no space.
+        public let failure: String?
+
+        /// What happened.
+        public var description: String { "child '\(step)' (job \(child.id)) was trashed" + (failure.map { ": \($0)" } ?? "") }
+    }
+
+    /// The error that a step has kept. Every later run gets this too, so the job is trashed if its handler throws it.
+    public struct StepFailed: Error, Sendable, Equatable, CustomStringConvertible {
+        /// The name of the step.
+        public let step: String
+        /// The name of the error's type.
+        public let type: String
+        /// The error's text.
+        public let message: String
+
+        /// What happened.
+        public var description: String { "step '\(step)' failed with \(type): \(message)" }
+    }
+}
+
+extension JobboardWorker.StepFailed {
+    /// The Python worker stores the same form.
+    private struct Stored: Codable {
+        var type: String
+        var message: String
+    }
+
+    /// Nil for the errors that are about the run, and not about the step's work.
+    init?(keeping error: any Error, of step: String) {
+        let isOfRun = error is JobboardWorker.Reject || error is JobboardWorker.CannotRun || error is CancellationError
+        guard !isOfRun, !Task.isCancelled else { return nil }
+        self.init(step: step, type: "\(Swift.type(of: error))", message: JobLoop.shortened("\(error)"))
+    }
+
+    /// Other clients can keep any JSON.
+    init(_ step: JobStep) {
+        let stored = try? JSONCoding.decode(Stored.self, from: step.value, what: "the error")
+        self.init(
+            step: step.name, type: stored?.type ?? "Error",
+            message: stored?.message ?? String(decoding: step.value, as: UTF8.self))
+    }
+
+    func json() throws -> [UInt8] {
+        try JobboardWorker.encodeResult(Stored(type: type, message: message), what: "the error of step '\(step)'")
+    }
+}

@@ -1,0 +1,189 @@
+import BoardRules
+import NIOConcurrencyHelpers
+
+/// The steps of a job during one run. They are recorded if the board can do that, and otherwise kept in the checkpoint.
+final class StepStore: Sendable {
+    struct State: Sendable {
+        /// The steps that this run has begun, except for those that threw.
+        var names: Set<String> = []
+        /// How many sleeps and waits have had each name.
+        var repeats: [String: Int] = [:]
+        /// The signals that the claim has shown, and that no wait has taken.
+        var inbox: [JobSignal] = []
+        /// What counts towards the job's limits, with space for the steps that are running.
+        var count = 0
+        var bytes = 0
+    }
+
+    /// The store whose step the current task is running.
+    static let enclosing = TaskLocal<ObjectIdentifier?>(wrappedValue: nil)
+    static let limits = BoardLimits()
+
+    let job: Job
+    let loop: JobLoop
+    let checkpoints: CheckpointStore
+    let gate = SuspensionGate()
+    let state: NIOLockedValueBox<State>
+    /// As the claim has shown them.
+    private let steps: StepList
+    private let offsets: [[UInt8]: Int]
+
+    init(_ job: Job, loop: JobLoop) {
+        let values = job.workflow?.values ?? JobWorkflow.Values()
+        var offsets: [[UInt8]: Int] = [:]
+        for (offset, step) in values.steps.enumerated() { offsets[Array(step.name.utf8)] = offset }
+        self.job = job
+        self.loop = loop
+        self.offsets = offsets
+        steps = values.steps
+        checkpoints = CheckpointStore(job, loop: loop) { offsets[Array($0.utf8)] != nil }
+        state = NIOLockedValueBox(State(inbox: values.inbox, count: values.entryCount, bytes: values.entryBytes))
+    }
+
+    func offset(of name: String) -> Int? { offsets[Array(name.utf8)] }
+
+    /// Takes the name for this run, and returns the step that an earlier run has recorded under it.
+    func begin(_ name: String, _ kind: JobStep.Kind) throws -> JobStep? {
+        let isNew: Bool = state.withLockedValue { $0.names.insert(name).inserted }
+        guard isNew else { throw JobboardWorker.Reject("the step name '\(name)' is used twice in one run") }
+        let step: JobStep? = offset(of: name).map { steps[$0] }
+        let found: JobStep.Kind = step?.kind ?? (checkpoints.result(of: name) == nil ? kind : .value)
+        guard found == kind else {
+            throw JobboardWorker.Reject(
+                "step '\(name)' was recorded as a \(found.name), but the handler now asks for a \(kind.name); rename it")
+        }
+        return step
+    }
+
+    /// The result of a step as JSON: the stored one, or else what `body` returns, once that is stored.
+    func run<Value>(
+        _ name: String, keepsError: Bool, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
+    ) async throws -> (json: [UInt8], isEarlier: Bool) {
+        try gate.enter()
+        defer { gate.leave() }
+        let earlier = try begin(name, .value)
+        let isRecorded: Bool
+        do {
+            if let earlier { return (try Self.result(of: earlier), true) }
+            if let stored = checkpoints.result(of: name) { return (stored, true) }
+            isRecorded = try await prepare(name, keepsError: keepsError)
+        } catch {
+            if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(name) } }
+            throw error
+        }
+        let value: Value
+        do {
+            try Task.checkCancellation()
+            value = try await Self.enclosing.withValue(ObjectIdentifier(self)) { try await body() }
+        } catch {
+            if keepsError, let failure = JobboardWorker.StepFailed(keeping: error, of: name) {
+                try await store(name, isRecorded: true) { NewStep(name, .error(try failure.json())) }
+                throw failure
+            }
+            state.withLockedValue { _ = $0.names.remove(name) }
+            if isRecorded { release(count: 1, bytes: Self.bytes(ofMark: name)) }
+            throw error
+        }
+        return (try await store(name, isRecorded: isRecorded) { NewStep(name, .value(try encode(value))) }, false)
+    }
+
+    private static func result(of step: JobStep) throws -> [UInt8] {
+        switch step.state {
+        case .failed: throw JobboardWorker.StepFailed(step)
+        case .unstored: throw JobboardWorker.Reject(unstored: step.name)
+        default: return step.value
+        }
+    }
+
+    /// Makes sure that at least a mark of the step can be stored. Returns whether it will be recorded.
+    private func prepare(_ name: String, keepsError: Bool) async throws -> Bool {
+        guard !checkpoints.isUnstored(name) else { throw JobboardWorker.Reject(unstored: name) }
+        if keepsError {
+            try await requireRecords(for: name)
+        } else {
+            // The checkpoint takes any name, as it did in 0.3.0.
+            guard Self.isRecordable(name), try await loop.recordsSteps(of: job, mayRemember: true) else {
+                try await checkpoints.prepare(name)
+                return false
+            }
+        }
+        try reserve(count: 1, bytes: Self.bytes(ofMark: name), for: name)
+        return true
+    }
+
+    /// Stores the outcome of work that is done, or else a mark that keeps it from being repeated. Returns the step's value.
+    @discardableResult
+    private func store(_ name: String, isRecorded: Bool, _ make: () throws -> NewStep) async throws -> [UInt8] {
+        do {
+            let step = try make()
+            if isRecorded { try await record(step) } else { try await checkpoints.add(step.value, of: name) }
+            return step.value
+        } catch let reject as JobboardWorker.Reject {
+            if isRecorded { try? await record(NewStep(name, .unstored)) } else { try? await checkpoints.markUnstored(name) }
+            throw reject
+        }
+    }
+
+    /// The step's mark must be reserved.
+    func record(_ step: NewStep) async throws {
+        try reserve(count: 0, bytes: step.value.count, for: step.name)
+        do {
+            try await loop.store(step.name) { () async -> JobboardError? in
+                // In a task of its own, which a cancellation does not reach: work that is done should be recorded.
+                await Task { [loop, job] in await loop.record([step], of: job) }.value
+            }
+        } catch {
+            release(count: 0, bytes: step.value.count)
+            throw error
+        }
+    }
+
+    /// For the steps that a checkpoint can't hold.
+    func requireRecords(for name: String) async throws {
+        try Self.check(name, "a step's name")
+        guard try await loop.recordsSteps(of: job, mayRemember: false) else {
+            throw JobboardError(
+                .unsupported, "step '\(name)' needs format 4; upgrade all nodes and run 'jobboard upgrade finalize'")
+        }
+    }
+
+    static func check(_ name: String, _ what: String) throws {
+        guard !isRecordable(name) else { return }
+        throw JobboardWorker.Reject(
+            "\(what) must be 1 to \(limits.nameBytes) bytes without control characters, not \(String(reflecting: name))")
+    }
+
+    private static func isRecordable(_ name: String) -> Bool {
+        (1...limits.nameBytes).contains(name.utf8.count) && !name.hasControlCharacter
+    }
+
+    // MARK: Space
+
+    static func bytes(ofMark name: String) -> Int { StateCost.step + name.utf8.count }
+
+    func reserve(count: Int, bytes: Int, for name: String) throws {
+        let fits = state.withLockedValue { (state: inout State) -> Bool in
+            guard state.count + count <= Self.limits.steps, state.bytes + bytes <= Self.limits.stepBytes else { return false }
+            state.count += count
+            state.bytes += bytes
+            return true
+        }
+        guard !fits else { return }
+        let full = StoredRefusal(.stepsFull, ["\(job.id)", "\(Self.limits.steps)", "\(Self.limits.stepBytes)"]).error
+        throw JobboardWorker.Reject("can't store step '\(name)': \(full)")
+    }
+
+    func release(count: Int, bytes: Int) {
+        state.withLockedValue { (state: inout State) in
+            state.count -= count
+            state.bytes -= bytes
+        }
+    }
+}
+
+extension JobboardWorker.Reject {
+    /// Work whose result can't be stored would otherwise be repeated each time that the job is restored.
+    fileprivate init(unstored step: String) {
+        self.init("step '\(step)' has run before, but its result couldn't be stored; rename it to repeat it")
+    }
+}
