@@ -14,7 +14,7 @@ LAYERS = {
     "values": "errors models _core.values _core.durations",
     "core": "_core _core.* _integrations _opentelemetry _sentry",
     "clients": "_client _async_client _transport _async_transport _connections",
-    "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules",
+    "tasks": "_app _task _context _checkpoint _convert _definitions _handle _rules _step _journal _waits _parking _recorder",
     "worker": "_worker _worker.* _cli __init__ __main__",
     "frameworks": "celery celery.* django django.* testing pytest_plugin _nodes",
 }

@@ -9,6 +9,7 @@ from contextlib import suppress
 import jobboard
 import pytest
 from jobboard import _context, current, errors
+from jobboard._journal import Journal
 from jobboard._nodes import PATIENCE, wait_for
 
 
@@ -206,13 +207,22 @@ def test_a_final_error_is_logged_once_whether_it_is_swallowed_or_not(app, job_bo
     assert caplog.text.count("InvalidArgument: the step 'opaque' has run") == (then == "lets another pass")
 
 
-@pytest.mark.parametrize(("room", "result"), [(1000, "x" * 2000), (0, None), (1000, {1})], ids=["large", "full", "not JSON"])
-def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(app, job_board, direct, room, result):
+@pytest.mark.parametrize(("room", "result"), [(1000, "x" * 2000), (0, 1), (1000, {1})], ids=["large", "full", "not JSON"])
+@pytest.mark.parametrize("place", ["steps", "checkpoint"])
+def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(
+    app, job_board, direct, monkeypatch, room, result, place
+):
     calls, names = [], ["last"]
+    # They leave only `room` for the last step's result.
+    sizes = [1_000_000] * 3 + [(3 << 20) - 3_000_000 - 4 * (96 + len('0""')) - 96 - len("last") - room]
+    if place == "checkpoint":
+        monkeypatch.setattr(Journal, "can_record", lambda _: False)
+        sizes = [65536 - len('{"$steps":{"0":""}}') - room]
 
     @app.task
     def fill():
-        current().step("first", lambda: "x" * (65536 - len('{"$steps":{"first":""}}') - room))
+        for index, size in enumerate(sizes):
+            current().step(str(index), lambda size=size: "x" * size)
         current().step(names[-1], lambda: calls.append(1) or (result if len(names) == 1 else None))
 
     handle = fill.post()

@@ -6,6 +6,7 @@ import threading
 import jobboard
 import pytest
 from jobboard import Retry, current
+from jobboard._core import workflows
 from jobboard._nodes import PATIENCE, wait_for
 from support import working
 
@@ -73,7 +74,7 @@ def test_a_mistake_with_a_step_trashes_the_job_at_once(app, job_board):
         "takes a name and a function": lambda step: step("a", 5),
         "use astep": lambda step: step("a", lambda: asyncio.sleep(0)),
         "'a' has run, but .* convert=True": lambda step: step("a", datetime.date.today),
-        "'b' has run, but .* at most 65536 bytes": lambda step: [step(name, lambda: "x" * 40_000) for name in "ab"],
+        "'b' has run, but .* at most 1048576 bytes": lambda step: step("b", lambda: "x" * (1 << 20)),
         "follow-up in the step 'a' would be lost": lambda step: step("a", lambda: current().post(child)),
         "the step 'a' can't be converted": lambda step: step("a", int, returns=threading.Thread),
         "the step 'a': Input should be a valid integer": lambda step: step("a", lambda: "x", returns=int),
@@ -89,18 +90,18 @@ def test_a_mistake_with_a_step_trashes_the_job_at_once(app, job_board):
 
 
 def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app, proxy, direct, monkeypatch):
-    calls, attempts, extend = [], [], jobboard.Client.extend
+    calls, attempts, record = [], [], workflows.record_without_answer
 
-    def impatiently(client, *args, **kwargs):
+    def impatiently(cluster, *args):
         attempts.append(1)
-        return extend(client.using(timeout=0.05 if len(attempts) == 1 else PATIENCE), *args, **kwargs)
+        return record(cluster.using(timeout=0.05 if len(attempts) == 1 else PATIENCE), *args)
 
     def charge():
         calls.append(1)
-        proxy.drops = lambda _, __, body, ___: b'"extend"' in body and len(attempts) == 1
+        proxy.drops = lambda _, __, body, ___: b'"record"' in body and len(attempts) == 1
         return "paid"
 
-    monkeypatch.setattr(jobboard.Client, "extend", impatiently)
+    monkeypatch.setattr(workflows, "record_without_answer", impatiently)
     handle = app.task(name="t")(lambda: current().step("charge", charge)).post()
     jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
     with working(app):

@@ -8,6 +8,8 @@ from jobboard._client import Client, Session
 from jobboard._core.endings import Abandon, Consume, Ending, Finished, Trash
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
+from jobboard._core.steps import NewStep
+from jobboard._core.workflows import Suspend
 from jobboard.errors import JobboardError, JobCancelled, JobFailed
 from jobboard.models import Book, Claim, Event, Job, Rate
 
@@ -18,6 +20,7 @@ if TYPE_CHECKING:
     from jobboard._context import Context, Reject, Retry, current
     from jobboard._handle import JobHandle
     from jobboard._rules import Backoff, TaskOptions
+    from jobboard._waits import Suspended
     from jobboard._worker.worker import Worker
 else:
 
@@ -53,12 +56,15 @@ __all__ = [
     "JobOptions",
     "JobboardError",
     "NewJob",
+    "NewStep",
     "Post",
     "Rate",
     "Reject",
     "Retry",
     "ScheduleOptions",
     "Session",
+    "Suspend",
+    "Suspended",
     "Task",
     "TaskOptions",
     "Trash",

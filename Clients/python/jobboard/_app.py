@@ -16,6 +16,7 @@ from jobboard._client import Client
 from jobboard._context import Context, Postable, Reject, arguments, in_thread
 from jobboard._core import values
 from jobboard._core.calls import log
+from jobboard._core.cluster import default_board
 from jobboard._core.flow import ScheduleOptions
 from jobboard._core.posts import JobOptions, NewJob, Post
 from jobboard._core.running import running
@@ -23,7 +24,7 @@ from jobboard._core.security import Credentials, File
 from jobboard._core.values import Duration, board_name
 from jobboard._definitions import is_same_task
 from jobboard._handle import JobHandle
-from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked
+from jobboard._rules import DEFAULT, Rules, RunOptions, TaskOptions, checked, warn_once, with_hook
 from jobboard.errors import Forgotten, InvalidArgument, NotFound
 from jobboard.models import Job, Schedule
 
@@ -239,8 +240,21 @@ class App:
         except InvalidArgument as error:
             raise error if rules.convert else _convert.advised(error) from None
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
-        job._time_limit_ms = values.milliseconds(rules.max_run, "timeout")
+        job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
+        hook = options.get("on_trash")
+        if isinstance(hook, NewJob) and hook._board is not None and hook._board != (own := job._board or self.client.board):
+            warn_once(f"as on_trash of {name}, {hook.fields['name']} runs on the board {own}, not on {hook._board}")
         return job
+
+    def _board_of(self, child: NewJob) -> str | None:
+        """A task's job goes where `post` would send it. None stands for the parent's board."""
+        if child._board is not None or child._home is None:
+            return child._board
+        return self._client_for(None if child._home == (self._board or "") else child._home or default_board()).board
+
+    def _result_of(self, child: NewJob, plain: Any) -> Any:
+        task = self.tasks.get(child.fields["name"])
+        return plain if task is None or task._converter is None else task._converter.result.load(plain)
 
 
 class Task(Generic[_P, _R]):
@@ -287,9 +301,10 @@ class Task(Generic[_P, _R]):
         try:
             details = self._details(args, kwargs)
             plain = details if self._converter is None else self._converter.dump((), details)[1]
+            options = with_hook(self._options, (), details)
         except (InvalidArgument, TypeError) as error:
             raise (TypeError if isinstance(error, TypeError) else InvalidArgument)(f"{self.name}(): {error}") from None
-        return self.app._new_job(self.name, self.board, plain, self._options, self._rules)
+        return self.app._new_job(self.name, self.board, plain, options, self._rules)
 
     @functools.cached_property
     def _orders(self) -> dict[tuple[object, ...], tuple[str, ...]]:

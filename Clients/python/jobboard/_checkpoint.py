@@ -1,4 +1,4 @@
-"""What a job's checkpoint holds: the task's own value, the results of its steps, and an outcome that was refused for now."""
+"""What a job's checkpoint holds: the task's own value, steps from before format 4, and an outcome that was refused for now."""
 
 from __future__ import annotations
 
@@ -21,11 +21,19 @@ def _is_envelope(stored: Any) -> bool:
     return isinstance(stored, dict) and STEPS in stored
 
 
+def own_checkpoint(job: Job) -> Any:
+    """Without the recorded steps, which the cluster shows in it for workers of 0.3.0."""
+    if not (job.steps and _is_envelope(job.checkpoint) and isinstance(job.checkpoint[STEPS], dict)):
+        return job.checkpoint
+    shown = {step.name for step in job.steps if step.state == "done"}
+    return job.checkpoint | {STEPS: {name: value for name, value in job.checkpoint[STEPS].items() if name not in shown}}
+
+
 class Checkpoint:
     def __init__(self, job: Job, client: Client) -> None:
         self._job, self._client = job, client
         is_opened = _is_envelope(job.checkpoint) and isinstance(job.checkpoint[STEPS], dict)
-        self.members: dict[str, Any] = job.checkpoint if is_opened else {STEPS: {}, VALUE: job.checkpoint}
+        self.members: dict[str, Any] = own_checkpoint(job) if is_opened else {STEPS: {}, VALUE: job.checkpoint}
         self._claimed = self.members
         # Each write replaces the whole checkpoint.
         self._lock = threading.Lock()
@@ -34,10 +42,12 @@ class Checkpoint:
         return self.members | {section: value if name is None else self.members.get(section, {}) | {name: value}}
 
     def is_unstored(self, name: str) -> bool:
-        """Whether an earlier run has done the step, but couldn't store its result. A full checkpoint can't even say so."""
-        if self.members is self._claimed and len(values.encode(self._with(UNSTORED, name, 1))) > values.CHECKPOINT_BYTES:
-            return True
+        """Whether an earlier run has done the step, but couldn't store its result."""
         return name in self._claimed.get(UNSTORED, ())
+
+    def is_too_full_for(self, name: str) -> bool:
+        """Whether an earlier run couldn't even have said so."""
+        return self.members is self._claimed and len(values.encode(self._with(UNSTORED, name, 1))) > values.CHECKPOINT_BYTES
 
     def save(self, section: str, name: str | None, value: Any) -> None:
         """`name`: a step's, or None for the whole section."""
@@ -47,9 +57,12 @@ class Checkpoint:
             is_bare = stored.keys() == {STEPS, VALUE} and not stored[STEPS] and not _is_envelope(stored[VALUE])
             self._client.extend(self._job, checkpoint=stored[VALUE] if is_bare else stored)
             self.members = members
-        if _is_in_transaction():
-            advice = "if that rolls back, a retry skips the lost work; put atomic() inside the step"
-            warn_once(f"{self._job.name} {self._job.uuid} has stored a step or checkpoint inside a transaction; {advice}")
+
+
+def warn_of_transaction(job: Job) -> None:
+    if _is_in_transaction():
+        advice = "if that rolls back, a retry skips the lost work; put atomic() inside the step"
+        warn_once(f"{job.name} {job.uuid} has stored a step or checkpoint inside a transaction; {advice}")
 
 
 def _is_in_transaction() -> bool:

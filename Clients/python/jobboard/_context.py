@@ -2,32 +2,37 @@
 
 from __future__ import annotations
 
+import functools
 import inspect
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
-from contextlib import contextmanager, suppress
-from contextvars import ContextVar
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
 from itertools import islice
 from typing import Any, ParamSpec, Protocol, TypeVar, overload
 
 from jobboard import _convert
-from jobboard._checkpoint import ERRORS, STEPS, UNSTORED, VALUE, Checkpoint, copied
+from jobboard._checkpoint import VALUE, Checkpoint, copied, warn_of_transaction
 from jobboard._client import Client, Session
-from jobboard._core import calls, formats, values
+from jobboard._core import calls, values
 from jobboard._core.endings import check_follow_up
-from jobboard._core.posts import NewJob
+from jobboard._core.posts import NewJob, new_jobs
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, Exceptions, FinalErrors, classes, summary, warn_once
-from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, StepFailed, TooLarge, Unavailable, Unsupported
+from jobboard._core.steps import checked_name
+from jobboard._journal import Journal
+from jobboard._rules import DEFAULT, Exceptions, FinalErrors, warn_once
+from jobboard._step import StepCall, running_step
+from jobboard._waits import Suspended, Wait, Waits
+from jobboard.errors import ClaimLost, Forgotten, InvalidArgument, ReadOnly, TooLarge, Unavailable
 from jobboard.models import Job
 
 _P = ParamSpec("_P")
 _T = TypeVar("_T")
-running_step: ContextVar[_Step | None] = ContextVar("jobboard_step", default=None)
 #: Seconds until a job that this worker's code doesn't know is offered again, and how often, if it is only the values.
 UNKNOWN_DELAY, _MOST_DELAYS = 10, 360
 #: Seconds after a run's failure at which its open `astep`s are cancelled. They may be waiting for the part that has failed.
 _STEP_GRACE = 60
+#: What a wait may raise that a retry would not cure.
+_MISTAKES = (InvalidArgument, TooLarge, Forgotten)
 
 
 class Postable(Protocol[_P]):
@@ -37,6 +42,11 @@ class Postable(Protocol[_P]):
     def client(self) -> Client: ...
 
     def job(self, /, *args: _P.args, **kwargs: _P.kwargs) -> NewJob: ...
+
+
+class _App(Protocol):
+    def _board_of(self, child: NewJob) -> str | None: ...
+    def _result_of(self, child: NewJob, plain: Any) -> Any: ...
 
 
 class Retry(Exception):
@@ -145,16 +155,34 @@ class Context:
     _waits = 0
     #: The task has raised an exception, so no further step starts.
     _has_failed = False
+    #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
+    _is_suspending = _has_returned = False
+    #: The kinds of waits that a test lets end at once.
+    _skipped: frozenset[str] = frozenset()
+    _app: _App
 
     def __init__(self, job: Job, client: Client, session: Session) -> None:
         self.job, self.follow_ups = job, []
         self._client, self._session = client, session
         self._checkpoint = Checkpoint(job, client)
         #: The steps that this run has begun.
-        self._steps: dict[str, _Step] = {}
+        self._steps: dict[str, StepCall] = {}
         #: Its calls in the event loop's threads, which a cancel doesn't end.
         self._threads: set[object] = set()
         self._finals = FinalErrors()
+        #: Its asyncio tasks.
+        self._branches: set[Any] = set()
+
+    # Most jobs need none of these. If two threads make one, both get the first.
+    @functools.cached_property
+    def _journal(self) -> Journal:
+        journal: Journal = vars(self).setdefault("_journal", Journal(self.job, self._client, self._checkpoint, self._insist))
+        return journal
+
+    @functools.cached_property
+    def _waiting_steps(self) -> Waits:
+        waits: Waits = vars(self).setdefault("_waiting_steps", Waits(self._journal, self._steps.__contains__, self._skipped))
+        return waits
 
     @property
     def fence(self) -> int:
@@ -184,6 +212,7 @@ class Context:
         if value is None:
             raise InvalidArgument("a checkpoint can't be None; to start over, save an empty value such as {}")
         self._checkpoint.save(VALUE, None, copied(value, "the checkpoint"))
+        warn_of_transaction(self.job)
 
     async def asave_checkpoint(self, value: Any) -> None:
         """`save_checkpoint` for coroutines."""
@@ -196,11 +225,11 @@ class Context:
         the function's return annotation, which a lambda lacks.
 
         A step that raised can be tried again under its name, unless the error is one of `keep_on`: that is stored, and
-        this run and all later ones get `StepFailed`. Results share the checkpoint's 64 KiB, and survive the trash.
+        this run and all later ones get `StepFailed`. A result has up to 1 MiB; before format 4, all share the checkpoint.
         Unless the task catches the error, the job is trashed after `StepFailed`, or if a name is used twice in one run, a
         result can't be stored, `post` is called inside a step, or the cluster is not finalized to format 3.
         """
-        with _Step(self, name, function, returns, keep_on) as step:
+        with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_recorded:
                 step.prepare()
                 try:
@@ -208,6 +237,7 @@ class Context:
                 except step.keep_on as error:
                     step.kept = result = error
                 step.record(result)
+                warn_of_transaction(self.job)
             value: _T = step.result()
             return value
 
@@ -223,18 +253,73 @@ class Context:
         """`step` for coroutines. It awaits what the function returns. Steps may run concurrently."""
         import asyncio
 
-        with _Step(self, name, function, returns, keep_on) as step:
+        with StepCall(self, name, function, returns, keep_on) as step:
             if not step.is_recorded:
                 step.task = asyncio.current_task()
-                await asyncio.to_thread(step.prepare)
+                if self._journal.is_known_to_record and self._journal.has_own_place(name):
+                    step.prepare()
+                else:
+                    await asyncio.to_thread(step.prepare)
                 try:
                     result = function()
                     result = await result if inspect.isawaitable(result) else result
                 except step.keep_on as error:
                     step.kept = result = error
                 # The work is done, so a cancel must not keep it from being recorded.
-                await asyncio.shield(asyncio.get_running_loop().run_in_executor(None, step.record, result))
+                await asyncio.shield(step.start_recording(result))
             return step.result()
+
+    def sleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
+        """Suspends the job for a duration, or until a time. It holds no worker meanwhile, and then runs again from the top.
+
+        A name that sleeps or waits have used in this run gets a number, as in "poll#2". Like `wait_for` and `call`, this
+        needs format 4 and can't be used inside a step.
+        """
+        self._wait(lambda waits: waits.sleep(name, duration, until))
+
+    async def asleep(self, name: str, duration: values.Duration | None = None, *, until: values.Time | None = None) -> None:
+        """`sleep` for coroutines. Several can wait at once; the job is suspended when no branch can go on."""
+        await self._await(lambda waits: waits.sleep(name, duration, until))
+
+    def wait_for(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
+    ) -> Any:
+        """Returns the value of the oldest signal with the name `signal`, by default the step's. Suspends the job until then.
+
+        After `timeout` or at `until`, this run and all later ones get `TimeoutError`, which trashes the job unless it is caught.
+        """
+        return self._wait(lambda waits: waits.signal(name, signal, timeout, until))[0]
+
+    async def await_for(
+        self, name: str, timeout: values.Duration | None = None, *, until: values.Time | None = None, signal: str | None = None
+    ) -> Any:
+        """`wait_for` for coroutines."""
+        return (await self._await(lambda waits: waits.signal(name, signal, timeout, until)))[0]
+
+    def call(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
+        """Posts a child, as in `call("label", print_label.job(7))`, and suspends this job until it has the child's result.
+
+        If the child is trashed, it raises `JobFailed` or `JobCancelled`, which trashes this job unless it is caught.
+        Trashing this job cancels the child, unless `detach` is set.
+        """
+        return self._loaded([job], self._wait(self._calling(name, [job], detach, is_single=True)))[0]
+
+    async def acall(self, name: str, job: NewJob, *, detach: bool = False) -> Any:
+        """`call` for coroutines."""
+        return self._loaded([job], await self._await(self._calling(name, [job], detach, is_single=True)))[0]
+
+    def call_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
+        """Calls children side by side, as the steps "NAME[0]", "NAME[1]" and so on.
+
+        When all have ended, it returns their results in order, or raises for the first that has failed.
+        """
+        jobs = values.one_or_many(jobs)
+        return self._loaded(jobs, self._wait(self._calling(name, jobs, detach, is_single=False)))
+
+    async def acall_all(self, name: str, jobs: Iterable[NewJob], *, detach: bool = False) -> list[Any]:
+        """`call_all` for coroutines."""
+        jobs = values.one_or_many(jobs)
+        return self._loaded(jobs, await self._await(self._calling(name, jobs, detach, is_single=False)))
 
     def parents(self) -> Parents:
         """The jobs that this one was posted after, with state and result. A loop raises `Forgotten` rather than leave one out."""
@@ -254,8 +339,66 @@ class Context:
             warn_once(f"as a follow-up, {job.fields['name']} runs on the board {self.job.board}, without the limits of {own}")
         self.follow_ups.append(job)
 
+    def _calling(self, name: str, jobs: list[NewJob], detach: bool, *, is_single: bool) -> Callable[[Waits], Wait]:
+        def make(waits: Waits) -> Wait:
+            if is_single and not isinstance(jobs[0], NewJob):
+                raise InvalidArgument('a call takes a name and a job, as in call("label", print_label.job(7))')
+            names = [name] if is_single else [f"{checked_name(name)}[{index}]" for index in range(len(jobs))]
+            return waits.children(zip(names, new_jobs(jobs, "call_all"), strict=True), self._app._board_of, detach)
+
+        return make
+
+    def _loaded(self, jobs: list[NewJob], results: list[Any]) -> list[Any]:
+        try:
+            return [self._app._result_of(job, plain) for job, plain in zip(jobs, results, strict=True)]
+        except InvalidArgument as error:
+            self._leave_to_another(str(error))
+            raise self._finals.mark(error) from None
+
+    def _leave_to_another(self, problem: str) -> None:
+        _leave_to_another(self.job, problem)
+
+    def _begin_wait(self, make: Callable[[Waits], Wait]) -> Wait:
+        if self._is_suspending:
+            raise Suspended
+        with self._finals.marking(_MISTAKES):
+            if (step := running_step.get()) is not None:
+                raise InvalidArgument(f"a job can't wait inside the step {step.name!r}, whose work would be repeated; wait after")
+            return make(self._waiting_steps)
+
+    def _prepare(self, wait: Wait) -> None:
+        if wait.pending and (self.lost or self._has_failed) and not self._is_suspending:
+            raise ClaimLost(f"the step {wait.names[0]!r} was not started, since the job's claim or run has ended")
+        with self._finals.marking(_MISTAKES):
+            wait.prepare()
+
+    def _wait(self, make: Callable[[Waits], Wait]) -> list[Any]:
+        self._prepare(wait := self._begin_wait(make))
+        if wait.pending:
+            self._waiting_steps.awaited.append(wait)
+            self._is_suspending = True
+            raise Suspended
+        return wait.results()
+
+    async def _await(self, make: Callable[[Waits], Wait]) -> list[Any]:
+        import asyncio
+
+        from jobboard._parking import Parking
+
+        if (wait := self._begin_wait(make)).may_block:
+            await asyncio.to_thread(self._prepare, wait)
+        else:
+            self._prepare(wait)
+        if wait.pending:
+            parkings, loop = vars(self).setdefault("_parkings", {}), asyncio.get_running_loop()
+            await (parkings.get(loop) or parkings.setdefault(loop, Parking(self))).park(wait)
+        return wait.results()
+
+    def _has_open_steps(self) -> bool:
+        return any(step.is_open for step in reversed(list(self._steps.values())))
+
     def _ending_steps(self) -> Iterator[float]:
-        """After a failure, yields pauses until the open steps have ended. The next run would do them a second time."""
+        """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""
         self._has_failed, end = True, time.monotonic() + _STEP_GRACE
         while steps := [step for step in list(self._steps.values()) if step.is_open]:
             for step in steps if self.lost or time.monotonic() > end else ():
@@ -282,98 +425,6 @@ class Context:
 
     def _count_waits(self, change: int) -> None:
         self._waits += change
-
-
-class _Step:
-    """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
-
-    has_failed = _has_ended = _is_cancelled = False
-    task: Any = None
-    #: The error of `keep_on` that it has raised.
-    kept: BaseException | None = None
-
-    def __init__(self, context: Context, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> None:
-        self._context, self._saved, self._finals, self.name = context, context._checkpoint, context._finals, name
-        self._threads: set[object] = set()
-        with self._finals.marking():
-            if not isinstance(name, str) or not name or not callable(function):
-                raise InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))')
-            self.keep_on, what = classes(keep_on or (), "keep_on"), f"the result of the step {name!r}"
-            self._type = None if returns is None else _convert.Type(returns, what)
-            if returns is None and context._rules.convert:
-                self._type = _convert.result_of(function, what)
-
-    def __enter__(self) -> _Step:
-        if (earlier := self._context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
-            raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is used twice in one run; give each its own name"))
-        self._context._steps[self.name], self._threads = self, earlier._threads
-        self._is_nested, self._is_replayed = running_step.get() is not None, self.is_recorded
-        self._outer = running_step.set(self)
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        running_step.reset(self._outer)
-        self.has_failed, self._has_ended = not self.is_recorded, True
-
-    @property
-    def is_open(self) -> bool:
-        if self._has_ended:
-            return self.has_failed and bool(self._threads)
-        # A task that runs its own event loop may have stopped it.
-        return self.task is None or bool(self.task.get_loop().is_running())
-
-    @property
-    def is_recorded(self) -> bool:
-        members = self._saved.members
-        return self.name in members[STEPS] or (bool(self.keep_on) and self.name in members.get(ERRORS, ()))
-
-    def cancel(self) -> None:
-        """From any thread, and only once so that it can clean up."""
-        if self.task and not (self._has_ended or self._is_cancelled or getattr(self.task, "cancelling", bool)()):
-            self._is_cancelled = True
-            self.task.get_loop().call_soon_threadsafe(self.task.cancel)
-
-    def prepare(self) -> None:
-        context, client = self._context, self._context._client
-        if not context._insist(lambda: client._transport.run(formats.has_format_3(client._cluster, context.job, fresh=True))):
-            raise self._finals.mark(Unsupported("steps need format 3: upgrade all nodes, then run 'jobboard upgrade finalize'"))
-        if self._saved.is_unstored(self.name):
-            problem = "an earlier run may have done it, but couldn't store its result; to repeat it, make room and rename it"
-            raise self._finals.mark(TooLarge(f"the step {self.name!r} was not started: {problem}"))
-        if context.lost or (context._has_failed and not self._is_nested):
-            raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
-
-    def record(self, result: Any) -> None:
-        if inspect.iscoroutine(result):
-            result.close()
-            raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
-        section, kind = STEPS, self._type
-        if self.kept is not None:
-            section, kind, result = ERRORS, None, {"type": type(result).__name__, "message": values.failure_text(str(result))}
-        try:
-            with self._finals.marking():
-                plain = result if kind is None else kind.dump_loosely(result, omits_unset=True)
-            self._context._insist(lambda: self._saved.save(section, self.name, copied(plain, "it")))
-        except (InvalidArgument, TooLarge) as error:
-            # It is replaced by one that says more.
-            self._finals.discard(summary(error))
-            with suppress(TooLarge):
-                self._context._insist(lambda: self._saved.save(UNSTORED, self.name, 1))
-            text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}"
-            raise self._finals.mark(type(error)(text)) from None
-
-    def result(self) -> Any:
-        if self.name not in (members := self._saved.members)[STEPS]:
-            text = "the step {!r} has raised {type}: {message}".format(self.name, **members[ERRORS][self.name])
-            raise StepFailed(text, details=members[ERRORS][self.name]) from self.kept
-        plain = copied(members[STEPS][self.name], "the result")
-        try:
-            return plain if self._type is None else self._type.load(plain)
-        except Exception as error:
-            if self._is_replayed and isinstance(error, InvalidArgument):
-                _leave_to_another(self._context.job, str(error))
-            self._finals.mark(error)
-            raise
 
 
 def current() -> Context:

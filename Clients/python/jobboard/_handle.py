@@ -61,6 +61,14 @@ class JobHandle(Handle, Generic[_R]):
         """`cancel` for coroutines."""
         self.job = await self._app._async_connection().cancel(self.job)
 
+    def signal(self, name: str, value: Any = None, *, idempotency_key: str | None = None) -> None:
+        """Sends up to 64 KiB of JSON to the job's `wait_for`, now or later. Raises `Unclaimable` if the job has ended."""
+        self.job = self._app._connection().signal(self.job, name, value, idempotency_key=idempotency_key)
+
+    async def asignal(self, name: str, value: Any = None, *, idempotency_key: str | None = None) -> None:
+        """`signal` for coroutines."""
+        self.job = await self._app._async_connection().signal(self.job, name, value, idempotency_key=idempotency_key)
+
     @contextmanager
     def _known_to_exist(self) -> Iterator[None]:
         """The cluster can't always tell a forgotten job from one that never existed."""
@@ -82,6 +90,8 @@ class JobHandle(Handle, Generic[_R]):
         failure = "".join(f": {line}" for line in (job.last_failure or "").strip().splitlines()[-1:])
         if job.state == "TRASHED":
             raise JobFailed(f"{job.name} {job.uuid} is in the trash{failure}", details={"failure": job.last_failure})
+        if job.suspended:
+            raise TimeoutError(f"{job.name} {job.uuid} is still waiting for its step {job.suspended.step.name!r}")
         if job.failures:
             raise TimeoutError(f"{job.name} {job.uuid} is not finished (failures: {job.failures}){failure}")
         advice = f"; is a worker running on the board {job.board}?" if job.state == "UNCLAIMED" else ""

@@ -6,14 +6,14 @@ import functools
 import math
 import random
 import traceback
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any, TypedDict, cast
 
 from jobboard._core import values
 from jobboard._core.calls import log
-from jobboard._core.posts import JobOptions, option_fields
+from jobboard._core.posts import JobOptions, NewJob, option_fields
 from jobboard._core.values import Duration
 from jobboard.errors import InvalidArgument
 
@@ -113,13 +113,18 @@ DEFAULT = Rules()
 _FINAL = "_jobboard_is_final"
 
 
+def final(error: Exception) -> Exception:
+    """Another run would only repeat it. If the task lets it pass, its job is trashed."""
+    setattr(error, _FINAL, True)
+    return error
+
+
 class FinalErrors(set[str]):
-    """The summaries of a run's errors that another run would only repeat. If the task lets one pass, its job is trashed."""
+    """The summaries of those among a run's final errors that are mistakes, which the task should not catch."""
 
     def mark(self, error: Exception) -> Exception:
-        setattr(error, _FINAL, True)
         self.add(summary(error))
-        return error
+        return final(error)
 
     @contextmanager
     def marking(self, kinds: type[Exception] | tuple[type[Exception], ...] = Exception) -> Iterator[None]:
@@ -160,12 +165,19 @@ def checked(name: str, options: JobOptions) -> JobOptions:
         if option in RunOptions.__annotations__:
             advice = "; max_run limits a single job" if option == "timeout" else ""
             raise TypeError(f"{option} holds for all jobs of a task, so set it where {name} is defined{advice}")
-    fields = option_fields(options)
+    fields = option_fields({**options, "on_trash": None} if hasattr(options.get("on_trash"), "job") else options)
     if "lease_ms" in fields:
         warn_once(f"{name}: lease has no effect on Python workers; timeout limits a run, and --ttl how long a dead one holds it")
     # These may have come from an iterator.
     options.update(cast(JobOptions, {option: fields[option] for option in ("tags", "after") if option in fields}))
     return options
+
+
+def with_hook(options: JobOptions, args: Iterable[Any], kwargs: Mapping[str, Any]) -> JobOptions:
+    """If `on_trash` is a task, replaces it by its job for the same arguments."""
+    if (hook := options.get("on_trash")) is None or isinstance(hook, NewJob):
+        return options
+    return options | {"on_trash": hook.job(*args, **kwargs)}
 
 
 @functools.lru_cache(maxsize=1024)

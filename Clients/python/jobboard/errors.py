@@ -142,7 +142,7 @@ class ReadOnly(JobboardError, code="read_only"):
 
 
 class JobFailed(JobboardError):
-    """The job whose result was awaited is in the trash."""
+    """The job whose result was awaited, or a child that was called, is in the trash."""
 
     code = "job_failed"
 

@@ -82,6 +82,51 @@ class Claim(Model):
     fence: int
 
 
+@dataclass(frozen=True, kw_only=True)
+class JobLink(Model):
+    """A parent or a child, which may be on another board."""
+
+    uuid: str
+    board: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Step(Model):
+    """`value` is the result, the kept error, the signal's value, or the child's result or failure."""
+
+    name: str
+    kind: Literal["value", "sleep", "signal", "child"]
+    state: Literal["pending", "done", "failed", "timed_out", "unstored", "reopened"]
+    value: Any = field(repr=False)
+    started_on: datetime = field(metadata=_TIME)
+    ended_on: datetime | None = field(metadata=_TIME)
+    #: When the sleep ends, or the wait times out.
+    until: datetime | None = field(metadata=_TIME)
+    signal: str | None
+    child: JobLink | None = field(metadata=_read(JobLink.from_json))
+    #: The child's result is not in `value`. `Client.steps` has it.
+    referenced: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class Signal(Model):
+    """One that no wait has taken yet."""
+
+    name: str
+    value: Any = field(repr=False)
+    sent_on: datetime = field(metadata=_TIME)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Suspension(Model):
+    """A job waits for `count` steps, of which `step` is the first. Unless `all` is true, any one of them wakes it."""
+
+    since: datetime = field(metadata=_TIME)
+    step: Step = field(metadata=_read(Step.from_json))
+    count: int
+    all: bool
+
+
 @dataclass(frozen=True, kw_only=True, repr=False)
 class Job(Model):
     """A job at the time of the answer. If `gone` is true, only its identity, state, owner and fence are known."""
@@ -134,6 +179,15 @@ class Job(Model):
     parent_group: str | None = None
     #: The job whose follow-up it is.
     posted_by: str | None = None
+    #: Only claims and reads of one job have these two.
+    steps: tuple[Step, ...] = field(default=(), metadata=_many(Step))
+    signals: tuple[Signal, ...] = field(default=(), metadata=_many(Signal))
+    #: A suspended job is UNCLAIMED.
+    suspended: Suspension | None = field(default=None, metadata=_read(Suspension.from_json))
+    called_by: JobLink | None = field(default=None, metadata=_read(JobLink.from_json))
+    #: As it is posted over HTTP; and the job that it has posted.
+    on_trash: Mapping[str, Any] | None = None
+    on_trash_job: str | None = None
     duplicate: bool = False
     gone: bool = False
 
@@ -201,6 +255,8 @@ class WaitReason(Model):
     jobs: int | None
     #: The jobs that must end or start first.
     waits_for: tuple[str, ...] = field(default=(), metadata=_read(tuple))
+    #: When the job was suspended.
+    since: datetime | None = field(default=None, metadata=_TIME)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -267,6 +323,8 @@ class Board(Model):
     schedules: int
     pauses: tuple[Pause, ...] = field(default=(), metadata=_many(Pause))
     settings: BoardSettings | None = field(metadata=_read(BoardSettings.from_json))
+    #: Unclaimed jobs that wait for their steps.
+    suspended: int | None = None
 
 
 @dataclass(frozen=True)

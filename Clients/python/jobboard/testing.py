@@ -20,6 +20,7 @@ from uuid import uuid4
 from jobboard._app import App
 from jobboard._client import Client
 from jobboard._core import calls, values
+from jobboard._core.cluster import default_board
 from jobboard._core.security import CA_VARIABLE, TOKEN_VARIABLE
 from jobboard._core.values import Duration
 from jobboard._handle import JobHandle
@@ -154,7 +155,7 @@ class TestBoard:
         self.client = Client(nodes, self.name, timeout=30) if isinstance(nodes, str) else nodes._client(nodes.urls, 30, self.name)
         self.url = ",".join(self.client.urls)
         self._nodes = nodes
-        self._default = os.environ.get("JOBBOARD_BOARD") or "default"
+        self._default = default_board()
         self._stand_ins: dict[str, str] = {}
         self._lock = threading.Lock()
 
@@ -211,14 +212,23 @@ class TestBoard:
                     client.delete_schedule(schedule.schedule)
         self.client.close()
 
-    def run_until_idle(self, app: App, *, idle: Duration = 0, concurrency: int = 1) -> None:
-        """Runs jobs and their follow-ups until none has been ready for `idle`. A failed job first waits out its backoff."""
+    def run_until_idle(
+        self, app: App, *, idle: Duration = 0, concurrency: int = 1, skip_sleeps: bool = False, skip_timeouts: bool = False
+    ) -> None:
+        """Runs jobs, follow-ups and children until none has been ready for `idle`. A failed job first waits out its backoff.
+
+        With `skip_sleeps`, sleeps end at once. With `skip_timeouts`, a `wait_for` with a time limit times out at once, unless
+        its signal was sent before. Both apply only to those that begin during this call.
+        """
+        skipped = frozenset(kind for kind, is_skipped in (("sleep", skip_sleeps), ("signal", skip_timeouts)) if is_skipped)
         served: list[str] = []
         # A task may post to a board that was not known before, or that another worker has served already.
         while served != (boards := sorted({*app.boards, *self._boards()})) or self._are_neglected(served):
             served, ours = boards, [board for board in boards if board.startswith(self.name)]
             for first in range(0, len(ours), MOST_BOARDS):
-                Worker(app, ours[first : first + MOST_BOARDS], concurrency=concurrency, until_idle=idle).run()
+                worker = Worker(app, ours[first : first + MOST_BOARDS], concurrency=concurrency, until_idle=idle)
+                worker._skipped = skipped
+                worker.run()
 
     def _are_neglected(self, boards: list[str]) -> bool:
         return len(boards) > MOST_BOARDS and any(self.client.using(board=board).explain_claim().job for board in self._boards())

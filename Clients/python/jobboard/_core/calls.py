@@ -37,6 +37,8 @@ WAIT_SLICE = 10.0
 SURVEY_TIME, _SURVEY_GRACE = 1.0, 0.05
 #: Seconds until a silent leader is given up, by when the others have about replaced it.
 _SHORTCUT_TIME = 1.0
+#: The routes that can claim. Without a header, they skip the jobs whose steps a worker of 0.3.0 would miss.
+_CLAIMING = ("/exchange", "/claim", "/finish")
 TRANSIENT = (Unavailable, Overloaded, Moved, Internal)
 DENIED = (Unauthorized, Forbidden)
 
@@ -108,6 +110,8 @@ class Request:
         headers = {"Accept": "application/json"}
         if body is not None:
             headers["Content-Type"] = "application/json"
+            if self.path.endswith(_CLAIMING):
+                headers["Jobboard-Steps"] = "1"
         if self.key is not None:
             if not (isinstance(self.key, str) and self.key.isascii() and self.key.isprintable()):
                 raise InvalidArgument("an idempotency key must be a string of visible ASCII characters")

@@ -31,6 +31,10 @@ def default_name() -> str:
     return f"{socket.gethostname()}:{os.getpid()}"
 
 
+def default_board() -> str:
+    return os.environ.get("JOBBOARD_BOARD") or "default"
+
+
 def _url(text: str, scheme: str) -> str:
     text = text.strip()
     try:
@@ -69,8 +73,9 @@ class Nodes:
         self.lack_history = False
         #: By the monotonic clock: until when calls wait for another call's first survey.
         self.surveyed_until = 0.0
-        #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown format 3.
+        #: Likewise: until when the cluster is taken to have an earlier format. Minus infinity once it has shown this one.
         self.lack_format_3_until = 0.0
+        self.lack_format_4_until = 0.0
         #: Likewise for exchanges; and whether one has ever been answered.
         self.lack_exchanges_until, self.has_exchanges = 0.0, False
         #: What the last claims have shown: that jobs are large, and how many more should wait without first trying an exchange.
@@ -117,7 +122,7 @@ class Cluster:
         self.nodes = Nodes(urls, self.security)
         self.ledgers: PerProcess[WeakValueDictionary[int, Ledger]] = PerProcess(WeakValueDictionary)
         self.numbering = PerProcess(Numbering)
-        self._set((os.environ.get("JOBBOARD_BOARD") or "default") if board is None else board, timeout)
+        self._set(default_board() if board is None else board, timeout)
 
     def _set(self, board: str, timeout: values.Duration) -> None:
         self.board = board

@@ -36,9 +36,11 @@ _PASSING_REFUSALS = (ReadOnly, QuotaExceeded, NotFound, Unsupported)
 
 
 class Ending:
-    """How a claim is to end: `Consume`, `Abandon` or `Trash`."""
+    """How a claim is to end: `Consume`, `Abandon`, `Trash` or `Suspend`."""
 
     _has_dependencies = _has_keys = _is_unstarted = False
+    #: The route `/v1/finish` takes it.
+    _fits_finish = True
     #: Follow-ups of which some have a time limit, until the cluster's format is known.
     _to_limit: list[NewJob] | None = None
 
@@ -75,6 +77,10 @@ class Ending:
     def _may_pass_after(self, refusal: JobboardError) -> bool:
         """A limit may free up, a dependency may be posted, a key's holder may end, and the cluster may be finalized."""
         return isinstance(refusal, _PASSING_REFUSALS) or (self._has_keys and isinstance(refusal, Duplicate))
+
+    def _is_postponed_by(self, error: JobboardError) -> bool:
+        """The job should give up its claim and come back later, without a failure."""
+        return False
 
     def _is_settled_by(self, error: JobboardError, was_repeated: bool) -> bool:
         """A repeated abandon or trash is refused. The claim is over either way."""
@@ -129,7 +135,8 @@ def _end(cluster: Cluster, ending: Ending, *, wants_job: bool = False, was_repea
         try:
             wish = b'"return":"job",' if wants_job else b""
             operation = b'{"who":%s,%s%s' % (values.encode(ending.who), wish, ending._operation()[1:])
-            return (yield from exchange.send(cluster, request, operation, is_fenced=True))
+            call = exchange.send(cluster, request, operation, is_fenced=True)
+            return (yield from (call if ending._fits_finish else formats.needing(4, request, call)))
         except JobboardError as error:
             if ending._is_refused_by(error):
                 kept.append(ending.claim)
@@ -186,7 +193,7 @@ def finish(cluster: Cluster, endings: Iterable[Ending]) -> Call[dict[Ending, Job
 def finish_and_claim(cluster: Cluster, endings: Iterable[Ending], who: str, claim: Mapping[str, Any] | None) -> Call[Finished]:
     endings = list(endings)
     if not all(isinstance(ending, Ending) for ending in endings):
-        raise InvalidArgument("finish takes a list of Consume, Abandon and Trash")
+        raise InvalidArgument("finish takes a list of Consume, Abandon, Trash and Suspend")
     result = Finished()
     try:
         for ending in endings:
@@ -246,8 +253,11 @@ def _exchange_batch(
             rest.append(ending)
         elif isinstance(outcome, JobboardError) and not ending._is_settled_by(outcome, outcome.outcome == "unknown"):
             result.errors[ending] = outcome
-    if rest or claim:
-        uncertain = set(rest if operations and operations.was_repeated else ())
+    if not rest and not claim:
+        return
+    uncertain = set(rest if operations and operations.was_repeated else ())
+    yield from _end_singly(cluster, [ending for ending in rest if not ending._fits_finish], result, uncertain)
+    if (rest := [ending for ending in rest if ending._fits_finish]) or claim:
         yield from _finish_batch(cluster, who, rest, claim, result, end, uncertain)
 
 

@@ -23,15 +23,32 @@ def _is_refused(error: JobboardError, key: str) -> bool:
     return isinstance(error, Unsupported) or (isinstance(error, InvalidArgument) and str(error.details.get("key")).endswith(key))
 
 
-def send_new(cluster: Cluster, request: Request) -> Call[Any]:
-    """For a route that 0.2.0 lacks. Its `not_found` would say that the job is gone."""
+def unsupported(what_needs: str, number: int) -> Unsupported:
+    return Unsupported(f"{what_needs} format {number}: upgrade all nodes, then run 'jobboard upgrade finalize'")
+
+
+def send_new(cluster: Cluster, request: Request, number: int = 3) -> Call[Any]:
+    return needing(number, request, calls.send(cluster, request))
+
+
+def needing(number: int, request: Request, call: Call[T]) -> Call[T]:
+    """For a call that may send a request to a route that older nodes lack. Their `not_found` would say that the job is gone."""
     try:
-        return (yield from calls.send(cluster, request))
+        return (yield from call)
     except NotFound:
-        if request.history is not None:
+        if request.history is not None or not request.status:
             raise
-        action = request.path.rpartition("/")[2]
-        raise Unsupported(f"{action} needs format 3: upgrade all nodes, then run 'jobboard upgrade finalize'") from None
+        raise unsupported(f"{request.path.rpartition('/')[2]} needs", number) from None
+
+
+def with_hooks(call: Call[T]) -> Call[T]:
+    """For jobs with `on_trash`, which older nodes take for a misspelling."""
+    try:
+        return (yield from call)
+    except InvalidArgument as error:
+        if str(error.details.get("key")).endswith("on_trash"):
+            raise unsupported("on_trash needs", 4) from None
+        raise
 
 
 def with_time_limits(cluster: Cluster, send: Callable[[bool], Call[T]]) -> Call[T]:
@@ -65,3 +82,31 @@ def has_format_3(cluster: Cluster, job: Claim | Job, *, fresh: bool = False) -> 
                 raise
             nodes.lack_format_3_until = time.monotonic() + _RECHECK
     return nodes.lack_format_3_until == -math.inf
+
+
+def is_known_as_format_4(cluster: Cluster) -> bool:
+    """Only that format has exchanges."""
+    nodes = cluster.nodes
+    return nodes.lack_format_4_until == -math.inf or (nodes.has_exchanges and not nodes.lack_format_4_until)
+
+
+def lack_format_4(cluster: Cluster) -> None:
+    cluster.nodes.lack_format_4_until = time.monotonic() + _RECHECK
+
+
+def has_format_4(cluster: Cluster, job: Claim | Job, *, fresh: bool = False) -> Call[bool]:
+    """Like `has_format_3`, with a step."""
+    nodes = cluster.nodes
+    if not is_known_as_format_4(cluster) and (fresh or time.monotonic() >= nodes.lack_format_4_until):
+        fields = {"who": job.owner, "fence": job.fence, "steps": [{"name": "probe"}]}
+        request = Request("POST", f"/v1/boards/{job.board}/jobs/{_NO_JOB}/record", fields)
+        try:
+            yield from send_new(cluster, request, 4)
+        except NotFound:
+            nodes.lack_format_4_until = -math.inf
+        except JobboardError as error:
+            # A proxy may pass on only the routes that it was told of.
+            if not isinstance(error, Unsupported) and request.status not in (403, 404, 405):
+                raise
+            lack_format_4(cluster)
+    return is_known_as_format_4(cluster)

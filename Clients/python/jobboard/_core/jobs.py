@@ -14,6 +14,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.cluster import Cluster
 from jobboard._core.running import running
 from jobboard._core.values import Duration
+from jobboard.errors import InvalidArgument
 from jobboard.models import Claim, Explanation, History, Job, JobPage, Model
 
 if TYPE_CHECKING:
@@ -215,8 +216,27 @@ def cancel(cluster: Cluster, job: JobRef) -> Call[Job]:
     return Job.from_json((yield from formats.send_new(cluster, request)))
 
 
-def restore(cluster: Cluster, job: JobRef, *, with_dependants: bool = False) -> Call[Job]:
-    """Returns a trashed job to the board; `with_dependants`, also the jobs that were trashed because of it."""
+def restore(
+    cluster: Cluster,
+    job: JobRef,
+    *,
+    with_dependants: bool = False,
+    from_step: str | None = None,
+    afresh: bool = False,
+    keep_steps: bool = False,
+) -> Call[Job]:
+    """Returns a trashed job to the board; `with_dependants`, also the jobs that were trashed because of it.
+
+    `from_step` drops that step and all later ones, and `afresh` all steps and the checkpoint. Once the job's `on_trash` has
+    fired, it needs one of these or `keep_steps`.
+    """
+    resets = {"from_step": from_step, "afresh": afresh or None, "keep_steps": keep_steps or None}
+    if (count := sum(each is not None for each in resets.values())) > 1:
+        raise InvalidArgument("pass only one of from_step, afresh and keep_steps")
+    if count:
+        fields = resets | {"with_dependants": with_dependants or None}
+        request = Request("POST", f"{path(cluster, job)}/restore-steps", fields, key=calls.new_key())
+        return Job.from_json((yield from formats.send_new(cluster, request, 4)))
     action = "restore-with-dependants" if with_dependants else "restore"
     return Job.from_json((yield from calls.post_once(cluster, f"{path(cluster, job)}/{action}")))
 

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterat
 from typing import Any, ClassVar, Concatenate, Generic, ParamSpec, TypeVar, overload
 
 from jobboard._core import boards as _boards
-from jobboard._core import claims, endings, flow, posts, sessions
+from jobboard._core import claims, endings, flow, posts, sessions, workflows
 from jobboard._core import jobs as _jobs
 from jobboard._core.calls import Call, Stream, T
 from jobboard._core.cluster import Cluster
@@ -164,6 +164,11 @@ class BaseClient:
     abandon = _method(endings.abandon)
     trash = _method(endings.trash)
     finish = _method(endings.finish)
+
+    record = _method(workflows.record)
+    steps = _iterator(workflows.steps)
+    signal = _method(workflows.signal)
+    signal_by_key = _method(workflows.signal_by_key)
 
     status = _method(_boards.status)
     pause = _method(_boards.pause)

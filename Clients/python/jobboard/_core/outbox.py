@@ -27,9 +27,12 @@ class Outbox:
         self.sent, self.waiting = self.waiting, []
         return self.sent
 
+    def sends_again(self, ending: Ending, error: JobboardError) -> bool:
+        return isinstance(error, self.passing) and not ending._is_postponed_by(error)
+
     def settle(self, errors: Mapping[Ending, JobboardError]) -> set[Ending]:
         """Takes the errors of the batch in flight. Returns the endings that it will send again."""
-        again = [ending for ending, error in errors.items() if isinstance(error, self.passing)]
+        again = [ending for ending, error in errors.items() if self.sends_again(ending, error)]
         if again:
             log.warning("can't %s yet (%d): %s", self._purpose, len(again), errors[again[0]])
         self.sent, self.waiting, self.pause = [], again + self.waiting, 1 if again else 0

@@ -6,7 +6,7 @@ import functools
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from enum import Enum
-from typing import TYPE_CHECKING, Any, Literal, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, Protocol, TypedDict
 from uuid import UUID, uuid5
 
 from jobboard import _integrations
@@ -20,6 +20,13 @@ from jobboard.models import Book, Job
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
+
+
+class MakesJobs(Protocol):
+    """A `Task`, or a Django task."""
+
+    @property
+    def job(self) -> Callable[..., NewJob]: ...
 
 
 class JobOptions(TypedDict, total=False):
@@ -46,6 +53,8 @@ class JobOptions(TypedDict, total=False):
     `after`: up to 64 jobs of the same board that must be complete first.
     `after_group`: a group that must have no unclaimed or claimed jobs first.
     `after_failed`: what happens to the job if a dependency is trashed. Default: "trash".
+    `on_trash`: a job that the cluster posts to the same board if this one is trashed, with up to 256 KiB of details. A task
+    can name another task, which is then called with the same arguments.
     """
 
     uuid: str | UUID | None
@@ -69,6 +78,7 @@ class JobOptions(TypedDict, total=False):
     after: JobRef | Iterable[JobRef] | None
     after_group: str | None
     after_failed: Literal["trash", "run", "wait"] | None
+    on_trash: NewJob | MakesJobs | None
 
 
 def _book(book: Book) -> dict[str, str]:
@@ -77,6 +87,14 @@ def _book(book: Book) -> dict[str, str]:
     return {"uuid": values.uuid_text(book.uuid), "name": book.name}
 
 
+def _hook(job: NewJob) -> dict[str, Any]:
+    if not isinstance(job, NewJob):
+        raise InvalidArgument(f"on_trash must be a NewJob, or for a task another task; got {job!r}")
+    # A task may have these for the jobs that are posted in the usual way.
+    return {key: value for key, value in values.decode(job._limited(True).encode()).items() if key not in _NOT_OF_HOOKS}
+
+
+_NOT_OF_HOOKS = ("on_trash", "traceparent")
 _DURATIONS = ("delay", "expires_after", "lease", "max_run", "key_for", "max_delay")
 _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "uuid": values.uuid_text,
@@ -87,6 +105,7 @@ _CONVERSIONS: dict[str, Callable[[Any], Any]] = {
     "after_failed": values.choice,
     "tags": values.strings,
     "book": _book,
+    "on_trash": _hook,
     "after": lambda jobs: [uuid_of(job) for job in values.one_or_many(jobs)],
 }
 
@@ -113,6 +132,8 @@ class NewJob:
 
     #: Set for the job of a task that has its own board.
     _board: str | None = None
+    #: Set for the job of any task: its app's board, or "" for the default.
+    _home: str | None = None
     #: The `max_run` that follows from a task's `timeout`, for a cluster that has time limits.
     _time_limit_ms: int | None = None
     #: It gets the span that is current when it is posted.
@@ -159,8 +180,10 @@ def deliver(cluster: Cluster, jobs: list[NewJob], send: Callable[[Cluster, list[
     """For jobs of one board, applies what their tasks ask for beyond their fields: that board and their time limit."""
     target = cluster if jobs[0]._board in (None, cluster.board) else cluster.using(jobs[0]._board)
     if all(job._time_limit_ms is None for job in jobs):
-        return send(target, jobs)
-    return formats.with_time_limits(target, lambda has_them: send(target, [job._limited(has_them) for job in jobs]))
+        call = send(target, jobs)
+    else:
+        call = formats.with_time_limits(target, lambda has_them: send(target, [job._limited(has_them) for job in jobs]))
+    return formats.with_hooks(call) if any("on_trash" in job.fields for job in jobs) else call
 
 
 def post(cluster: Cluster, name: str, details: Any = None, **options: Unpack[JobOptions]) -> Call[Job]:
@@ -182,8 +205,9 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     does without one when the cluster has no room for it, and before format 4 if it has over 16 jobs. A retry after a lost
     answer then posts a new job if the job that held the key has finished meanwhile.
     """
-    jobs = _with_traces(new_jobs(jobs, "post_many"))
-    if len(jobs) == 1 and jobs[0]._time_limit_ms is None and jobs[0]._board in (None, cluster.board):
+    jobs = with_traces(new_jobs(jobs, "post_many"))
+    is_plain = len(jobs) == 1 and jobs[0]._time_limit_ms is None and "on_trash" not in jobs[0].fields
+    if is_plain and jobs[0]._board in (None, cluster.board):
         return (yield from _post(cluster, jobs, idempotency_key))
     boards = [job._board or cluster.board for job in jobs]
     posted: dict[str, Iterator[Job]] = {}
@@ -200,7 +224,7 @@ def post_many(cluster: Cluster, jobs: Iterable[NewJob], *, idempotency_key: str 
     return [next(posted[board]) for board in boards]
 
 
-def _with_traces(jobs: list[NewJob]) -> list[NewJob]:
+def with_traces(jobs: list[NewJob]) -> list[NewJob]:
     """The cluster ignores the trace of a repeated post, but compares it if one post has the same uuid twice."""
     current, traced = _integrations.traceparent(), []
     by_uuid: dict[str, str | None] = {}

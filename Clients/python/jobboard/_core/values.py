@@ -23,7 +23,8 @@ Duration = float | timedelta | str
 #: An aware datetime, or text like "2027-01-05T09:00:00Z".
 Time = datetime | str
 
-JSON_BYTES = 256 << 10
+#: Of details, results and steps; and of the first two before format 4.
+JSON_BYTES, OLD_JSON_BYTES = 1 << 20, 256 << 10
 CHECKPOINT_BYTES = 64 << 10
 FAILURE_BYTES = 16 << 10
 _BOARD = re.compile(r"[A-Za-z0-9._-]{1,128}")

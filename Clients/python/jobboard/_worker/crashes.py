@@ -9,7 +9,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Any
 
-from jobboard._checkpoint import STEPS
+from jobboard._checkpoint import STEPS, own_checkpoint
 from jobboard._client import Client
 from jobboard._core.endings import Abandon, Ending, Trash
 from jobboard.errors import InvalidArgument, JobboardError, TooLarge, Unsupported
@@ -74,7 +74,7 @@ def marked(client: Client, ending: Crashed) -> Ending:
 
 
 def _store(client: Client, claim: Claim | Job, job: Job, count: int) -> None:
-    envelope = {STEPS: {}} if job.checkpoint is None else job.checkpoint
+    envelope = {STEPS: {}} if job.checkpoint is None else own_checkpoint(job)
     if isinstance(envelope, dict) and STEPS in envelope and not _count(job.last_progress):
         # Until format 3 there are no checkpoints.
         with suppress(InvalidArgument, TooLarge, Unsupported):

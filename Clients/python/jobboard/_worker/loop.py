@@ -11,8 +11,8 @@ from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager, suppress
 from typing import Any, TypeVar
 
-from jobboard._context import running_step
 from jobboard._core.running import running
+from jobboard._step import running_step
 
 _T = TypeVar("_T")
 
@@ -28,6 +28,15 @@ class _Executor(concurrent.futures.ThreadPoolExecutor):
         return future
 
 
+def _new_task(loop: asyncio.AbstractEventLoop, coroutine: Any, **options: Any) -> asyncio.Task[Any]:
+    """Tells runs of their tasks, since a job is not suspended while one of them can go on."""
+    task = asyncio.Task(coroutine, loop=loop, **options)
+    if (context := running.get()) is not None:
+        context._branches.add(task)
+        task.add_done_callback(context._branches.discard)
+    return task
+
+
 async def _captured(awaitable: Awaitable[Any]) -> tuple[Any, BaseException | None]:
     """A future would change some exceptions, and others would stop the loop."""
     try:
@@ -40,6 +49,7 @@ class Loop:
     def __init__(self) -> None:
         self._loop = asyncio.new_event_loop()
         self._loop.set_default_executor(_Executor(thread_name_prefix="asyncio"))
+        self._loop.set_task_factory(_new_task)
         self._tasks: set[asyncio.Task[None]] = set()
         self._is_closed = False
         #: When the probe was sent that the loop has not reached yet.

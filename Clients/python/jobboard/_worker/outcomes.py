@@ -2,16 +2,21 @@
 
 from __future__ import annotations
 
+import random
+
 from jobboard._checkpoint import OUTCOME, STEPS
 from jobboard._client import Client
 from jobboard._context import Context
 from jobboard._core import calls, values
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.posts import NewJob
+from jobboard._core.workflows import Suspend
 from jobboard._worker.logs import log
-from jobboard.errors import ClaimLost, JobboardError, NotFound
+from jobboard.errors import ClaimLost, InvalidArgument, JobboardError, NotFound, QuotaExceeded, TooLarge
 
 UNSTORED = "the task has run, but its outcome can't be stored"
+#: Seconds until a job tries again to call children that were refused for now.
+_POSTPONEMENT = 5
 
 
 def timeout_text(seconds: float | None) -> str:
@@ -25,6 +30,8 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
         if isinstance(ending, Consume):
             log.warning("job %s finished after its claim had ended, and may run again: %s", job.uuid, error)
         return None
+    if isinstance(ending, Suspend) and is_refused:
+        return _unsuspended(ending, error)
     log.error("the cluster refused the outcome of job %s: %s", job.uuid, error)
     if is_refused and isinstance(ending, Consume):
         if ending._may_pass_after(error):
@@ -35,6 +42,19 @@ def instead(client: Client, ending: Ending, error: JobboardError) -> Ending | No
     # Leave it to the heartbeats to abandon the job.
     with client._cluster.ending([job]):
         return None
+
+
+def _unsuspended(ending: Suspend, error: JobboardError) -> Ending:
+    """The next run skips the recorded steps, and comes to the same wait."""
+    job, text = ending.claim, f"the cluster refused what the job waits for: {error}"
+    if isinstance(error, QuotaExceeded) and len(ending._children) > 1:
+        # The quota may never have room for all at once.
+        return ending._halved()
+    if ending._is_postponed_by(error):
+        log.warning("job %s is postponed, since %s", job.uuid, text)
+        return Abandon(job, delay=_POSTPONEMENT * random.uniform(0.5, 1), unstarted=True)
+    log.error("job %s: %s", job.uuid, text)
+    return Trash(job, text) if isinstance(error, InvalidArgument | TooLarge) else Abandon(job, failure=text)
 
 
 def _postponed(client: Client, ending: Consume, error: JobboardError) -> Ending:

@@ -15,11 +15,12 @@ from typing import TYPE_CHECKING, Any
 
 from jobboard import _convert, _integrations
 from jobboard._app import App
-from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry
+from jobboard._context import UNKNOWN_DELAY, Context, Failure, Reject, Retry, in_thread
 from jobboard._core.calls import TRANSIENT
 from jobboard._core.endings import Abandon, Consume, Ending, Trash
 from jobboard._core.running import running
-from jobboard._rules import DEFAULT, is_group, summary, with_members
+from jobboard._rules import DEFAULT, is_group, summary, warn_once, with_members
+from jobboard._waits import Suspended
 from jobboard._worker import crashes, outcomes, stacks
 from jobboard._worker.logs import log
 from jobboard.errors import ClaimLost, InvalidArgument, TooLarge
@@ -59,7 +60,7 @@ class Run:
 
     def __init__(self, app: App, context: Context) -> None:
         self.context, self.job, self._app = context, context.job, app
-        self.claimed = time.monotonic()
+        self.claimed, context._app = time.monotonic(), app
         is_suspect = crashes.unmark(self.job)
         self._kept = None if self.job.checkpoint is None else outcomes.kept(context)
         try:
@@ -93,6 +94,7 @@ class Run:
                     for manager in self._managers():
                         stack.enter_context(manager if hasattr(manager, "__enter__") else loop().entering(manager))
                     ending = self._handled(handler, loop)
+                self._check_not_suspending()
                 return self._succeeded(ending)
             except BaseException as error:
                 for pause in self.context._ending_steps():
@@ -114,6 +116,8 @@ class Run:
             try:
                 return self._succeeded(await self._cancellably(self._acall(self._handler)))
             except BaseException as error:
+                if self.context._is_suspending and self.context._waiting_steps.needs_several_requests:
+                    return await in_thread(self._raised, error)
                 return self._raised(error)
 
     async def _acall(self, handler: Callable[[], Any]) -> Ending | None:
@@ -124,8 +128,18 @@ class Run:
                     stack.enter_context(manager)
                 else:
                     await stack.enter_async_context(manager)
-            ending = self._consumed(await handler())
+            try:
+                ending = self._consumed(await handler())
+            finally:
+                self.context._has_returned = True
+        self._check_not_suspending()
         return ending
+
+    def _check_not_suspending(self) -> None:
+        """What a task or a middleware makes of a wait that has not ended is no result."""
+        if self.context._is_suspending:
+            warn_once(f"{self.job.name} has caught Suspended, and is suspended all the same; catch Exception instead")
+            raise Suspended
 
     def _managers(self) -> Iterator[Any]:
         for middleware in self._app._middleware_for(self.job):
@@ -138,18 +152,21 @@ class Run:
         import asyncio
 
         self.task = asyncio.current_task()
+        self.context._branches.add(self.task)
         try:
             if self.context.lost:
                 self.cancel()
             return await awaitable
         except BaseException:
+            self.context._has_returned = True
             for pause in self.context._ending_steps():
                 # The steps are cancelled instead, since the claim has ended.
                 with suppress(asyncio.CancelledError):
                     await asyncio.sleep(pause)
             raise
         finally:
-            self.task = None
+            self.context._branches.discard(self.task)
+            self.task, self.context._has_returned = None, True
             while self.context._threads and self.context.lost:
                 await asyncio.sleep(0.02)
 
@@ -191,6 +208,7 @@ class Run:
         contextvars.Context().run(write)
 
     def _consumed(self, result: Any) -> Ending:
+        self._check_not_suspending()
         try:
             kind = self._app._result_type(self.job) if self.rules.convert else None
             return Consume(self.job, result if kind is None else kind.dump_loosely(result), post=self.context.follow_ups)
@@ -239,6 +257,16 @@ class Run:
         is_last = job.max_failures and job.failures + 1 >= job.max_failures
         return f"{'goes to the trash' if is_last else 'will run again'} ({count})"
 
+    def _suspension(self, errors: list[BaseException]) -> Ending:
+        """Other errors may come from the unwinding itself. A real one comes again in a later run."""
+        job = self.job
+        self._warn_of_swallowed(errors)
+        for error in errors:
+            if isinstance(error, Exception):
+                log.warning("%s %s is suspended, although it has raised meanwhile: %s", job.name, job.uuid, summary(error))
+        log.debug("%s %s is suspended", job.name, job.uuid)
+        return self.context._waiting_steps.ending()
+
     def _ending_for(self, error: BaseException) -> Ending:
         job = self.job
         if isinstance(error, KeyboardInterrupt):
@@ -246,6 +274,8 @@ class Run:
             return Abandon(job)
         # A TaskGroup wraps what its tasks raise.
         errors = [each for each in with_members(error) if not is_group(each)]
+        if self.context._is_suspending:
+            return self._suspension(errors)
         if errors and all(isinstance(each, Retry) for each in errors):
             error = errors[0]
         raised = (error.__cause__ or error) if isinstance(error, Failure) else error

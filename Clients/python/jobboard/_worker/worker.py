@@ -77,6 +77,8 @@ class Worker:
         #: By the monotonic clock: when running handlers are given up. It is polled, since a signal handler can't notify.
         self._deadline = math.inf
         self._has_run = False
+        #: For tests: the kinds of waits that end at once.
+        self._skipped: frozenset[str] = frozenset()
         self._supervision: Supervision | None = None
 
     def stop(self, *, now: bool = False) -> None:
@@ -227,6 +229,8 @@ class WorkerLoop:
     def _works(self, jobs: list[Job]) -> list[Work]:
         may_wait = self._core.prefetch.is_possible or len(jobs) + len(self._core.running) > self._worker._settings.concurrency
         runs = [Run(self._worker._app, Context(job, self._client, self._session)) for job in jobs]
+        for run in runs if self._worker._skipped else ():
+            run.context._skipped = self._worker._skipped
         return [
             Work(run.job, run, run.rules.timeout or math.inf, run.is_async, may_wait and self._limits.apply_to(run.job))
             for run in runs
@@ -255,10 +259,10 @@ class WorkerLoop:
         finished = self._session.finish(endings, count, boards=self._worker._boards)
         instead: list[Ending] = []
         for ending, error in finished.errors.items():
-            if isinstance(error, self._core.outbox.passing):
+            if self._core.outbox.sends_again(ending, error):
                 self._session._keep([ending.claim] if isinstance(ending.claim, Job) else [])
             elif (other := outcomes.instead(self._client, ending, error)) is not None:
                 instead.append(other)
-            if isinstance(error, calls.DENIED):
+            if isinstance(error, calls.DENIED) and not ending._is_refused_by(error):
                 self._fail(error)
         self._tell(self._core.reported, finished.errors, instead, self._works(finished.jobs))

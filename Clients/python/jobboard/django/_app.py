@@ -18,9 +18,9 @@ from jobboard._core import values
 from jobboard._core.posts import NewJob
 from jobboard._core.security import Credentials
 from jobboard._definitions import is_same_task
-from jobboard._rules import DEFAULT, Rules
+from jobboard._rules import DEFAULT, Rules, with_hook
 from jobboard.django import _attempt, records
-from jobboard.django._arguments import job_options, options_of, rules_of
+from jobboard.django._arguments import converter_of, job_options, options_of, rules_of
 from jobboard.models import Job
 
 #: Django makes a backend for each thread, request and run. Those with one alias share what is registered with them.
@@ -87,4 +87,12 @@ class DjangoApp(App):
         if options.get("max_failures") is None:
             # With one attempt, these two would have no effect.
             options["max_failures"] = 1 if rules.backoff is None and rules.retry_on is None else 20
-        return self._new_job(task.module_path, task.queue_name, records.details(task, list(args), kwargs), options, rules)
+        args = list(args)
+        details = records.details(task, args, kwargs)
+        return self._new_job(task.module_path, task.queue_name, details, with_hook(options, args, kwargs), rules)
+
+    def _result_of(self, child: NewJob, plain: Any) -> Any:
+        if (task := records.find_task(child.fields["name"])) is None or not isinstance(plain, dict):
+            return plain
+        value, converter = plain.get("return_value"), converter_of(task)
+        return value if converter is None else converter.result.load(value)

@@ -40,7 +40,7 @@ class Attempt:
         try:
             self._prepare()
             try:
-                task_started.send(type(self._backend), task_result=self._result)
+                self._start()
                 yield
             except BaseException as error:
                 self._fail(error)
@@ -55,7 +55,7 @@ class Attempt:
         async with _own_thread():
             await sync_to_async(self._prepare)()
             try:
-                await sync_to_async(task_started.send)(type(self._backend), task_result=self._result)
+                await sync_to_async(self._start)()
                 yield
             except BaseException as error:
                 # A cancelled coroutine has nothing to report, and a closed one can't await.
@@ -71,6 +71,11 @@ class Attempt:
             # The task's only attempt must not be spent on reading its history.
             events = [self._job]
         self._result = records.task_result(self._task, self._backend.alias, self._job, events)
+        self._is_resumed = records.is_resumed(self._job, events)
+
+    def _start(self) -> None:
+        if not self._is_resumed:
+            task_started.send(type(self._backend), task_result=self._result)
 
     def arguments(self) -> tuple[list[Any], dict[str, Any]]:
         # It rejects details that have no meaning.
@@ -81,19 +86,23 @@ class Attempt:
         return [TaskContext(task_result=self._result), *args] if self._task.takes_context else args, kwargs
 
     def stored(self, value: Any) -> dict[str, Any]:
+        if self._context._is_suspending:
+            return {}
         with self._context._finals.marking():
             converter = _arguments.converter_of(self._result.task)
             self._plain_value = _arguments.normalized(value) if converter is None else converter.result.dump_loosely(value)
             return records._result_record(self._job, self._plain_value)
 
     def _succeed(self) -> None:
-        if not self._context.lost:
+        if not self._context.lost and not self._context._is_suspending:
             records._set_return_value(self._result, self._plain_value)
             self._finish(TaskResultStatus.SUCCESSFUL)
 
     def _fail(self, raised: BaseException) -> None:
         """Raises a `Failure` that names the exception's class, unless the run doesn't count as failed."""
         if isinstance(raised, KeyboardInterrupt) or (isinstance(raised, Retry) and not raised.failure) or self._context.lost:
+            return
+        if self._context._is_suspending:
             return
         job, (cause, frames) = self._job, cause_of(raised, globals())
         error = TaskError(

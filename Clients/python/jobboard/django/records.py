@@ -28,6 +28,8 @@ _STATUS = {
     "COMPLETE": TaskResultStatus.SUCCESSFUL,
     "TRASHED": TaskResultStatus.FAILED,
 }
+#: The events that end an attempt.
+_ENDS = ("ABANDONED", "FAILED", "LEASE_EXPIRED", "TRASHED", "CONSUMED")
 _KEYS = {"args", "kwargs", "queue_name", "priority", "run_after"}
 
 
@@ -68,7 +70,7 @@ def _result_record(job: Job, value: Any) -> dict[str, Any]:
     """A complete job in memory has no details, so its result repeats them."""
     record = {key: each for key, each in _record(job.details).items() if key in _KEYS}
     record["return_value"] = value
-    if len(values.encode(record, "the return value")) > values.JSON_BYTES:
+    if len(values.encode(record, "the return value")) > values.OLD_JSON_BYTES:
         record |= {"args": [], "kwargs": {}}
         values.encode(record, "the return value", values.JSON_BYTES)
     return record
@@ -112,10 +114,14 @@ def _time(time: datetime | None) -> datetime | None:
     return time if settings.USE_TZ or time is None else timezone.make_naive(time)
 
 
+def _has_waited(job: Job) -> bool:
+    return job.suspended is not None or any(step.kind != "value" for step in job.steps)
+
+
 def events_of(client: Client, job: Job) -> Sequence[Event | Job]:
-    if job.claims == 0:
+    if job.claims == 0 and not _has_waited(job):
         return []
-    if job.claims == 1 and job.state == "CLAIMED":
+    if job.claims == 1 and job.state == "CLAIMED" and not _has_waited(job):
         return [job]
     try:
         return client.history(job).events
@@ -124,15 +130,23 @@ def events_of(client: Client, job: Job) -> Sequence[Event | Job]:
         return []
 
 
-def _attempts(events: Sequence[Event | Job]) -> list[Event | Job]:
-    """The claims, without those that were given back unstarted."""
+def _attempts(events: Sequence[Event | Job]) -> tuple[list[Event | Job], bool]:
+    """The claims that have begun an attempt, and whether the last attempt was suspended and has not ended since."""
     claims: list[Event | Job] = []
+    goes_on = False
     for each in events:
         if not isinstance(each, Event) or each.event == "CLAIMED":
-            claims.append(each)
+            claims += [] if goes_on else [each]
         elif (each.event, each.failure) == ("ABANDONED", "unstarted"):
-            del claims[-1:]
-    return claims
+            claims = claims if goes_on else claims[:-1]
+        elif each.event in ("SUSPENDED", *_ENDS):
+            goes_on = each.event == "SUSPENDED"
+    return claims, goes_on
+
+
+def is_resumed(job: Job, events: Sequence[Event | Job]) -> bool:
+    """For a claimed job. Without its events, only a first attempt can tell."""
+    return _attempts(events)[1] or (job.claims == 1 and _has_waited(job))
 
 
 def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[Event | Job]) -> TaskResult[..., Any]:
@@ -153,12 +167,13 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
     failures = [each.failure for each in claims if isinstance(each, Event) and each.event in ("FAILED", "TRASHED")]
     if not failures and (job.failures or job.state == "TRASHED"):
         failures = [job.last_failure]
-    claims = _attempts(claims)
+    claims, goes_on = _attempts(claims)
+    is_waiting = job.state == "UNCLAIMED" and (goes_on or job.suspended is not None)
     starts = [_time(claim.at if isinstance(claim, Event) else claim.last_modified) for claim in claims]
     result = TaskResult(
         task=task,
         id=job.uuid,
-        status=_STATUS[job.state],
+        status=TaskResultStatus.RUNNING if is_waiting else _STATUS[job.state],
         enqueued_at=_time(job.created_on),
         started_at=starts[0] if starts else None,
         last_attempted_at=starts[-1] if starts else None,
@@ -168,7 +183,7 @@ def task_result(task: Task[..., Any], backend: str, job: Job, claims: Sequence[E
         backend=backend,
         errors=[_error(text) for text in failures],
         # Django counts the attempts by this list, so it has an entry even for those whose events are unknown.
-        worker_ids=[""] * ((job.claims or 0) - len(claims)) + [claim.owner or "" for claim in claims],
+        worker_ids=[""] * ((job.claims or 0) + is_waiting - len(claims)) + [claim.owner or "" for claim in claims],
     )
     if job.state == "COMPLETE":
         _set_return_value(result, record.get("return_value"))

@@ -1,0 +1,118 @@
+"""Steps, suspension and signals. They need format 4."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterable
+from typing import Any
+
+from jobboard._core import calls, exchange, formats, jobs, values
+from jobboard._core.calls import Call, Request, Stream
+from jobboard._core.claims import credential
+from jobboard._core.cluster import Cluster
+from jobboard._core.endings import Ending
+from jobboard._core.steps import NewStep, child_board, new_steps
+from jobboard.errors import Forbidden, InvalidArgument, JobboardError, NotFound, Overloaded, Paused, QuotaExceeded, ReadOnly
+from jobboard.models import Claim, Job, Step
+
+_SIGNAL_BYTES = 64 << 10
+
+
+def _encoded(steps: list[NewStep]) -> dict[str, bytes | None]:
+    return {"steps": values.encode_array(step._item for step in steps) if steps else None}
+
+
+class Suspend(Ending):
+    """Ends a claim until all of up to 1,000 steps are settled, or with `needs_all=False` any one. It first records `steps`."""
+
+    _fits_finish = False
+
+    def __init__(self, claim: Claim | Job, names: Iterable[str], steps: Iterable[NewStep] = (), *, needs_all: bool = True) -> None:
+        self._names, self._steps, self._needs_all = values.strings(names), new_steps(steps), needs_all
+        self._children = [step for step in self._steps if step._is_child]
+        credential(claim)
+        fields = {"child_board": child_board(self._steps, claim.board), "suspend": {"all" if needs_all else "any": self._names}}
+        super().__init__(claim, "record", fields, _encoded(self._steps))
+
+    def _is_refused_by(self, error: JobboardError) -> bool:
+        if self._is_postponed_by(error) or (self._children and isinstance(error, NotFound)):
+            return True
+        return super()._is_refused_by(error) or (isinstance(error, Forbidden) and self._fields["child_board"] is not None)
+
+    def _is_postponed_by(self, error: JobboardError) -> bool:
+        return isinstance(error, ReadOnly) or (bool(self._children) and isinstance(error, QuotaExceeded | Paused | Overloaded))
+
+    def _halved(self) -> Suspend:
+        """With half of its children. The job wakes when the last of those ends, and can then call the others."""
+        kept = len(self._children) // 2
+        dropped = {step.name for step in self._children[kept:]}
+        others = [] if self._needs_all else [name for name in self._names if name not in dropped]
+        names = dict.fromkeys([self._children[kept - 1].name, *others][: len(self._names)])
+        return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
+
+
+def _record(cluster: Cluster, claim: Claim | Job, steps: list[NewStep], *, wants_job: bool) -> Call[Any]:
+    fields = {**credential(claim), "child_board": child_board(steps, claim.board)}
+    request = Request("POST", f"{jobs.path(cluster, claim)}/record", fields, _encoded(steps))
+    members = {"action": "record", **jobs.identity(cluster, claim), **fields, "return": "job" if wants_job else None}
+    call = exchange.send(cluster, request, values.encode_object(members, request.encoded), is_fenced=True)
+    return formats.needing(4, request, call)
+
+
+def record(cluster: Cluster, claim: Claim | Job, steps: Iterable[NewStep]) -> Call[Job]:
+    """Adds up to 1,000 steps to a claimed job, all or none. A name that the job has already is skipped.
+
+    The children among them must be for one board. The answer omits the details and the steps.
+    """
+    answer = yield from _record(cluster, claim, new_steps(steps), wants_job=True)
+    return Job.from_json(answer.get("job", answer))
+
+
+def record_without_answer(cluster: Cluster, claim: Claim | Job, steps: list[NewStep]) -> Call[Any]:
+    return _record(cluster, claim, steps, wants_job=False)
+
+
+def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list[bool]]:
+    """Tries one exchange for results of several jobs. Says which are recorded; `record` tells why the others are not."""
+    if not exchange.is_available(cluster):
+        return [False] * len(steps)
+    text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s]}'
+    items = [text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), it._item) for job, it in steps]
+    outcomes = yield from exchange.Operations(items, claim=None, is_fenced=True).perform(cluster, time.monotonic())
+    return [isinstance(outcome, dict) for outcome in outcomes]
+
+
+def steps_page(cluster: Cluster, job: jobs.JobRef, cursor: str | None) -> Call[Any]:
+    request = Request("GET", f"{jobs.path(cluster, job)}/steps", {"limit": 1000, "cursor": cursor})
+    return formats.send_new(cluster, request, 4)
+
+
+def steps(cluster: Cluster, job: jobs.JobRef) -> Stream[Step]:
+    """A job's steps in order, also once it is complete. Until then, they have its children's results however large."""
+    return jobs.follow(lambda cursor: steps_page(cluster, job, cursor), "steps", Step)
+
+
+def _signal(cluster: Cluster, path: str, target: dict[str, str], name: str, value: Any, idempotency_key: str | None) -> Call[Job]:
+    encoded = {"value": None if value is None else values.encode(value, "a signal's value", _SIGNAL_BYTES)}
+    key = calls.new_key() if idempotency_key is None else idempotency_key
+    request = Request("POST", f"{path}/signal", {"key": target.get("key"), "name": name}, encoded, key=key)
+    operation = values.encode_object({"action": "signal", **target, "name": name, "return": "job"}, encoded)
+    call = exchange.send(cluster, request, operation) if idempotency_key is None else calls.send(cluster, request)
+    answer = yield from formats.needing(4, request, call)
+    return Job.from_json(answer.get("job", answer))
+
+
+def signal(cluster: Cluster, job: jobs.JobRef, name: str, value: Any = None, *, idempotency_key: str | None = None) -> Call[Job]:
+    """Sends up to 64 KiB of JSON to the job's oldest pending wait for that name, or else to its next one.
+
+    Raises `Unclaimable` if the job has ended, and `QuotaExceeded` if its inbox is full. A repeated call with the same
+    `idempotency_key` has no effect.
+    """
+    return _signal(cluster, jobs.path(cluster, job), jobs.identity(cluster, job), name, value, idempotency_key)
+
+
+def signal_by_key(cluster: Cluster, key: str, name: str, value: Any = None, *, idempotency_key: str | None = None) -> Call[Job]:
+    """`signal` for the job that holds a key. Raises `NotFound` if none does."""
+    if not isinstance(key, str):
+        raise InvalidArgument(f"a key must be a string; got {key!r}")
+    return _signal(cluster, cluster.path, {"board": cluster.board, "key": key}, name, value, idempotency_key)

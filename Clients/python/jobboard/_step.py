@@ -1,0 +1,163 @@
+"""A step with a function, from its checks to its result."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import Any, Protocol
+
+from jobboard import _convert
+from jobboard._checkpoint import copied
+from jobboard._core import values
+from jobboard._core.steps import NewStep
+from jobboard._journal import Journal
+from jobboard._rules import Exceptions, FinalErrors, Rules, classes, summary
+from jobboard._waits import Suspended, check_kind, used_twice
+from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Unsupported
+from jobboard.models import Step
+
+running_step: ContextVar[StepCall | None] = ContextVar("jobboard_step", default=None)
+
+
+class _Run(Protocol):
+    _steps: dict[str, StepCall]
+    _finals: FinalErrors
+    _rules: Rules
+    _has_failed: bool
+    _is_suspending: bool
+
+    @property
+    def lost(self) -> bool: ...
+    @property
+    def _journal(self) -> Journal: ...
+    def _leave_to_another(self, problem: str) -> None: ...
+
+
+class StepCall:
+    """One call of `step` or `astep`. Its name is taken inside `with`, and stays so unless the step fails."""
+
+    has_failed = _has_ended = _is_cancelled = False
+    #: Its result is recorded as a step, and not in the checkpoint.
+    _is_own = False
+    task: Any = None
+    #: The error of `keep_on` that it has raised.
+    kept: BaseException | None = None
+
+    def __init__(self, context: _Run, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> None:
+        self._context, self._journal, self._finals, self.name = context, context._journal, context._finals, name
+        self._threads: set[object] = set()
+        with self._finals.marking():
+            if not isinstance(name, str) or not name or not callable(function):
+                raise InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))')
+            self.keep_on, what = classes(keep_on or (), "keep_on"), f"the result of the step {name!r}"
+            self._type = None if returns is None else _convert.Type(returns, what)
+            if returns is None and context._rules.convert:
+                self._type = _convert.result_of(function, what)
+
+    def __enter__(self) -> StepCall:
+        context, self._is_nested = self._context, running_step.get() is not None
+        if context._is_suspending and not self._is_nested:
+            raise Suspended
+        recorded, waits = self._recorded, vars(context).get("_waiting_steps")
+        if waits is not None and self.name in waits.names:
+            raise self._finals.mark(used_twice(self.name))
+        if recorded is not None and recorded.kind != "value":
+            with self._finals.marking():
+                check_kind(recorded, "value")
+        if (earlier := context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
+            raise self._finals.mark(used_twice(self.name))
+        context._steps[self.name], self._threads, self._is_replayed = self, earlier._threads, recorded is not None
+        self._outer = running_step.set(self)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        running_step.reset(self._outer)
+        self.has_failed, self._has_ended = not self.is_recorded, True
+        if self.has_failed:
+            self._journal.release(self.name)
+
+    @property
+    def is_open(self) -> bool:
+        if self._has_ended:
+            return self.has_failed and bool(self._threads)
+        # A task that runs its own event loop may have stopped it.
+        return self.task is None or bool(self.task.get_loop().is_running())
+
+    @property
+    def _recorded(self) -> Step | None:
+        return self._journal.find(self.name, with_errors=bool(self.keep_on))
+
+    @property
+    def is_recorded(self) -> bool:
+        return self._recorded is not None
+
+    def cancel(self) -> None:
+        """From any thread, and only once so that it can clean up."""
+        if self.task and not (self._has_ended or self._is_cancelled or getattr(self.task, "cancelling", bool)()):
+            self._is_cancelled = True
+            self.task.get_loop().call_soon_threadsafe(self.task.cancel)
+
+    def prepare(self) -> None:
+        context = self._context
+        try:
+            self._is_own = self._journal.begin(self.name)
+        except (TooLarge, Unsupported) as error:
+            raise self._finals.mark(error) from None
+        if context.lost or (context._has_failed and not self._is_nested):
+            raise ClaimLost(f"the step {self.name!r} was not started, since the job's claim or run has ended")
+
+    def record(self, result: Any) -> None:
+        if inspect.iscoroutine(result):
+            result.close()
+            raise self._finals.mark(InvalidArgument(f"the step {self.name!r} is a coroutine; use astep"))
+        state, kind = "done", self._type
+        if self.kept is not None:
+            state, kind, result = "failed", None, {"type": type(result).__name__, "message": values.failure_text(str(result))}
+        try:
+            if kind is not None:
+                with self._finals.marking():
+                    result = kind.dump_loosely(result, omits_unset=True)
+            self._journal.store(self.name, state, result, is_own=self._is_own)
+        except (InvalidArgument, TooLarge) as error:
+            # It is replaced by one that says more.
+            self._finals.discard(summary(error))
+            with suppress(TooLarge):
+                self._journal.store(self.name, "unstored", None, is_own=self._is_own)
+            text = f"the step {self.name!r} has run, but its result can't be stored: {_convert.advised(error)}"
+            raise self._finals.mark(type(error)(text)) from None
+
+    def start_recording(self, result: Any) -> Awaitable[None]:
+        """`record` for the event loop."""
+        import asyncio
+
+        from jobboard import _recorder
+
+        alone = functools.partial(self.record, result)
+        if self._is_own and self.kept is None:
+            # `record` meets any error again, and handles it.
+            with suppress(Exception):
+                plain = result if self._type is None else self._type.dump_loosely(result, omits_unset=True)
+                future = _recorder.record(self._journal, NewStep(self.name, plain), alone)
+                self._threads.add(future)
+                future.add_done_callback(self._threads.discard)
+                return future
+        return asyncio.get_running_loop().run_in_executor(None, alone)
+
+    def result(self) -> Any:
+        step = self._recorded
+        assert step is not None
+        if step.state == "failed":
+            # Another program may have kept any value.
+            kept = {"type": "an error", "message": step.value} | (step.value if isinstance(step.value, dict) else {})
+            raise StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept) from self.kept
+        plain = copied(step.value, "the result")
+        try:
+            return plain if self._type is None else self._type.load(plain)
+        except Exception as error:
+            if self._is_replayed and isinstance(error, InvalidArgument):
+                self._context._leave_to_another(str(error))
+            self._finals.mark(error)
+            raise
