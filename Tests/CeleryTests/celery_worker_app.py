@@ -1,5 +1,6 @@
 """The app of the tests with real processes. Its tasks note each start in the file `runs` of the current folder."""
 
+import base64
 import json
 import os
 import time
@@ -48,6 +49,14 @@ def make_app(settings):
     def later(self, key):
         note(self, key)
         raise self.retry(countdown=3600)
+
+    @app.task(name="noise", shared=False)
+    def noise(size):
+        return base64.b64encode(os.urandom(size))[:size].decode()
+
+    @app.task(name="measure", shared=False)
+    def measure(texts):
+        return len("".join(texts))
 
     return app
 

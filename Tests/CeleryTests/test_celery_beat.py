@@ -187,7 +187,7 @@ def test_entries_that_a_schedule_cannot_express_stay_with_beat(broker, beat, cap
         "serializer": entry(options={"serializer": "pickle"}),
         "computed": entry(args=[BeatLazyFunc(nothing)]),
         "JSON": entry(args=[{1}]),
-        "bytes": entry(args=["x" * 300_000]),
+        "bytes": entry(args=["x" * 1_100_000]),
         "apply_async": entry(task="careful"),
         "broadcast": entry(options={"queue": "all"}),
         "exactly one lasting queue": entry(options={"queue": "a"}),

@@ -1,5 +1,6 @@
 """Connecting, and what becomes of a message on its way to a job and back."""
 
+import base64
 import os
 import zlib
 from base64 import b64encode
@@ -116,8 +117,11 @@ def test_a_large_task_is_compressed_or_refused_by_name(broker):
     app = broker.app()
     app.send_task("add", [text := "é" * 500_000])
     assert broker.get().payload[0] == [text]
-    with pytest.raises(errors.TooLarge, match=r"the task add has .* the limit is 262144"):
-        app.send_task("add", [os.urandom(300_000).hex()])
+    # Compression would make this one too large.
+    app.send_task("add", [noise := base64.b85encode(os.urandom(800_000)).decode()])
+    assert broker.get().payload[0] == [noise]
+    with pytest.raises(errors.TooLarge, match=r"the task add has .* the limit is 1048576"):
+        app.send_task("add", [os.urandom(1_000_000).hex()])
 
 
 @pytest.mark.parametrize("options", [{"serializer": "pickle"}, {"compression": "gzip"}])

@@ -192,3 +192,13 @@ def test_an_entry_fires_once_with_two_beats_and_with_none(shop):
     jobs = [shop.board.get(run["id"]) for run in shop.runs("tick")]
     assert len({(job.schedule, job.scheduled_for) for job in jobs}) == len(jobs)
     assert not any("Sending due task" in beat.log for beat in beats)
+
+
+def test_chords_and_chains_pass_on_results_of_400_kb(cluster, tmp_path):
+    (results := tmp_path / "results").mkdir()
+    with Shop(cluster, tmp_path, {"result_backend": f"file://{results}"}) as shop:
+        noise, measure = shop.app.tasks["noise"], shop.app.tasks["measure"]
+        chord = celery.chord([noise.s(20_000) for _ in range(20)], measure.s(), app=shop.app).delay()
+        chain = (noise.s(400_000) | measure.s()).delay()
+        shop.worker(pool="solo")
+        assert [each.get(PATIENCE, interval=0.05) for each in (chord, chain)] == [400_000, 400_000]

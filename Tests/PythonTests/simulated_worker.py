@@ -10,6 +10,7 @@ from types import SimpleNamespace
 
 from jobboard import errors
 from jobboard._core.endings import Abandon, Consume
+from jobboard._core.workflows import Suspend
 from jobboard._worker import solitude
 from jobboard._worker.actions import Activity, Work, WorkerSettings
 from jobboard._worker.core import WorkerCore
@@ -35,6 +36,8 @@ class Posted:
     waits_for_jobs: bool = False
     lost_claims: int = 0
     not_before: float = 0
+    #: Seconds for which each of its next runs suspends it. With 0, the report's own claim may bring it back.
+    suspensions: tuple[float, ...] = ()
     claim: Job | None = None
     is_marked: bool = False
     is_done: bool = False
@@ -73,6 +76,7 @@ class World:
     def draw(self, uuid, is_odd):
         pick = self.random
         job = Posted(uuid, pick.choice([0.0002, 0.0002, 0.0002, 0.01]), pick.choice([INF, 3]), pick.random() < 0.3)
+        job.suspensions = pick.choice([(), (), (), (0,), (0, 0.002, 0), (0.4,)])
         if is_odd:
             job.needs = pick.choice([0.2, 0.7, 0.7, 3.5 if job.timeout == INF else INF])
             job.cleans_up = pick.choice([0, 0.5, 2, 8])
@@ -203,7 +207,7 @@ class World:
         if handler.is_isolated and job.needs > job.timeout:
             self.after(job.timeout, lambda: self.finish(work, Abandon(work.job, failure="timeout")))
         elif job.needs < INF:
-            self.after(job.needs, lambda: self.finish(work, Consume(work.job)))
+            self.after(job.needs, lambda: self.finish(work, Suspend(work.job, "s") if job.suspensions else Consume(work.job)))
 
     def finish(self, work, ending):
         if (handler := self.handlers.get(work)) is None:
@@ -277,6 +281,9 @@ class World:
         assert ending._is_unstarted == (ending.claim.fence not in self.started), "claims and runs are counted differently"
         if isinstance(ending, Consume):
             job.is_done = True
+        elif isinstance(ending, Suspend):
+            seconds, job.suspensions = job.suspensions[0], job.suspensions[1:]
+            job.not_before = seconds and self.now + seconds
         elif ending._fields["failure"] is not None:
             assert job.needs > job.timeout, "an innocent job is blamed"
             job.is_done = True

@@ -64,7 +64,7 @@ def test_bad_urls(text):
         ({"details": {1, 2}}, "details can't be encoded as JSON"),
         ({"details": math.nan}, "details can't be encoded as JSON"),
         ({"details": "\ud800"}, "surrogates not allowed"),
-        ({"details": "x" * 300_000}, "at most 262144 bytes"),
+        ({"details": "x" * 1_100_000}, "at most 1048576 bytes"),
         ({"delay": -1}, "delay must be a number of seconds"),
         ({"delay": "5M"}, "delay: '5M' is not a duration: M could mean months"),
         ({"not_before": datetime(2040, 1, 1)}, "with a time zone"),

@@ -311,3 +311,40 @@ def test_the_supervised_command(check, project, job_board):
     assert greet.result["return_value"] == alone.result["return_value"] != project.processes[-1].pid
     assert (crashes.state, crashes.last_failure) == ("TRASHED", "the process exited with code 9")
     assert hangs.state == "TRASHED" and "in hangs" in hangs.last_failure and "TimeoutError" in hangs.last_failure
+
+
+def test_a_workflow_is_one_attempt_however_often_it_waits(check):
+    check("""
+        started, attempts, refunds = [], [], []
+        signals.task_started.connect(lambda task_result, **_: started.append(task_result.task.name), weak=False)
+
+        @task(queue_name="mail", convert=True)
+        def due(days: int) -> datetime.date:
+            return datetime.date(2030, 1, days)
+
+        @task
+        def refund(number, note):
+            refunds.append((number, note))
+
+        @task(takes_context=True, on_trash=refund)
+        def order(context, number, note):
+            attempts.append(context.attempt)
+            jobboard.current().sleep("nap", 0)
+            return jobboard.current().call("due", due.job(number)).day / jobboard.current().wait_for("divisor")
+
+        @task(max_failures=2, backoff=0)
+        async def second_try():
+            await jobboard.current().asleep("nap", 0)
+            if not jobboard.current().job.failures:
+                raise OSError
+            return await jobboard.current().acall_all("due", [due.job(1)]) == [datetime.date(2030, 1, 1)]
+
+        good, bad, retried = run(order.enqueue(6, note="a"), order.enqueue(7, note="b"), second_try.enqueue())
+        assert outcome(good) == ("RUNNING", 1, []) and good.started_at and good.id not in [each.id for each in finished]
+        assert (outcome(retried), retried.return_value) == (("SUCCESSFUL", 2, [OSError]), True)
+        order.client.signal(good.id, "divisor", 2), order.client.signal(bad.id, "divisor", 0)
+        run(good, bad)
+        assert (outcome(good), good.return_value) == (("SUCCESSFUL", 1, []), 3)
+        assert (outcome(bad), refunds) == (("FAILED", 1, [ZeroDivisionError]), [(7, "b")])
+        assert (set(attempts), started.count("order"), started.count("second_try")) == ({1}, 2, 2)
+    """)

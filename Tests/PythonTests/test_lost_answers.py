@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
 
 import pytest
-from jobboard import Abandon, Book, Consume, NewJob, Trash, errors
+from jobboard import Abandon, Book, Consume, NewJob, NewStep, Suspend, Trash, errors
 from jobboard._core import calls
 from jobboard._nodes import PATIENCE, wait_for
 from support import HOUR
@@ -85,6 +85,12 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
     client.trash(run := client.run_schedule("s"))
     assert client.restore(run, with_dependants=True).state == "UNCLAIMED" and client.schedule("s").runs == 1
     client.delete_schedule("s")
+    flow = client.claim(client.post("flow", key="flow"))
+    client.record(flow, [NewStep("a", 1), NewStep.child("b", NewJob("child"))])
+    assert client.finish([Suspend(flow, "c", [NewStep.wait("c")])]) == {}
+    client.signal(flow, "c", 2), client.signal_by_key("flow", "c", 3)
+    assert [each.value for each in (*client.steps(flow), *client.get(flow).signals)] == [1, None, 2, 3]
+    assert client.restore(client.cancel(flow), afresh=True).state == "UNCLAIMED"
     client.close()
 
     with urllib.request.urlopen(f"{direct.urls[0]}/openapi.json") as reply:
@@ -94,7 +100,7 @@ def test_every_route_has_a_method_and_acts_once(is_older, client, proxy, direct,
     routes = [f"{method.upper()} {path}" for path, methods in paths.items() if about_jobs.match(path) for method in methods]
     assert len(routes) > 35
     unused = [route for route in routes if not any(re.fullmatch(re.sub(r"{\w+}", "[^/]+", route), call) for call in used)]
-    others = "/exchange/sessions" if is_older else r"/exchange/sessions|/(jobs|claim|extend|consume|abandon|finish)$"
+    others = "/exchange/sessions" + ("" if is_older else r"|/(jobs|claim|extend|consume|abandon|finish|record|signal)$")
     assert [route for route in unused if not re.search(others, route)] == []
 
 

@@ -24,6 +24,7 @@ so `help()` shows the same. [Jobs](Jobs.md) and [Flow](Flow.md) have the rules b
 | `JobRef` | a `Job`, `JobHandle`, `Claim` or uuid |
 | `Exceptions` | an exception class, or a list of them |
 | `Boards` | a list of names, or a dict of names and weights |
+| `MakesJobs` | a task |
 | `File` | a path |
 | `P`, `R`, `T` | a task's parameters, its result, and a step's result |
 """
@@ -136,6 +137,7 @@ def page():
         "Backoff": constructor(jobboard.Backoff),
         "Retry": constructor(jobboard.Retry),
         "Reject": [prose(jobboard.Reject) + "\n"],
+        "Suspended": [prose(jobboard.Suspended) + "\n"],
         "App": [*constructor(jobboard.App, jobboard.Client), members(jobboard.App)],
         "Task": [prose(jobboard.Task) + "\n", members(jobboard.Task)],
         "JobHandle": [prose(jobboard.JobHandle) + "\n", members(jobboard.JobHandle)],

@@ -67,7 +67,7 @@ def test_a_task_whose_outcome_cannot_be_stored_runs_once(job_board, direct):
     bodies = {
         "set convert=True": datetime.date.today,
         "can't be encoded as JSON": lambda: math.nan,
-        "at most 262144 bytes": lambda: "x" * 300_000,
+        "at most 1048576 bytes": lambda: "x" * 1_100_000,
         "the cluster refused the outcome": lambda: nested,
         "details can't be encoded": lambda: jobboard.current().post(child, object()),
         "unexpected keyword": lambda: jobboard.current().post(child, other=1),

@@ -324,3 +324,15 @@ def test_least_privilege_survives_the_leader():
         jobboard.Worker(app, until_idle=0).run()
         with TestBoard(nodes):
             assert jobboard.Client(board="mail", timeout=PATIENCE).count("complete") == 2
+
+
+def test_a_workflow_needs_only_work_and_a_child_on_a_forbidden_board_fails_only_its_parent(nodes, admin, grant):
+    app = jobboard.App(admin.board, urls=nodes.urls, timeout=PATIENCE, **grant("work"))
+    large = app.task(name="large")(lambda: "x" * 20_000)
+    far = app.task(name="far")(lambda: jobboard.current().call("c", large.using(board="elsewhere").job()))
+    near = app.task(name="near")(lambda: [len(jobboard.current().call("c", large.job())), jobboard.current().wait_for("go")])
+    refused, allowed = admin.post_many([far.using(max_failures=1).job(), near.job()])
+    jobboard.Client(nodes.urls, timeout=PATIENCE, **grant("signal")).signal(allowed, "go", 1)
+    jobboard.Worker(app, until_idle=0).run()
+    assert admin.get(allowed).result == [20_000, 1]
+    assert "the cluster refused what the job waits for" in admin.get(refused).last_failure

@@ -57,6 +57,8 @@ TASKS = """
         elif what == "retry":
             if jobboard.current().job.claims == 1:
                 raise jobboard.Retry(0)
+        elif what == "sleep":
+            jobboard.current().sleep("nap", 0)
         elif what == "counted":
             raise jobboard.Retry(failure=True) from KeyError()
         elif what == "reject":
@@ -108,6 +110,8 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
     failures = {post("isolated", "crash"): "Crash"}
     failures |= {post(f"limited-{kind}", "hang"): "TimeoutError" for kind in reversed(KINDS)}
     known, anonymous, posters, retried = ([post(kind, what) for kind in KINDS] for what in ("fail", "anonymous", "post", "retry"))
+    # A suspension is no more of an error than a retry is.
+    retried += [post(kind, "sleep") for kind in KINDS]
     failures |= dict.fromkeys(known + anonymous, "ValueError")
     stuck, rejected = list(failures)[3], post("thread", "reject")
     known.append(post("thread", "counted"))

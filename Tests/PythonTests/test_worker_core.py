@@ -31,7 +31,8 @@ def simulate(seeds):
 def test_no_job_runs_twice_no_claim_leaks_and_no_innocent_job_is_blamed(seeds):
     seen = simulate(range(seeds))
     print(dict(seen))
-    assert all(seen[each] for each in ("Consume", "Crashed", "time_out", "forget", "retire", "lost", "alone", "delayed"))
+    kinds = ("Consume", "Suspend", "Crashed", "time_out", "forget", "retire", "lost", "alone", "delayed")
+    assert all(seen[each] for each in kinds)
 
 
 def test_jobs_that_arrive_after_an_interrupt_do_not_start():

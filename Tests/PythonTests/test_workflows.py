@@ -372,3 +372,37 @@ def test_both_clients_record_suspend_signal_and_restore(client):
         client.signal_by_key("nobody's", "go")
     with pytest.raises(errors.TooLarge):
         client.signal(job, "go", "x" * 70_000)
+
+
+@pytest.mark.long
+def test_supervised_processes_and_isolated_tasks_are_suspended_too(project, direct):
+    project.write(
+        "tasks.py",
+        """
+        import asyncio, jobboard
+
+        app = jobboard.App()
+        double = app.task(name="double")(lambda number: 2 * number)
+
+        def plain():
+            run = jobboard.current()
+            return [run.call("child", double.job(run.step("one", lambda: 1))), run.wait_for("go")]
+
+        async def coroutine():
+            run = jobboard.current()
+            return await asyncio.gather(run.acall("child", double.job(await run.astep("one", lambda: 1))), run.await_for("go"))
+
+        for function in plain, coroutine:
+            app.task(function)
+            app.task(name=f"isolated {function.__name__}", isolated=True)(function)
+        """,
+    )
+    jobs = [direct.post(name) for name in ("plain", "coroutine", "isolated plain", "isolated coroutine")]
+    worker = project.start("-m", "jobboard", "tasks", "--processes", "2", "--concurrency", "1", "--ttl", "1h")
+    for job in jobs:
+        wait_for(lambda job=job: states(direct, job) == {"one": "done", "child": "done", "go": "pending"})
+        direct.signal(job, "go", job.name)
+    ends = [direct.wait(job, PATIENCE) for job in jobs]
+    assert [(job.result, job.claims, job.failures) for job in ends] == [([2, job.name], 1, 0) for job in jobs]
+    worker.terminate()
+    assert worker.wait(PATIENCE) == 0 and "Traceback" not in project.output

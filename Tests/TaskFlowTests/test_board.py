@@ -160,8 +160,8 @@ def test_details_and_limits(board):
     (listed,) = board.iterjobs()
     assert listed.details["at"].startswith("2030-01-01T") and "password" in str(job) and "hunter2" not in f"{job} {listed!r}"
     assert abs(listed.created_on - datetime.datetime.now()) < datetime.timedelta(seconds=PATIENCE)
-    with pytest.raises(exceptions.JobFailure, match="262144 bytes"):
-        board.post("x", details={"a": "x" * 300_000})
+    with pytest.raises(exceptions.JobFailure, match="1048576 bytes"):
+        board.post("x", details={"a": "x" * 1_100_000})
     for book in ("first", uuid.uuid4().hex):
         with pytest.raises(exceptions.JobFailure, match=book):
             board.post("x", models.LogBook("b", book))

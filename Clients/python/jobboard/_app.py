@@ -241,9 +241,9 @@ class App:
             raise error if rules.convert else _convert.advised(error) from None
         job._board = board if board is None or self._redirect is None else self._client_for(board).board
         job._time_limit_ms, job._home = values.milliseconds(rules.max_run, "timeout"), self._board or ""
-        hook = options.get("on_trash")
-        if isinstance(hook, NewJob) and hook._board is not None and hook._board != (own := job._board or self.client.board):
-            warn_once(f"as on_trash of {name}, {hook.fields['name']} runs on the board {own}, not on {hook._board}")
+        undo = options.get("on_trash")
+        if isinstance(undo, NewJob) and undo._board is not None and undo._board != (own := job._board or self.client.board):
+            warn_once(f"as on_trash of {name}, {undo.fields['name']} runs on the board {own}, not on {undo._board}")
         return job
 
     def _board_of(self, child: NewJob) -> str | None:

@@ -22,8 +22,8 @@ class Client(BaseClient, Blocking):
     which can add 1 s to the timeout. Addresses of another cluster are skipped with a warning. After a call was interrupted,
     the next one avoids the node that didn't answer.
 
-    Concurrent posts, claims, extends and endings share a request. Each has its own outcome, and waits at most 10 ms for the
-    request before it. A call is sent alone if it has over 8 KiB or an `idempotency_key`, and so is a claim while it waits.
+    Concurrent posts, claims, extends, steps, signals and endings share a request. Each has its own outcome, and waits at most
+    10 ms for the request before it. A call with over 8 KiB or an `idempotency_key` is sent alone, as is a claim while it waits.
 
     An address without a scheme uses HTTPS if there is a token or a CA file. Both files are checked for changes before each
     request; while one is missing or invalid, its earlier content is used. Pass "" for a file to ignore its variable.

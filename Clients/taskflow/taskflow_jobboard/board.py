@@ -70,7 +70,7 @@ class JobboardJobBoard(base.NotifyingJobBoard):
 
     No notification is missed during an outage. A job that is consumed before its POSTED is delivered has no details there.
 
-    `JobFailure` is raised for details over 256 KiB, a name over 255 bytes, a book whose uuid is not a canonical UUID, and
+    `JobFailure` is raised for details over 1 MiB, a name over 255 bytes, a book whose uuid is not a canonical UUID, and
     more than 16 entities. For a refused token, its `cause` is `Unauthorized` or `Forbidden`; that also ends notifications,
     and the `run` of the jobboard conductor.
     """

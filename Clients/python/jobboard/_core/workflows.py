@@ -11,7 +11,7 @@ from jobboard._core.calls import Call, Request, Stream
 from jobboard._core.claims import credential
 from jobboard._core.cluster import Cluster
 from jobboard._core.endings import Ending
-from jobboard._core.steps import NewStep, child_board, new_steps
+from jobboard._core.steps import MOST_AT_ONCE, NewStep, child_board, new_steps
 from jobboard.errors import Forbidden, InvalidArgument, JobboardError, NotFound, Overloaded, Paused, QuotaExceeded, ReadOnly
 from jobboard.models import Claim, Job, Step
 
@@ -27,9 +27,12 @@ class Suspend(Ending):
 
     _fits_finish = False
 
-    def __init__(self, claim: Claim | Job, names: Iterable[str], steps: Iterable[NewStep] = (), *, needs_all: bool = True) -> None:
+    def __init__(
+        self, claim: Claim | Job, names: Iterable[str], steps: Iterable[NewStep] = (), *, needs_all: bool = True
+    ) -> None:
         self._names, self._steps, self._needs_all = values.strings(names), new_steps(steps), needs_all
         self._children = [step for step in self._steps if step._is_child]
+        # It refuses what is no claim, before that is asked for its board.
         credential(claim)
         fields = {"child_board": child_board(self._steps, claim.board), "suspend": {"all" if needs_all else "any": self._names}}
         super().__init__(claim, "record", fields, _encoded(self._steps))
@@ -47,7 +50,7 @@ class Suspend(Ending):
         kept = len(self._children) // 2
         dropped = {step.name for step in self._children[kept:]}
         others = [] if self._needs_all else [name for name in self._names if name not in dropped]
-        names = dict.fromkeys([self._children[kept - 1].name, *others][: len(self._names)])
+        names = dict.fromkeys([self._children[kept - 1].name, *others][:MOST_AT_ONCE])
         return Suspend(self.claim, names, [step for step in self._steps if step.name not in dropped], needs_all=False)
 
 
@@ -77,7 +80,10 @@ def record_each(cluster: Cluster, steps: list[tuple[Job, NewStep]]) -> Call[list
     if not exchange.is_available(cluster):
         return [False] * len(steps)
     text = b'{"action":"record","board":"%s","uuid":"%s","fence":%d,"who":%s,"steps":[%s]}'
-    items = [text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), it._item) for job, it in steps]
+    items = [
+        text % (job.board.encode(), job.uuid.encode(), job.fence or 0, values.encode(job.owner), step._item)
+        for job, step in steps
+    ]
     outcomes = yield from exchange.Operations(items, claim=None, is_fenced=True).perform(cluster, time.monotonic())
     return [isinstance(outcome, dict) for outcome in outcomes]
 

@@ -15,8 +15,8 @@ Tasks:
   Such a job has the priority NORMAL, while Celery's default, 0, is VERY_LOW in the order "amqp".
 
 Errors:
-- Publishing a message of over 256 KiB raises `jobboard.errors.TooLarge`. Replies to commands have the same limit, so a new
-  worker can't learn more than about 5,000 revoked tasks from another.
+- Publishing a message of over 1 MiB (256 KiB before format 4) raises `jobboard.errors.TooLarge`. Replies to commands have the
+  same limit, so a new worker can't learn more than about 20,000 revoked tasks from another.
 - A cluster that can't be reached, or that refuses posts, raises kombu's `OperationalError`.
 
 Boards:
