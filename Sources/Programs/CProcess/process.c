@@ -49,7 +49,7 @@ static int become(const struct jobboard_process *process, pid_t parent) {
         action.sa_handler = number == SIGHUP && process->ignores_hangup ? SIG_IGN : SIG_DFL;
         (void)sigaction(number, &action, NULL);
     }
-    if (setpgid(0, 0) != 0) return errno;
+    if (!process->stays_in_group && setpgid(0, 0) != 0) return errno;
     if (process->dies_with_thread) {
         if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0) return errno;
         // The parent may have ended before prctl took effect.

@@ -42,6 +42,7 @@ package struct CommandFailure: Error, Equatable {
         case let error as DiskError where error.reason == .notFound:
             self.init(.notFound, code: "not_found", error.description)
         case let error as DiskError: self = .failed(error.description)
+        case let error as StartFailure: self = .failed(Self.oneLine(error.description))
         case let error as ApplyError: self = .failed(error.description)
         case let exit as ExitCode where exit != .validationFailure: self.init(exit)
         case is CancellationError: self = .failed("interrupted")

@@ -14,6 +14,10 @@ package enum ExitStatus: Int32 {
     case notAllowed = 6
     case nothingToClaim = 7
     case outcomeUnknown = 8
+    /// Of `jobboard step`: the job has to wait, and its script should end.
+    case suspended = 9
+    /// Of `jobboard step`: the command or the child has failed, or the wait has timed out.
+    case stepFailed = 10
 
     /// The exit code for an error of the cluster. An unknown outcome takes precedence over the kind of the error.
     package init(_ error: JobboardError) {

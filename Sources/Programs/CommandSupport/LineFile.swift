@@ -5,8 +5,8 @@ package import WireFormat
 /// Reads a file or standard input as UTF-8 with LF line ends, without blocking the threads that run tasks.
 package struct LineFile: ~Copyable {
     private static let chunkBytes = 256 << 10
-    /// In bytes. A longer line can't be a job, whose details have at most 256 KiB.
-    package static let longestLine = 2 << 20
+    /// In bytes. A longer line can't be a job, which has at most 1 MiB of details and 3 MiB of steps.
+    package static let longestLine = 8 << 20
 
     /// The size of a regular file in bytes; nil for anything else.
     package let size: UInt64?

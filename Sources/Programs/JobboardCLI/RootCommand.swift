@@ -18,7 +18,8 @@ struct RootCommand: AsyncParsableCommand {
               jobboard work --who me -- ./resize.sh             runs a command for each job
 
             Data goes to standard output, everything else to standard error. Exit codes: 0 ok, 1 failed, 2 usage, \
-            3 not found, 4 refused, 5 unavailable, 6 not allowed, 7 nothing to claim in time, 8 outcome unknown.
+            3 not found, 4 refused, 5 unavailable, 6 not allowed, 7 nothing to claim in time, 8 outcome unknown; of \
+            'jobboard step' also 9 suspended, 10 step failed.
             """,
         version: "jobboard \(number)",
         groupedSubcommands: [
@@ -30,6 +31,7 @@ struct RootCommand: AsyncParsableCommand {
                     AbandonCommand.self, ConsumeCommand.self, OwnerCommand.self, HistoryCommand.self, CountCommand.self,
                     WaitCommand.self, ParentsCommand.self, DependantsCommand.self, ExplainCommand.self, ExplainClaimCommand.self,
                 ]),
+            CommandGroup(name: "Workflows", subcommands: [SignalCommand.self, StepsCommand.self, StepCommand.self]),
             CommandGroup(
                 name: "Maintenance",
                 subcommands: [

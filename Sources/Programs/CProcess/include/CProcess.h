@@ -18,6 +18,8 @@ struct jobboard_process {
     bool dies_with_thread;
     /// The process ignores SIGHUP. All other signals have their default action.
     bool ignores_hangup;
+    /// The process joins the caller's process group instead of getting its own.
+    bool stays_in_group;
 };
 
 /// Not swift-subprocess: on Linux it has no signal for the death of the parent, and no hook before `execve` to ask for one.

@@ -10,6 +10,15 @@ package final class RunningProcess: Sendable {
         /// The system does not know how it ended: other code has waited for it, or SIGCHLD is ignored.
         case unknown
 
+        /// Such as `exit 3` or `signal 9`.
+        package var text: String {
+            switch self {
+            case .exited(let code): "exit \(code)"
+            case .signalled(let number): "signal \(number)"
+            case .unknown: "exit status unknown"
+            }
+        }
+
         /// Blocks until the process has ended, and reaps it.
         package static func reaping(_ pid: Int32) -> End {
             var status: Int32 = 0

@@ -26,6 +26,8 @@ package enum Spawn {
         package var diesWithThread = false
         /// The process ignores SIGHUP. All other signals get their default action.
         package var ignoresHangup = false
+        /// The process gets no process group of its own, so signals to this one's reach it.
+        package var staysInGroup = false
 
         package init(
             words: [[UInt8]], environment: [[UInt8]], diesWithThread: Bool = false, ignoresHangup: Bool = false
@@ -56,6 +58,7 @@ package enum Spawn {
                     process.streams = (streams.input ?? -1, streams.output ?? -1, streams.error ?? -1)
                     process.dies_with_thread = command.diesWithThread
                     process.ignores_hangup = command.ignoresHangup
+                    process.stays_in_group = command.staysInGroup
                     return jobboard_process_start(&process, &pid)
                 }
             }

@@ -95,7 +95,7 @@ struct BenchCommand: AsyncParsableCommand {
 
     func validate() throws {
         if !(1...1024).contains(connections) { throw ValidationError("--connections must be from 1 to 1024") }
-        if !(16...262_144).contains(detailsBytes) { throw ValidationError("--details-bytes must be from 16 to 262144") }
+        if !(16...1_048_576).contains(detailsBytes) { throw ValidationError("--details-bytes must be from 16 to 1048576") }
         if let seconds, !(0.1...3600).contains(seconds) { throw ValidationError("--seconds must be from 0.1 to 3600") }
         if let warmUp, !(0...3600).contains(warmUp) { throw ValidationError("--warm-up must be from 0 to 3600") }
         if !(1...1000).contains(repetitions) { throw ValidationError("--repeat must be from 1 to 1000") }

@@ -22,7 +22,7 @@ enum BenchNeighbour: String, ExpressibleByArgument, CaseIterable, Sendable {
     }
 
     private func cycleLargeJobs(_ client: JobboardClient, board: String) async throws {
-        let details = BenchDetails(bytes: BoardLimits().jsonBytes)
+        let details = BenchDetails(bytes: BoardLimits().oldJSONBytes)
         while true {
             let id = try await client.post(NewJob(name: "bench", details: details[.random(in: 0 ... .max)]), board: board).job.id
             let fence = try await client.claim(id, worker: "beside", board: board).fence

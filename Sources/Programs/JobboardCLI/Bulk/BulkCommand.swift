@@ -28,7 +28,8 @@ struct BulkRestoreCommand: AsyncParsableCommand {
         commandName: "restore",
         abstract: "Restore all matching jobs from the trash.",
         discussion: """
-            Each job returns to its original position, as with 'jobboard restore'.
+            Each job returns to its original position, as with 'jobboard restore'. Jobs whose --on-trash job was \
+            posted are skipped.
 
             Example:
               jobboard bulk restore 'name=resize failures>=5' --board media --rate 100
@@ -49,7 +50,8 @@ struct BulkRetryCommand: AsyncParsableCommand {
         abstract: "Retry matching jobs now: restore them from the trash, or skip their backoff.",
         discussion: """
             Trashed jobs are restored. Waiting jobs that have ever failed or lost a claim become claimable immediately, even if \
-            they were given another delay since. Other delayed jobs keep waiting.
+            they were given another delay since. Other delayed jobs and suspended ones keep waiting. Jobs whose \
+            --on-trash job was posted are skipped.
 
             Examples:
               jobboard bulk retry 'failure~"connection refused"' --rate 50 --wait

@@ -47,6 +47,7 @@ struct BulkOptions: ParsableArguments {
                 var preview = try await look(request, client)
                 if let limit = request.limit { preview.sample = Array(preview.sample.prefix(limit)) }
                 let hasEffect = preview.matched > preview.skipped || request.purgesDisks
+                Self.explain(skipped: preview.skipped, by: request.action)
                 guard hasEffect, try confirmation.allows(deed(request, preview)) else {
                     if preview.sample.isEmpty, !request.purgesDisks { Console.note("no jobs to \(request.action.name)") }
                     return try BulkPrinter.print(preview, output.format)
@@ -57,8 +58,17 @@ struct BulkOptions: ParsableArguments {
                 }
             }
             let operation = try await client.startBulk(request)
-            try BulkPrinter.printOne(wait ? try await end(of: operation, client) : operation, output.format)
+            let last = wait ? try await end(of: operation, client) : operation
+            try BulkPrinter.printOne(last, output.format)
+            if confirmation.yes { Self.explain(skipped: last.skipped, by: request.action) }
         }
+    }
+
+    private static func explain(skipped: Int, by action: BulkAction) {
+        guard skipped > 0, action == .restore || action == .retry else { return }
+        Console.note(
+            "skipping \(PostingTally.count(skipped, "job")): \(action == .retry ? "it is claimed, " : "")another job has its key, "
+                + "or its on_trash has fired (use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
     }
 
     /// Counts what matches.

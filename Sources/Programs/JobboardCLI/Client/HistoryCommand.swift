@@ -34,10 +34,16 @@ struct HistoryCommand: AsyncParsableCommand, JobCommand {
     }
 
     func run() async throws {
-        let history = try await cluster.withClient(board: board.board) {
-            try await $0.history(of: job, limit: limit, consistency: stale ? .stale : .linearizable)
+        let consistency: ReadConsistency = stale ? .stale : .linearizable
+        let (history, suspension) = try await cluster.withClient(board: board.board) { client in
+            let history = try await client.history(of: job, limit: limit, consistency: consistency)
+            // Events don't say what a job waits for.
+            let mayWait = output.format == .table && history.events.contains { $0.kind == .suspended }
+            let now: Job? = mayWait ? try? await client.job(job, consistency: consistency) : nil
+            return (history, now?.suspension)
         }
         try Console.write(HistoryText.text(of: history, output.format))
+        if let suspension { Console.note(Console.printable("it waits for \(StepText.waitAtLength(suspension, now: .now))")) }
         guard !history.isComplete else { return }
         let isCut = history.events.count == limit
         Console.note(

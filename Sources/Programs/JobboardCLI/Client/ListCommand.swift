@@ -43,6 +43,9 @@ struct ListCommand: AsyncParsableCommand {
     @Flag(help: "List the complete jobs in the archive, with details and results, the most recently consumed first.")
     var stored = false
 
+    @Flag(help: "Include the jobs' steps and signals in JSON, for 'post --keep-state'. This reads each job singly.")
+    var withSteps = false
+
     @Flag(help: "List the jobs of all boards, one board after another.")
     var allBoards = false
 
@@ -78,7 +81,7 @@ struct ListCommand: AsyncParsableCommand {
                 var query = query
                 query.board = board
                 for try await job in client.jobs(matching: query, consistency: stale ? .stale : .linearizable) {
-                    try printer.add(job)
+                    for job in withSteps ? try await client.withSteps([job]) : [job] { try printer.add(job) }
                     count += 1
                     if count == most { break }
                 }

@@ -102,7 +102,10 @@ struct PostCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("With --from: windows-1252 or latin1. UTF-8, UTF-16 and UTF-32 are detected.", valueName: "name"))
     var encoding: String?
 
-    @Flag(help: "With --from: keep listed jobs that were trashed in the trash, and leave out complete ones. Stop workers first.")
+    @Flag(
+        help: ArgumentHelp(
+            "With --from: keep listed jobs that were trashed in the trash, keep the steps of 'list --with-steps', and leave out "
+                + "complete jobs. Stop workers first."))
     var keepState = false
 
     @OptionGroup var idempotency: IdempotencyOptions
@@ -147,6 +150,7 @@ struct PostCommand: AsyncParsableCommand {
                     let trashing = AccessRule("keep posted jobs in the trash", .admin, .callersBoards)
                     posting.trashRefusal = try? await client.grant().refusal(of: trashing)
                     posting.trash = { try await client.trashUnlessGone($0.id, because: $1, board: $0.board) }
+                    posting.workflows = ListedWorkflows(client: client, overridesBoard: overridesBoard)
                 }
                 try await posting.run()
             }

@@ -15,6 +15,12 @@ struct BoardCopy {
     let deletion: String?
     /// Copies that an interrupted run has posted, and has not trashed yet.
     private let unfinished: [CopyPlan.Step]
+    /// Copies that an interrupted run may have left without some of their steps or signals.
+    private let resumed: [CopyPlan.Step]
+    private var writer: StepWriter
+
+    /// Whether copies have to be claimed, which pauses and group policies would prevent.
+    private var claims: Bool { (plan.steps + resumed).contains { $0.steps?.steps.isEmpty == false } }
 
     /// `filter`: nil for the whole board.
     init(board: String, filter: JobFilter?, from source: JobboardClient, to target: JobboardClient) async throws {
@@ -24,7 +30,7 @@ struct BoardCopy {
         let setsLimits = filter == nil && setup.settings != BoardSettings()
         deletion = setsLimits ? setup.settings.deletion(on: try await target.boardStatusOrEmpty(board), resets: true) : nil
         var (jobs, selected, known) = ([JobID: Job](), Set<JobID>(), [JobID: Job]())
-        for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs[job.id] = job }
+        for job in try await Self.jobs(of: board, in: source) { jobs[job.id] = job }
         if let filter { for try await job in source.jobs(matching: filter, board: board) { selected.insert(job.id) } }
         for try await var job in target.jobs(states: .all, board: board) {
             job.details = []
@@ -32,20 +38,72 @@ struct BoardCopy {
         }
         plan = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
         unfinished = CopyPlan.unfinished(source: jobs, target: known)
+        try plan.checkWorkflows(source: jobs, target: known)
+        // How an empty target would get them.
+        let hasWorkflows = jobs.values.contains { $0.workflow != nil }
+        let all = CopyPlan(
+            source: hasWorkflows ? Array(jobs.values) : [], selected: filter == nil ? nil : selected, target: [:], now: .now)
+        let present = all.steps.filter { $0.steps != nil && $0.caller == nil }.compactMap { known[$0.job.id] }
+        let open = try await target.withSteps(present.filter(StepWriter.mayBeUnfinished)).filter { copy in
+            StepWriter.mayBeUnfinished(copy) && copy.createdOn != jobs[copy.id]?.createdOn
+                && (jobs[copy.id]?.steps.isEmpty == false || copy.signals.count < jobs[copy.id]?.signals.count ?? 0)
+        }
+        let openIDs = Set(open.map(\.id))
+        resumed = all.steps.filter { openIDs.contains($0.job.id) }
+        writer = StepWriter(client: target, board: board)
+        for step in all.steps + plan.steps where step.caller != nil { writer.children[step.job.id] = step }
+        try await prepareWorkflows(jobs, from: source, to: target)
+    }
+
+    private static func jobs(of board: String, in source: JobboardClient) async throws -> [Job] {
+        var jobs: [Job] = []
+        for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs.append(job) }
+        guard !jobs.isEmpty, try await source.hasWorkflows(board: board) else { return jobs }
+        jobs = try await source.withSteps(jobs).filter { $0.state != .complete }
+        for (offset, job) in jobs.enumerated() where job.steps.contains(where: \.isReferenced) {
+            let steps = StepList(try await source.everyStep(of: job.id, board: board))
+            jobs[offset].changeWorkflow { $0.steps = steps }
+        }
+        return jobs
+    }
+
+    /// Throws if a family spans boards, or if the target would refuse a part of the copy.
+    private mutating func prepareWorkflows(_ jobs: [JobID: Job], from source: JobboardClient, to target: JobboardClient)
+        async throws
+    {
+        for step in plan.steps {
+            guard let link = jobs[step.job.id]?.calledBy, link.board != board,
+                let caller = try await source.jobIfKnown(link), caller.state != .complete
+            else { continue }
+            throw CommandFailure.cannotCopy(
+                step.job.id, "is a child of job \(link.id) on board \(link.board); a family can't be split")
+        }
+        let posts = plan.steps.map(\.job) + (setup?.schedules.map(\.schedule.job) ?? [])
+        if plan.steps.contains(where: { $0.steps != nil }) || posts.contains(where: \.needsWorkflows) {
+            try await target.requireWorkflows(board: board)
+        }
+        for step in (plan.steps + resumed + Array(writer.children.values)).flatMap({ $0.steps?.steps ?? [] })
+        where step.state == .done {
+            guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }
+            writer.completeChildren[link.id] = try await source.jobIfKnown(link)?.name
+        }
+        try await writer.requireQuietBoard(for: (plan.steps + resumed).filter { $0.steps?.steps.isEmpty == false }.map(\.job))
     }
 
     /// Returns the number of jobs that were left out because another job has their key, or that of a dependency.
     func write(to target: JobboardClient) async throws -> Int {
-        try await setup?.applyBeforeJobs(to: target)
+        if !claims { try await setup?.applyBeforeJobs(to: target) }
+        for step in resumed { try await writer.write(step.steps, to: step.job.id, trash: (step.isTrashed, step.reason)) }
         for job in plan.replaced {
             try await trash(job.id, because: nil, in: target)
             try await target.purge(job.id, board: board)
         }
-        var (rest, size, conflicts) = (plan.steps[...], Self.batchJobs, Set<JobID>())
+        var (rest, size, conflicts) = (plan.steps.filter { $0.caller == nil }[...], Self.batchJobs, Set<JobID>())
         while let first = rest.first {
             var bytes = 0
             let batch = rest.prefix(size).prefix { step in
-                defer { bytes += step.job.textBytes }
+                // Later jobs may depend on the children that its steps post.
+                defer { bytes += step.steps == nil ? step.job.textBytes : Self.batchBytes }
                 return bytes < Self.batchBytes
             }
             do throws(JobboardError) {
@@ -63,9 +121,12 @@ struct BoardCopy {
                 continue
             }
             size = min(size * 2, Self.batchJobs)
-            let done = batch.filter { $0.isTrashed && !$0.isAwaited && !conflicts.contains($0.job.id) }
+            let done = batch.filter { $0.isTrashed && !$0.isAwaited && $0.steps == nil && !conflicts.contains($0.job.id) }
             try await withThrowingDiscardingTaskGroup { group in
                 for step in done { group.addTask { try await trash(step.job.id, because: step.reason, in: target) } }
+            }
+            if let last = batch.last, last.steps != nil, !conflicts.contains(last.job.id) {
+                try await writer.write(last.steps, to: last.job.id, trash: (last.isTrashed, last.reason))
             }
             rest = rest.dropFirst(batch.count)
         }
@@ -112,7 +173,27 @@ struct BoardCopy {
     }
 }
 
+extension NewJob {
+    /// Whether a cluster before format 4 refuses it.
+    var needsWorkflows: Bool { onTrash != nil || details.count > BoardLimits().oldJSONBytes }
+}
+
 extension JobboardClient {
+    func requireWorkflows(board: String) async throws {
+        guard try await !hasWorkflows(board: board) else { return }
+        throw JobboardError(
+            .unsupported, "steps, signals, on_trash and details over 256 KiB need format 4; see 'jobboard upgrade status'")
+    }
+
+    fileprivate func jobIfKnown(_ link: JobLink) async throws(JobboardError) -> Job? {
+        do {
+            return try await job(link.id, board: link.board)
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return nil
+        }
+    }
+
     /// Trashes an unclaimed job. A dependency that is in the trash may have taken it there already.
     func trashUnlessGone(_ id: JobID, because reason: String?, board: String) async throws(JobboardError) {
         do {

@@ -10,6 +10,7 @@ struct CopyPlan {
         case schedule = "copied without the name of the schedule, whose --overlap no longer sees them"
         case checkpoint = "copied without the checkpoint"
         case parents = "copied without any parents that have finished"
+        case caller = "copied without the link to a caller that no longer waits"
         case dependency = "copied without a dependency that is not there, and left in the trash"
     }
 
@@ -23,6 +24,12 @@ struct CopyPlan {
         /// Whether it belongs on the board although something that it waits for, even indirectly, is in the trash.
         var outlivesTrash = false
         var losses: [Loss] = []
+        var steps: StepCopy?
+        /// The job whose step posts this one as its child.
+        var caller: JobID?
+        var isDetached = false
+        /// Whether the `on_trash` of its only parent has posted it.
+        var isHook = false
     }
 
     static let missingDependency = "a dependency was not copied"
@@ -45,6 +52,8 @@ struct CopyPlan {
         let source = source.sorted { $0.position < $1.position }
         let wanted = selected.map { Self.withDependants($0, in: source) }
         let jobs = source.filter { wanted?.contains($0.id) ?? true }
+        let callers = Self.callers(in: source)
+        let hooked = Dictionary(source.filter { $0.onTrashJob != nil }.map { ($0.id, $0) }) { first, _ in first }
         var (posted, postedGroups, replacedGroups) = (Set<JobID>(), Set<String?>(), Set<String?>())
         for offset in PostingOrder.of(jobs.map { NewJob(repeating: $0) }) {
             let job = jobs[offset]
@@ -61,13 +70,22 @@ struct CopyPlan {
                 replaced.append(old)
                 replacedGroups.insert(old.group)
             }
-            let step = Self.step(job, now: now) { posted.contains($0) || target[$0] != nil }
+            var step = Self.step(job, now: now) { posted.contains($0) || target[$0] != nil }
+            (step.caller, step.isDetached) = (callers[job.id], job.workflow?.values.caller?.isDetached ?? false)
+            if job.calledBy != nil, step.caller == nil { step.losses.append(.caller) }
             posted.insert(job.id)
             postedGroups.insert(job.group)
             steps.append(step)
         }
         replaced.reverse()
         markDependencies(trashed: target.values.filter { $0.state == .trashed && !posted.contains($0.id) })
+        // A dependency that holds nothing back gives an `on_trash` job its parent again.
+        let parents = Dictionary(jobs.compactMap { job in Self.trashedParent(of: job, in: hooked).map { (job.id, $0) } }) { $1 }
+        for offset in steps.indices {
+            guard let parent = parents[steps[offset].job.id] else { continue }
+            (steps[offset].job.after, steps[offset].job.afterFailed, steps[offset].isHook) = ([parent], .run, true)
+            steps[offset].losses.removeAll { $0 == .parents }
+        }
     }
 
     /// `inTarget`: the jobs that stay in the target's trash.
@@ -126,14 +144,17 @@ struct CopyPlan {
             step.losses.append(.dependency)
         }
         if step.job.dropReleasedKey(isOver: step.isTrashed, wasClaimed: job.claims > 0, now: now) { step.losses.append(.key) }
-        if job.checkpoint != nil { step.losses.append(.checkpoint) }
+        step.steps = StepCopy(job)
+        if job.checkpoint != nil, job.steps.isEmpty { step.losses.append(.checkpoint) }
         if job.parentGroup != nil || job.extras?.values.parents?.listed.count ?? 0 > job.after.count {
             step.losses.append(.parents)
         }
         guard !step.isTrashed else {
-            (step.job.notBefore, step.job.delay) = (nil, delayOfTrashed)
+            (step.job.notBefore, step.job.delay) = (nil, job.steps.isEmpty ? delayOfTrashed : nil)
+            step.job.disarmHook(posted: job.onTrashJob)
             return step
         }
+        step.steps?.prepare(&step.job)
         // A job that was claimed in time has outlived its expiry.
         if let end = job.expiresOn, end > now { step.job.expiresAfter = .milliseconds(end.milliseconds - now.milliseconds) }
         if job.state == .claimed { step.losses.append(.claim) }

@@ -34,14 +34,17 @@ struct ConsoleDemo: Sendable {
     func run(on cluster: TemporaryCluster, _ printer: inout ProgressPrinter) async throws {
         for node in 1...cluster.nodeCount { try cluster.start(node) }
         let clients = try Self.loads.map { try cluster.makeClient(board: $0.board, timeout: .seconds(10)) }
+        let orders = try cluster.makeClient(board: DemoOrders.board, timeout: .seconds(10))
         let result: Result<Void, any Error>
         do {
             let leader = try await cluster.waitForLeader(asking: clients[0], within: .seconds(30))
             try await DemoFlow.setUp(clients[0])
             let workflow = try await clients[0].post(DemoFlow.workflow(0), board: DemoFlow.board)
-            try welcome(cluster, leader: Int(leader.node), workflow: workflow[0].job, &printer)
+            let order = try await orders.post(DemoOrders.order(0))
+            try welcome(cluster, leader: Int(leader.node), workflow: workflow[0].job, order: order.job, &printer)
             result = .success(
                 try await withThrowingTaskGroup(of: Void.self) { group in
+                    group.addTask { await DemoOrders.run(orders) }
                     for (load, client) in zip(Self.loads, clients) {
                         group.addTask { await Self.post(load, client) }
                         for worker in 1...load.workers {
@@ -53,16 +56,19 @@ struct ConsoleDemo: Sendable {
         } catch {
             result = .failure(error)
         }
-        for client in clients { await client.shutdown() }
+        for client in clients + [orders] { await client.shutdown() }
         try result.get()
     }
 
-    private func welcome(_ cluster: TemporaryCluster, leader: Int, workflow: Job, _ printer: inout ProgressPrinter) throws {
+    private func welcome(_ cluster: TemporaryCluster, leader: Int, workflow: Job, order: Job, _ printer: inout ProgressPrinter)
+        throws
+    {
         let consoles = cluster.httpAddresses.map { "http://\($0)/" }
         try printer.tell("\(consoles.count) \(consoles.count == 1 ? "node is" : "nodes are") running at 45 jobs per second")
         try Console.write("\n  The console:  \(consoles[0])\n")
         if consoles.count > 1 { try Console.write("  or:           \(consoles.dropFirst().joined(separator: "  "))\n") }
         try Console.write("  A workflow:   \(consoles[0])#/jobs/\(workflow.board)/\(workflow.id)\n")
+        try Console.write("  An order:     \(consoles[0])#/jobs/\(order.board)/\(order.id)  (send it the signal approval)\n")
         // The program as it was started, since it need not be where the shell looks for programs.
         try Console.write(
             "\n  To use the CLI in another terminal:\n      export "

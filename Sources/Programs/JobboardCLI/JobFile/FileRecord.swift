@@ -1,7 +1,7 @@
 /// The text of one job in a file: a JSON value or a row of a table.
 struct FileRecord: Sendable {
-    /// In bytes. A longer text can't be a job, whose details have at most 256 KiB.
-    static let longest = 2 << 20
+    /// In bytes. A longer text can't be a job, which has at most 1 MiB of details and 3 MiB of steps.
+    static let longest = 8 << 20
 
     /// Where it starts, counted from 1.
     var line: Int

@@ -11,6 +11,7 @@ struct FiledJob: Sendable {
         case expiry = "copied without the expiry"
         case key = "copied without a key that was released or about to be"
         case checkpoint = "copied without the checkpoint"
+        case steps = "copied without the steps and signals (list with --with-steps, and post with --keep-state)"
         case parents = "copied without any parents that have finished"
         case schedule = "posted only once: \"schedule\" is ignored; see 'jobboard schedule set'"
         case result = "left out because complete"
@@ -26,6 +27,12 @@ struct FiledJob: Sendable {
     /// Its place in the posting order of the board that listed it; nil if it is not from a listing.
     let position: UInt64?
     private(set) var losses: [Loss] = []
+    /// Its steps and signals, if the file shows them.
+    private(set) var steps: StepCopy?
+    /// Why `--keep-state` can't reproduce it; nil if it can.
+    private(set) var obstacle: String?
+    /// The job that its `on_trash` has posted.
+    private(set) var hookJob: JobID?
 
     /// The job gets its uuid here, so that repeating its post can't create a second one.
     init(_ value: JSONValue, of text: [UInt8], name: String?) throws(JobboardError) {
@@ -50,5 +57,31 @@ struct FiledJob: Sendable {
         if member("parent_group") != nil || parents > job.after.count { losses.append(.parents) }
         let (isOver, wasClaimed) = (state == .trashed || state == .complete, member("claims")?.unsigned ?? 0 > 0)
         if job.dropReleasedKey(isOver: isOver, wasClaimed: wasClaimed, now: .now) { losses.append(.key) }
+        steps = try StepCopy(value, of: text)
+        hookJob = member("on_trash_job")?.string.flatMap { JobID(spelled: $0) }
+        let hasOldSteps = member("checkpoint")?.members?.contains { $0.name == "$steps" } ?? false
+        if steps != nil || hasOldSteps || member("suspended") != nil { losses.append(.steps) }
+        if member("called_by") != nil || steps?.steps.contains(where: { $0.kind == .child }) == true {
+            obstacle = "belongs to a family of jobs; use 'jobboard board copy'"
+        } else if member("suspended") != nil, steps == nil {
+            obstacle = "is suspended, but its steps are missing; list it with --with-steps"
+        } else {
+            obstacle = steps?.obstacle(for: job)
+        }
+    }
+
+    /// The job as `--keep-state` posts it. `trashedParent`: the job whose `on_trash` has posted it.
+    func keepingState(trashedParent: JobID?) -> FiledJob {
+        var kept = self
+        if state == .trashed { kept.job.disarmHook(posted: hookJob) }
+        if let trashedParent {
+            (kept.job.after, kept.job.afterFailed) = ([trashedParent], .run)
+            kept.losses.removeAll { $0 == .parents }
+        }
+        guard var steps else { return kept }
+        steps.prepare(&kept.job)
+        kept.steps = steps
+        kept.losses.removeAll { $0 == .steps || $0 == .checkpoint && !steps.steps.isEmpty }
+        return kept
     }
 }

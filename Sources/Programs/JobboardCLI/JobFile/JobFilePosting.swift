@@ -40,12 +40,15 @@ struct JobFilePosting {
     var trash: (@Sendable (Job, String?) async throws -> Void)?
     /// Why the caller may not trash jobs. Known in advance, or trashed jobs would be posted and stay claimable.
     var trashRefusal: JobboardError?
+    /// Set together with `trash`.
+    var workflows: ListedWorkflows?
 
     func run() async throws {
         var reader = try JobFileReader(path, encoding: encoding, name: name, skipsBad: refused != nil)
         reader.sortsListings = trash != nil
         var (tally, printer) = (PostingTally(path: path, refused: refused, done: skipped), printer)
         do {
+            if let workflows { try await reader.review(workflows.prepare) }
             try await post(&reader, &tally, &printer)
         } catch {
             tally.bar.clear()
@@ -107,7 +110,10 @@ struct JobFilePosting {
             case .failure(let error): posted.refusals.append((item, "\(error)"))
             case .success(let filed) where filed.state == .complete && trash != nil: posted.losses.append(.result)
             case .success(let filed):
-                if let last = run.last, last.filed.board != filed.board {
+                // A job with steps gets them, and goes to the trash, before its `on_trash` job is posted.
+                if let last = run.last,
+                    last.filed.board != filed.board || workflows != nil && (last.filed.steps ?? filed.steps) != nil
+                {
                     try await post(run[...], &posted)
                     run = []
                 }
@@ -126,12 +132,23 @@ struct JobFilePosting {
         guard posted.stop == nil, let first = jobs.first, let last = jobs.last?.item else { return }
         do {
             if let trashRefusal, jobs.contains(where: { $0.filed.state == .trashed }) { throw trashRefusal }
-            let answers = try await repeating { try await send(jobs.map(\.filed.job), first.filed.board) }
+            var posts = jobs.map(\.filed)
+            if trash != nil {
+                // Also those that `ListedWorkflows` has not seen, since the file begins with other jobs.
+                for (offset, filed) in posts.enumerated() where filed.state == .trashed {
+                    posts[offset].job.disarmHook(posted: filed.hookJob)
+                }
+            }
+            let answers = try await repeating { try await send(posts.map(\.job), first.filed.board) }
             // Dependants first, so that each keeps its own reason for being in the trash.
             for ((_, filed), answer) in zip(jobs, answers).reversed() {
                 posted.losses += filed.losses
                 if let board = filed.board, board != answer.job.board { posted.losses.append(.board) }
                 if filed.state != nil, answer.job.id != filed.job.id { posted.losses.append(.conflict) }
+                if let workflows, filed.steps != nil, !filed.losses.contains(.steps), answer.job.id == filed.job.id {
+                    try await repeating { try await workflows.write(filed, board: answer.job.board) }
+                    continue
+                }
                 guard filed.state == .trashed || filed.state == .complete else { continue }
                 if trash == nil { posted.losses.append(.end) }
                 // A duplicate with another id is the job that holds the key.

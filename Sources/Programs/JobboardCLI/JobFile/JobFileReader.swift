@@ -28,6 +28,8 @@ struct JobFileReader: ~Copyable {
     private let name: String?
     /// The rest of the file, once it was read to be sorted.
     private var sorted: ArraySlice<Item>?
+    /// The first job, if `review` has read only that.
+    private var ahead: Item?
     /// Whether to sort from the first listed job on, and not only from the first one with dependencies.
     var sortsListings = false
 
@@ -47,6 +49,7 @@ struct JobFileReader: ~Copyable {
     /// A listing has its jobs by priority, so a job may come before one that it waits for. The rest of such a file is read at
     /// once, and is returned in an order in which it can be posted.
     mutating func next() async throws(CommandFailure) -> Item? {
+        if let item = ahead.take() { return item }
         if sorted != nil { return sorted?.popFirst() }
         guard let first = try await nextInFile() else { return nil }
         guard case .success(let filed) = first.job, filed.position != nil,
@@ -56,6 +59,18 @@ struct JobFileReader: ~Copyable {
         while let item = try await nextInFile() { rest.append(item) }
         sorted = Self.inPostingOrder(rest)[...]
         return sorted?.popFirst()
+    }
+
+    /// Reads the whole file if it starts with a listed job, and lets `change` see and replace all its jobs before any is posted.
+    mutating func review(_ change: ([FiledJob]) async throws -> [FiledJob]) async throws {
+        guard let first = try await next() else { return }
+        guard let rest = sorted else { return ahead = first }
+        var items = [first] + rest
+        var changed = try await change(items.compactMap { try? $0.job.get() })[...]
+        for offset in items.indices {
+            if case .success = items[offset].job, let job = changed.popFirst() { items[offset].job = .success(job) }
+        }
+        sorted = items[...]
     }
 
     /// Board by board. What is not from a listing comes last, in its order.

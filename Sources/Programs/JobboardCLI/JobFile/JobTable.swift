@@ -138,7 +138,7 @@ struct JobTable {
                 throw invalid("\"\(key)\" must be a whole number such as 1500, not \"\(text)\"")
             }
             job.number(number)
-        case .book: job.raw(try checked(Array(text.utf8), key))
+        case .book, .hook: job.raw(try checked(Array(text.utf8), key))
         case .tags where text.hasPrefix("["), .uuids where text.hasPrefix("["):
             job.raw(try checked(Array(text.utf8), key))
         case .tags, .uuids:

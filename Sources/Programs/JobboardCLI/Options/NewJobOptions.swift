@@ -1,10 +1,11 @@
 import ArgumentParser
 import BoardRules
 import CommandSupport
+import WireFormat
 
 /// The options of a job that `post` and `schedule set` share.
 struct NewJobOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("The job's details.", valueName: "JSON|@FILE|-"))
+    @Option(help: ArgumentHelp("The job's details. At most 1 MiB.", valueName: "JSON|@FILE|-"))
     var details: String?
 
     @Option(help: ArgumentHelp("very-high, high, normal, low or very-low.", valueName: "priority"))
@@ -40,12 +41,25 @@ struct NewJobOptions: ParsableArguments {
             valueName: "number"))
     var maxLostClaims: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "A job to post when this one is trashed, with this one as its parent: its name, or the whole job.",
+            valueName: "name|JSON"))
+    var onTrash: String?
+
+    @Option(help: ArgumentHelp("The details of the --on-trash job. At most 256 KiB.", valueName: "JSON|@FILE|-"))
+    var onTrashDetails: String?
+
     var isEmpty: Bool {
-        let single: [Any?] = [details, priority, group, expiresAfter, lease, maxRun, maxFailures, maxLostClaims]
+        let single: [Any?] = [details, priority, group, expiresAfter, lease, maxRun, maxFailures, maxLostClaims, onTrash]
         return tags.isEmpty && single.allSatisfy { $0 == nil }
     }
 
     func validate() throws {
+        if onTrashDetails != nil, onTrash == nil { throw ValidationError("--on-trash-details requires --on-trash") }
+        if details == "-", onTrashDetails == "-" {
+            throw ValidationError("--details and --on-trash-details can't both be standard input")
+        }
         if let maxRun, maxRun <= .zero { throw ValidationError("--max-run must be greater than 0; omit it for no limit") }
         if (maxFailures ?? 1) < 1 { throw ValidationError("--max-failures must be at least 1; omit it for no limit") }
         if (maxLostClaims ?? 0) < 0 { throw ValidationError("--max-lost-claims can't be negative; 0 means no limit") }
@@ -61,6 +75,19 @@ struct NewJobOptions: ParsableArguments {
         job.maxRun = maxRun
         job.maxFailures = maxFailures
         job.maxLostClaims = maxLostClaims
+        if let onTrash {
+            var hook = onTrash.hasPrefix("{") ? try Self.hook(json: onTrash) : NewJob(name: onTrash)
+            if let onTrashDetails { hook.details = try JSONArgument.read(onTrashDetails, option: "--on-trash-details") }
+            job.onTrash = hook
+        }
         return job
+    }
+
+    private static func hook(json: String) throws(CommandFailure) -> NewJob {
+        do {
+            return try NewJobJSON.read(Array(json.utf8))
+        } catch {
+            throw .usage("--on-trash: \(error.message)")
+        }
     }
 }

@@ -5,7 +5,8 @@ import WireFormat
 /// Prints boards in the chosen format.
 enum BoardPrinter {
     private static let columns: [TextTable.Column] = [
-        .init("BOARD", .left, .cut), .init("UNCLAIMED", .right), .init("READY", .right), .init("CLAIMED", .right),
+        .init("BOARD", .left, .cut), .init("UNCLAIMED", .right), .init("READY", .right), .init("SUSPENDED", .right),
+        .init("CLAIMED", .right),
         .init("TRASHED", .right, .optional), .init("COMPLETE", .right, .optional), .init("PAUSED", .left, .cut),
     ]
 
@@ -13,7 +14,8 @@ enum BoardPrinter {
         try RowPrinter.print(
             boards, format, columns: columns, id: { $0.name }, json: { $0.write($1) },
             cells: { board in
-                let counts = [board.unclaimed, board.ready, board.claimed, board.trashed, board.complete].map(String.init)
+                var counts = [board.unclaimed, board.ready, board.claimed, board.trashed, board.complete].map(String.init)
+                counts.insert(board.flow.suspended == 0 ? "" : "\(board.flow.suspended)", at: 2)
                 return [board.name] + counts + [paused(board)]
             })
     }
@@ -43,6 +45,7 @@ enum BoardPrinter {
             ("ready since", status.readySince.map(RFC3339.text)),
             ("groups", flow.groups == 0 ? nil : "\(flow.groups), holding back \(flow.limited) ready jobs"),
             ("dependent", flow.dependent == 0 ? nil : "\(flow.dependent) jobs wait for others"),
+            ("suspended", flow.suspended == 0 ? nil : "\(flow.suspended) jobs wait for a time, a signal or children"),
             ("schedules", flow.schedules == 0 ? nil : "\(flow.schedules)"),
         ]
         for pause in status.pauses {

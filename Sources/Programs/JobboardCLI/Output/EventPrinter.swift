@@ -58,7 +58,7 @@ struct EventPrinter {
     private func cells(of event: JobEvent) -> [String] {
         [
             "\(event.position)", RFC3339.text(event.time), event.kind.name, event.job.map { "\($0)" } ?? "", event.name ?? "",
-            event.owner ?? "", event.fence.map(String.init) ?? "", event.failure ?? "",
+            event.owner ?? "", event.fence.map(String.init) ?? "", event.remark,
         ].map(TextTable.printable)
     }
 

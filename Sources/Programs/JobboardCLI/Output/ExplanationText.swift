@@ -53,7 +53,16 @@ enum ExplanationText {
         let until = reason.until.map { " until \(RFC3339.text($0)), \(span(from: now, to: $0))" } ?? ""
         let (jobs, group) = (reason.jobs ?? 0, reason.text ?? "")
         let others = reason.waitsFor.isEmpty ? "" : ": " + reason.waitsFor.map(\.description).joined(separator: " ")
+        let since = reason.since.map { " since \(RFC3339.text($0))" } ?? ""
+        let name = reason.text ?? ""
         switch reason.kind {
+        case .sleep: return "sleep: it has slept in step \(name)" + since + "," + until
+        case .signal: return "signal: it has waited for \(name)" + since + (until.isEmpty ? "" : "," + until)
+        case .children: return "children: it has waited for \(jobs)\(since), the first in step \(name)" + others
+        case .suspended: return "suspended: \(jobs) of the board's jobs wait for a time, a signal or children"
+        case .needsNewerWorker:
+            let subject = reason.jobs == nil ? "it has" : "\(jobs) of the board's jobs have"
+            return "needs_newer_worker: \(subject) steps that workers of 0.3.0 and earlier can't see"
         case .delayed where reason.jobs != nil:
             return "delayed: \(jobs) of the board's jobs" + (until.isEmpty ? "" : ", the first" + until)
         case .delayed: return "delayed" + until

@@ -16,7 +16,7 @@ enum HistoryText {
             for event in history.events {
                 table.add([
                     "\(event.position)", RFC3339.text(event.time), event.kind.name, event.owner ?? "",
-                    event.fence.map(String.init) ?? "", event.failure ?? "",
+                    event.fence.map(String.init) ?? "", event.remark,
                 ])
             }
             return Array(table.text.utf8)

@@ -6,13 +6,16 @@ import WireFormat
 enum JobCard {
     /// The first and the last lines. The other fields of `JobField.outputs` go between them.
     private static let first = [
-        "uuid", "board", "name", "state", "priority", "lease_or_age", "owner", "fence", "lease_until", "session", "not_before",
+        "uuid", "board", "name", "state", "priority", "lease_or_age", "suspended", "owner", "fence", "lease_until", "session",
+        "not_before",
         "expires_on", "key", "key_until", "book", "created_on", "last_modified", "position", "claims", "failures", "lost_claims",
         "last_failure", "tags", "progress", "last_progress",
     ]
-    private static let last = ["details", "checkpoint", "result", "follow_ups"]
+    private static let last = ["details", "checkpoint", "steps", "signals", "result", "follow_ups"]
     /// Other labels are the key with spaces for its underscores.
-    private static let labels = ["traceparent": "trace", "follow_ups": "follow-ups"]
+    private static let labels = [
+        "traceparent": "trace", "follow_ups": "follow-ups", "suspended": "waits for", "signals": "inbox",
+    ]
     private static let labelWidth = 15
 
     static func text(of job: Job, now: JobTimestamp) -> String {
@@ -25,9 +28,16 @@ enum JobCard {
         values["failures"] = job.failures > 0 || job.maxFailures != nil ? count(job.failures, of: job.maxFailures) : nil
         let lostLimit = job.maxLostClaims ?? NewJob.defaultMaxLostClaims
         values["lost_claims"] = job.lostClaims > 0 || job.maxLostClaims != nil ? count(job.lostClaims, of: lostLimit) : nil
+        values["suspended"] = job.suspension.map { StepText.waitAtLength($0, now: now) }
+        values["called_by"] = job.calledBy.map(StepText.text(of:))
+        var lines = values.mapValues { [$0] }
+        lines["steps"] = StepText.lines(of: job.steps)
+        lines["signals"] = StepText.lines(of: job.signals)
 
         let others = JobField.outputs.map(\.key).filter { !first.contains($0) && !last.contains($0) }
-        return (first + others + last).compactMap { key in values[key].map { line(key, $0) } }.joined()
+        return (first + others + last).flatMap { key in
+            lines[key, default: []].enumerated().map { line($0.offset == 0 ? key : "", $0.element) }
+        }.joined()
     }
 
     private static func line(_ key: String, _ value: String) -> String {

@@ -5,8 +5,8 @@ import BoardRules
 enum JobRow {
     static let columns: [TextTable.Column] = [
         .init("UUID"), .init("NAME", .left, .cut), .init("STATE"), .init("PRIORITY", .left, .optional),
-        .init("OWNER", .left, .cut), .init("FENCE", .right, .optional), .init("LEASE/AGE"), .init("FAILURES", .right),
-        .init("LAST FAILURE", .left, .cut),
+        .init("OWNER", .left, .cut), .init("FENCE", .right, .optional), .init("LEASE/AGE"), .init("WAITS FOR", .left, .cut),
+        .init("FAILURES", .right), .init("LAST FAILURE", .left, .cut),
     ]
 
     static let resultColumns: [TextTable.Column] = [
@@ -23,11 +23,12 @@ enum JobRow {
 
     static func cells(of job: Job, now: JobTimestamp) -> [String] {
         guard !job.isGone else {
-            return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", ""]
+            return ["\(job.id)", "-", "GONE", "-", job.owner ?? "-", job.fence.map(String.init) ?? "-", "-", "", "", ""]
         }
+        let wait: String? = job.suspension.map { StepText.wait($0, now: now) }
         return [
             "\(job.id)", job.name, job.state.name, job.priority.name, job.owner ?? "-", job.fence.map(String.init) ?? "-",
-            time(of: job, now: now), failures(of: job), job.lastFailure ?? "",
+            time(of: job, now: now), wait ?? "", failures(of: job), job.lastFailure ?? "",
         ]
     }
 

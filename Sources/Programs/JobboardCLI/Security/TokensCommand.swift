@@ -16,8 +16,8 @@ struct TokensCommand: AsyncParsableCommand {
             commandName: "add", abstract: "Create a token and print it, once. The access file keeps only its hash.",
             discussion: """
                 Roles: read (queries, events, status, metrics), post, work (claim, extend, abandon, consume), cancel (cancel \
-                jobs), schedule (read, change and run schedules), admin (all). Nodes of 0.2.0 refuse a file with cancel or \
-                schedule.
+                jobs), schedule (read, change and run schedules), signal (send signals), admin (all). Nodes of 0.2.0 refuse a \
+                file with cancel or schedule, and those of 0.3.0 one with signal.
 
                 To replace a token, add a second one for the same name, and later revoke the first. The name "anonymous" gets \
                 no token: it gives roles to clients without one.
@@ -34,7 +34,8 @@ struct TokensCommand: AsyncParsableCommand {
         var name: String
 
         @Option(
-            help: ArgumentHelp("read, post, work, cancel, schedule or admin. Required for a new name.", valueName: "role,…"))
+            help: ArgumentHelp(
+                "read, post, work, cancel, schedule, signal or admin. Required for a new name.", valueName: "role,…"))
         var roles: [String] = []
 
         @Option(help: ArgumentHelp("Allow only these boards. Default: all.", valueName: "name,…"))
@@ -73,7 +74,9 @@ struct TokensCommand: AsyncParsableCommand {
                 if isWritten, let file { unlink(file) }
                 throw error
             }
-            if !wanted.roles.isDisjoint(with: [.cancel, .schedule]) {
+            if wanted.roles.contains(.signal) {
+                Console.warn("0.3.0 and 0.2.0 refuse an access file with the role signal; revoke \(name) before a downgrade")
+            } else if !wanted.roles.isDisjoint(with: [.cancel, .schedule]) {
                 Console.warn("0.2.0 refuses an access file with the role cancel or schedule; revoke \(name) before a downgrade")
             }
         }
@@ -85,7 +88,7 @@ struct TokensCommand: AsyncParsableCommand {
             var grant = Grant(principal: name, roles: [], boards: boards.isEmpty ? nil : items(boards), whoPrefix: whoPrefix)
             for word in items(roles) {
                 guard let role = AccessRoles(name: Spelling.word(word)) else {
-                    throw CommandFailure.usage("unknown role '\(word)'; use read, post, work, cancel, schedule or admin")
+                    throw CommandFailure.usage("unknown role '\(word)'; use read, post, work, cancel, schedule, signal or admin")
                 }
                 grant.roles.insert(role)
             }

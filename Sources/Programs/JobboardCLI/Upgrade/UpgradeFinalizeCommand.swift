@@ -14,7 +14,8 @@ struct UpgradeFinalizeCommand: AsyncParsableCommand {
             nor join afterwards. All nodes must be serving. Clients are not affected.
 
             Format 3 adds finished jobs on disk, parents, cancel, --max-run, checkpoints and the outcomes of schedules. Format 4 \
-            replicates finished jobs and old events, and lets you search, purge and back them up.
+            replicates finished jobs and old events, and lets you search, purge and back them up. It also adds workflows, and \
+            details and results of 1 MiB.
 
             Example:
               jobboard upgrade finalize --config cluster.json --yes

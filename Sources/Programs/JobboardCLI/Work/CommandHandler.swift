@@ -21,7 +21,9 @@ struct CommandHandler: Sendable {
     /// - Throws: `CannotRun` if the command could not be started. Then nothing was done for the job, and it has not failed.
     func handle(_ claim: JobboardWorker.Context) async throws -> JobboardWorker.Verdict {
         var command = command
-        command.environment += Self.environment(claim)
+        let folder = RunFolder.random()
+        defer { folder.remove() }
+        command.environment += Self.environment(claim, folder)
         let result: JobProcess.Result
         do throws(StartFailure) {
             result = try await JobProcess(command: command, input: claim.job.details, limit: limit, thread: thread).run()
@@ -35,9 +37,40 @@ struct CommandHandler: Sendable {
             if result.isSuccess { await thread.untilNoneIsLeft() }
             return .abandon()
         }
+        if folder.exists, let verdict = try Self.verdict(notedIn: folder, result, claim) { return verdict }
         let verdict = verdict(result)
         if case .abandon(_, let failure?) = verdict { Self.report(failure, of: claim) }
         return verdict
+    }
+
+    /// What the command's `jobboard step`s have decided. A script that has to wait is not done, however it exits.
+    private static func verdict(
+        notedIn folder: RunFolder, _ result: JobProcess.Result, _ claim: JobboardWorker.Context
+    ) throws -> JobboardWorker.Verdict? {
+        if let reason = folder.lines(of: .postponed).first {
+            claim.logger.warning("job postponed", metadata: ["jobboard.reason": "\(reason)"])
+            return .abandon(delay: ScriptRun.postponement)
+        }
+        let awaited = folder.lines(of: .awaited).prefix(BoardLimits().stepsAtOnce)
+        if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited))) }
+        if result.end == .exited(ExitStatus.stepFailed.rawValue), let reason = folder.lines(of: .rejected).last {
+            throw JobboardWorker.Reject(reason)
+        }
+        return nil
+    }
+
+    /// The path of a file with the job, if it has more than suits variables. Empty otherwise.
+    private static func jobFile(_ claim: JobboardWorker.Context, _ folder: RunFolder) -> String {
+        let job = claim.job
+        let isLarge = job.details.count + (job.checkpoint?.count ?? 0) > 64 << 10
+        guard isLarge || (job.workflow?.values.entryCount ?? 0) > 0 else { return "" }
+        do {
+            return try folder.save(job)
+        } catch {
+            // Commands that read only their input need no temporary folder.
+            claim.logger.warning("JOBBOARD_JOB_FILE is empty", metadata: ["jobboard.error": "\(error.message)"])
+            return ""
+        }
     }
 
     /// Whether the command was ended together with the worker or its claim. The job has then neither failed nor succeeded: a
@@ -61,7 +94,7 @@ struct CommandHandler: Sendable {
     }
 
     /// The variables for this job.
-    private static func environment(_ claim: JobboardWorker.Context) -> [[UInt8]] {
+    private static func environment(_ claim: JobboardWorker.Context, _ folder: RunFolder) -> [[UInt8]] {
         let job = claim.job
         let scheduledFor: String = job.scheduledFor.map { RFC3339.text($0) } ?? ""
         let variables: [String] = [
@@ -71,6 +104,7 @@ struct CommandHandler: Sendable {
             "JOBBOARD_CHECKPOINT=\(String(decoding: job.checkpoint ?? [], as: UTF8.self))",
             "JOBBOARD_GROUP=\(job.group ?? "")", "JOBBOARD_CLAIMS=\(job.claims)", "JOBBOARD_FAILURES=\(job.failures)",
             "JOBBOARD_SCHEDULED_FOR=\(scheduledFor)", "TRACEPARENT=\(job.traceparent ?? "")",
+            "JOBBOARD_JOB_FILE=\(jobFile(claim, folder))", "\(RunFolder.variable)=\(folder.path)",
         ]
         return variables.map { Array($0.utf8) }
     }
@@ -81,7 +115,7 @@ struct CommandHandler: Sendable {
         let names = [
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
-            "TRACEPARENT", ServiceManager.variable,
+            "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ServiceManager.variable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
@@ -100,11 +134,7 @@ struct CommandHandler: Sendable {
             if result.stopReason == .ranTooLong, let limit {
                 "ran longer than \(limit.defaultValueDescription)"
             } else {
-                switch result.end {
-                case .exited(let code): "exit \(code)"
-                case .signalled(let number): "signal \(number)"
-                case .unknown: "exit status unknown"
-                }
+                result.end.text
             }
         return result.lastErrorLines.isEmpty ? reason : "\(reason): \(result.lastErrorLines)"
     }

@@ -18,6 +18,9 @@ struct WorkCommand: AsyncParsableCommand {
             the job has none. JOBBOARD_LAST_PROGRESS and JOBBOARD_CHECKPOINT have what earlier owners stored with 'jobboard \
             extend'. A session of this worker owns its claims, and one heartbeat keeps them all.
 
+            A script can sleep, wait for signals and call other jobs with 'jobboard step'. If the job has steps or signals, or \
+            over 64 KiB of details and checkpoint, JOBBOARD_JOB_FILE names a file with all of it as JSON; otherwise it is empty.
+
             Exit 0 consumes the job. Anything else is a failure: the job can be claimed again after a backoff that grows \
             with each failure, and is TRASHED at its --max-failures. When the claim is lost, for instance because this \
             machine was suspended for longer than the lease, the command gets SIGTERM, and SIGKILL five seconds later: another \

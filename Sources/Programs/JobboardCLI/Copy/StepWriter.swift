@@ -1,0 +1,156 @@
+import BoardRules
+import CommandSupport
+import Jobboard
+
+/// Gives posted copies their steps, signals and children. Only an owner can record steps, so it claims each copy for that.
+///
+/// A copy stays claimed until it has everything, so that a repeated command finds it and goes on.
+struct StepWriter {
+    private static let worker = "jobboard copy"
+    private static let lease = Duration.seconds(86_400)
+    /// Settles a sleep or a timeout at once, whatever the target's clock says.
+    private static let atOnce = StepDeadline.after(milliseconds: 0)
+
+    let client: JobboardClient
+    let board: String
+    /// The unfinished and trashed children, which their callers' steps post.
+    var children: [JobID: CopyPlan.Step] = [:]
+    /// The names of complete children, as far as they are known.
+    var completeChildren: [JobID: String] = [:]
+
+    /// Whether a job of the target may be a copy that still lacks steps or signals.
+    static func mayBeUnfinished(_ job: Job) -> Bool {
+        job.owner == worker || job.state == .unclaimed && job.claims == 0 && job.suspension == nil && job.steps.isEmpty
+    }
+
+    /// Throws if the board could refuse the claims, or a worker could take a copy before it has its steps.
+    func requireQuietBoard(for jobs: [NewJob]) async throws {
+        guard let first = jobs.first else { return }
+        func refusal(_ advice: String) -> CommandFailure {
+            .cannotCopy(
+                first.id, "has steps, which its copy gets under a claim; first \(advice) on board \(board) of this cluster")
+        }
+        let status = try await client.boardStatusOrEmpty(board)
+        if status.pauses.contains(where: { $0.flow.contains(.claims) }) { throw refusal("resume the claims") }
+        let rules = try await client.flowControl(board: board).groups(limit: 1).rules
+        if jobs.contains(where: { $0.group.flatMap { GroupRule.first(of: rules, for: $0) } != nil }) {
+            throw refusal("delete the group policies")
+        }
+        if try await client.explainClaim(worker: Self.worker, board: board).waitingClaims > 0 {
+            throw refusal("stop the workers")
+        }
+        for try await job in client.jobs(states: [.claimed], board: board) where job.owner != Self.worker {
+            throw refusal("stop the workers")
+        }
+    }
+
+    /// Does nothing if the copy is finished, or has been worked on. `trash`: it ends in the trash, for this reason.
+    func write(_ copy: StepCopy?, to id: JobID, trash: (is: Bool, reason: String?)) async throws {
+        var job = try await client.job(id, board: board)
+        guard Self.mayBeUnfinished(job) else { return }
+        if let copy, !copy.steps.isEmpty {
+            if job.state == .unclaimed { job = try await client.claim(id, worker: Self.worker, lease: Self.lease, board: board) }
+            try await record(copy.steps, of: job)
+            try await finishChildren(of: copy.steps)
+            if let checkpoint = copy.checkpoint {
+                _ = try await client.extend(
+                    id, worker: Self.worker, fence: job.fence, lease: Self.lease, checkpoint: checkpoint, board: board)
+            }
+        }
+        let sent = job.steps.count == copy?.steps.count ? job.signals.count : 0
+        for signal in (copy?.signals ?? []).dropFirst(sent) {
+            try await client.signal(.job(id), signal.name, json: signal.value, board: board)
+        }
+        if trash.is {
+            try await client.trash(id, worker: Self.worker, fence: job.fence, reason: trash.reason, board: board)
+        } else if let wait = copy?.wait, job.state == .claimed {
+            try await client.record([], of: id, worker: Self.worker, fence: job.fence, suspendingFor: wait, board: board)
+        } else if job.state == .claimed {
+            let left = max(0, (copy?.notBefore?.milliseconds ?? 0) - JobTimestamp.now.milliseconds)
+            _ = try await client.abandonUnstarted(
+                id, worker: Self.worker, fence: job.fence, delay: left > 0 ? .milliseconds(left) : nil, board: board)
+        }
+    }
+
+    /// A wait that has taken a signal gets it from the inbox, so the signal is sent just before the wait is recorded.
+    private func record(_ steps: [JobStep], of job: Job) async throws {
+        var (gathered, hasSignal) = ([NewStep](), !job.signals.isEmpty)
+        func flush() async throws {
+            for batch in NewStep.batches(gathered) {
+                try await client.record(batch, of: job.id, worker: Self.worker, fence: job.fence, board: board)
+            }
+            gathered = []
+        }
+        for step in steps.dropFirst(job.steps.count) {
+            guard let name = step.signal, step.state == .done else {
+                gathered.append(NewStep(step.name, action(of: step)))
+                continue
+            }
+            try await flush()
+            if !hasSignal { try await client.signal(.job(job.id), name, json: step.value, board: board) }
+            hasSignal = false
+            gathered = [NewStep(step.name, .signal(name))]
+            try await flush()
+        }
+        try await flush()
+    }
+
+    private func action(of step: JobStep) -> NewStep.Action {
+        let end: StepDeadline? = step.state == .pending ? step.until.map { .at($0) } : Self.atOnce
+        if let name = step.signal { return .signal(name, timeout: end) }
+        if let link = step.child {
+            if let child = children[link.id] { return .child(child.job, isDetached: child.isDetached) }
+            return .child(NewJob(id: link.id, name: completeChildren[link.id] ?? "forgotten child"))
+        }
+        if step.kind == .sleep { return .sleep(end ?? Self.atOnce) }
+        return step.state == .unstored ? .unstored : step.state == .failed ? .error(step.value) : .value(step.value)
+    }
+
+    /// Only a child's end settles its step, so a complete child is consumed again, with its result.
+    private func finishChildren(of steps: [JobStep]) async throws {
+        for step in steps {
+            guard let id = step.child?.id else { continue }
+            if let child = children[id] {
+                guard child.steps != nil || child.isTrashed else { continue }
+                try await write(child.steps, to: id, trash: (child.isTrashed, child.reason))
+            } else if step.state == .done {
+                var child = try await client.job(id, board: board)
+                guard Self.mayBeUnfinished(child) else { continue }
+                if child.state == .unclaimed { child = try await client.claim(id, worker: Self.worker, board: board) }
+                _ = try await client.consume(
+                    id, worker: Self.worker, fence: child.fence, resultJSON: step.value.isEmpty ? nil : step.value, board: board)
+            }
+        }
+    }
+}
+
+extension CommandFailure {
+    /// `problem`: what the job is or has.
+    static func cannotCopy(_ id: JobID, _ problem: String) -> CommandFailure {
+        CommandFailure(.refused, code: "refused", Console.printable("job \(id) \(problem)"))
+    }
+}
+
+extension JobboardClient {
+    /// The listed jobs with their steps and signals, which only a read of a single job gives. It leaves out those that are gone.
+    func withSteps(_ listed: [Job]) async throws -> [Job] {
+        var jobs: [Job] = []
+        for start in stride(from: 0, to: listed.count, by: 128) {
+            var read = [Job?](repeating: nil, count: min(128, listed.count - start))
+            try await withThrowingTaskGroup(of: (Int, Job?).self) { group in
+                for (offset, job) in listed[start..<start + read.count].enumerated() {
+                    group.addTask {
+                        do {
+                            return (offset, job.state == .complete ? job : try await self.job(job.id, board: job.board))
+                        } catch let error as JobboardError where error.code == .notFound {
+                            return (offset, nil)
+                        }
+                    }
+                }
+                for try await (offset, job) in group { read[offset] = job }
+            }
+            jobs += read.compactMap(\.self)
+        }
+        return jobs
+    }
+}

@@ -1,0 +1,56 @@
+import BoardRules
+import CommandSupport
+import WireFormat
+
+/// Steps, signals and suspensions in words. The texts contain users' words, so they must be made printable.
+enum StepText {
+    /// The most steps or signals on a job's card.
+    private static let mostLines = 20
+
+    /// What a suspended job waits for, and for how long it has.
+    static func wait(_ suspension: JobSuspension, now: JobTimestamp) -> String {
+        let others = suspension.count > 1 ? " \(suspension.needsAll ? "and" : "or") \(suspension.count - 1) more" : ""
+        let length = DurationText.say(milliseconds: max(0, now.milliseconds - suspension.since.milliseconds))
+        return "\(subject(of: suspension.step))\(others), for \(length)"
+    }
+
+    /// The same with its times.
+    static func waitAtLength(_ suspension: JobSuspension, now: JobTimestamp) -> String {
+        "\(wait(suspension, now: now)) since \(RFC3339.text(suspension.since))\(deadline(of: suspension.step))"
+    }
+
+    /// The last steps, each in a line.
+    static func lines(of steps: [JobStep]) -> [String] {
+        let earlier = steps.count > mostLines ? ["\(steps.count - mostLines) earlier ones; see 'jobboard steps'"] : []
+        return earlier
+            + steps.suffix(mostLines).map { step in
+                let kind = step.kind == .value ? "" : "\(step.kind.name) "
+                let subject: String? = step.child.map(text(of:)) ?? (step.signal == step.name ? nil : step.signal)
+                let rest = step.state == .pending ? deadline(of: step) : step.value.isEmpty ? "" : ", " + excerpt(step.value)
+                return "\(step.name): \(kind)\(subject.map { $0 + " " } ?? "")\(step.state.name)\(rest)"
+            }
+    }
+
+    /// The oldest signals, each in a line.
+    static func lines(of signals: [JobSignal]) -> [String] {
+        let later = signals.count > mostLines ? ["\(signals.count - mostLines) later ones; see -o json"] : []
+        return signals.prefix(mostLines).map { signal in
+            "\(signal.name): sent \(RFC3339.text(signal.sentOn))" + (signal.value.isEmpty ? "" : ", " + excerpt(signal.value))
+        } + later
+    }
+
+    static func text(of link: JobLink) -> String { "\(link.id) on \(link.board)" }
+
+    /// The start of a value, which may have a megabyte.
+    static func excerpt(_ json: [UInt8]) -> String {
+        TextTable.printable(String(decoding: json.prefix(8 * TextTable.widest), as: UTF8.self))
+    }
+
+    private static func subject(of step: JobStep) -> String { "\(step.kind.name) \(step.signal ?? step.name)" }
+    private static func deadline(of step: JobStep) -> String { step.until.map { ", until \(RFC3339.text($0))" } ?? "" }
+}
+
+extension JobEvent {
+    /// The cell of the column FAILURE, in which a signal's name must not look like one.
+    var remark: String { kind == .signalled ? "(signal \(failure ?? ""))" : failure ?? "" }
+}

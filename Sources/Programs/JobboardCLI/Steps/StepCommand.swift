@@ -1,0 +1,192 @@
+import ArgumentParser
+import BoardRules
+import CommandSupport
+import FoundationEssentials
+import Jobboard
+import WireFormat
+
+/// `jobboard step`: workflows in scripts.
+struct StepCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "step",
+        abstract: "In a script under 'jobboard work': run a step once, sleep, wait for a signal, or call jobs.",
+        discussion: """
+            Each command prints the value of its step if that is settled. Otherwise it exits with 9, and the script should end, \
+            as it does with 'set -e'. The job is then suspended, whatever the script's exit code, and later steps do nothing. \
+            When it wakes, the script runs again from the top. Exit code 10 means that the step failed or timed out. If \
+            that is recorded, and the script ends with 10 too, the job is trashed, since a retry would find the same.
+
+            Example:
+              set -e
+              charge=$(jobboard step run charge -- ./charge.sh)
+              answer=$(jobboard step wait approval --for 3d)
+              jobboard step sleep cool-off 1h
+              jobboard step call label print-label --details "$answer"
+            """,
+        subcommands: [StepRunCommand.self, Sleep.self, Wait.self, Call.self, CallAll.self])
+
+    struct Sleep: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "sleep", abstract: "Suspend the job for some time.",
+            discussion: """
+                Example:
+                  jobboard step sleep cool-off 1h
+                """)
+
+        @OptionGroup var options: StepOptions
+
+        @Argument(help: ArgumentHelp("How long to sleep.", valueName: "duration"))
+        var length: Duration?
+
+        @Option(help: ArgumentHelp("Sleep until this time (RFC 3339).", valueName: "time"))
+        var until: JobTimestamp?
+
+        @OptionGroup var board: BoardOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func validate() throws {
+            if (length == nil) == (until == nil) { throw ValidationError("specify either a duration or --until") }
+        }
+
+        func run() async throws {
+            let end: StepDeadline = until.map { .at($0) } ?? .after(length ?? .zero)
+            try await options.withRun(board, cluster) { run in
+                _ = try await run.settled([NewStep(run.numbered(options.step), .sleep(end))], kind: .sleep)
+            }
+        }
+    }
+
+    struct Wait: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "wait", abstract: "Wait for a signal, and print its value as JSON.",
+            discussion: """
+                In a loop, each wait takes the next signal.
+
+                Example:
+                  jobboard step wait approval --for 3d
+                """)
+
+        @OptionGroup var options: StepOptions
+
+        @Option(help: ArgumentHelp("The signal's name. Default: the step's name.", valueName: "name"))
+        var signal: String?
+
+        @Option(name: .customLong("for"), help: ArgumentHelp("How long to wait. Default: forever.", valueName: "duration"))
+        var limit: Duration?
+
+        @Option(help: ArgumentHelp("Wait until this time (RFC 3339).", valueName: "time"))
+        var until: JobTimestamp?
+
+        @OptionGroup var board: BoardOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func validate() throws {
+            if limit != nil, until != nil { throw ValidationError("--for and --until can't be used together") }
+        }
+
+        func run() async throws {
+            let end: StepDeadline? = until.map { .at($0) } ?? limit.map { .after($0) }
+            try await options.withRun(board, cluster) { run in
+                let wait = NewStep(run.numbered(options.step), .signal(signal ?? options.step, timeout: end))
+                for step in try await run.settled([wait], kind: .signal) { try ScriptRun.print(json: run.result(of: step)) }
+            }
+        }
+    }
+
+    struct Call: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "call", abstract: "Post a child job, wait for it, and print its result as JSON.",
+            discussion: """
+                Example:
+                  jobboard step call label print-label --details '{"order":7}' --max-failures 3
+                """)
+
+        @OptionGroup var options: StepOptions
+
+        @Argument(help: ArgumentHelp("The child's name.", valueName: "name"))
+        var name: String
+
+        @OptionGroup var fields: NewJobOptions
+
+        @Option(help: ArgumentHelp("The child's key. If another job holds it, wait for that one.", valueName: "key"))
+        var key: String?
+
+        @OptionGroup var children: ChildOptions
+        @OptionGroup var board: BoardOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            var child = try fields.newJob(named: name, id: .random())
+            child.key = key
+            let call = children.call(child, as: options.step)
+            try await options.withRun(board, cluster) { run in
+                for step in try await run.settled([call], kind: .child, childBoard: children.childBoard) {
+                    try ScriptRun.print(json: run.result(of: step))
+                }
+            }
+        }
+    }
+
+    struct CallAll: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "call-all", abstract: "Post a file of child jobs, wait for all, and print their results in order.",
+            discussion: """
+                The file is like that of 'jobboard post --from', and must be the same in each run. The steps are named STEP[0], \
+                STEP[1] and so on. Each result is a line of JSON; if a child was trashed, none is printed.
+
+                Example:
+                  jq -c '.items[] | {name: "pack", details: .}' | jobboard step call-all pack --from -
+                """)
+
+        @OptionGroup var options: StepOptions
+
+        @Option(help: ArgumentHelp("The file of jobs (\"-\": standard input).", valueName: "file"), completion: .file())
+        var from: String
+
+        @OptionGroup var children: ChildOptions
+        @OptionGroup var board: BoardOptions
+        @OptionGroup var cluster: ClusterOptions
+
+        func run() async throws {
+            let calls = try await readCalls()
+            try await options.withRun(board, cluster) { run in
+                let steps = try await run.settled(calls, kind: .child, childBoard: children.childBoard)
+                for result in try steps.map(run.result(of:)) { try ScriptRun.print(json: result) }
+            }
+        }
+
+        private func readCalls() async throws -> [NewStep] {
+            var reader = try JobFileReader(from, encoding: .utf8, name: nil, skipsBad: false)
+            var calls: [NewStep] = []
+            while let item = try await reader.next() {
+                let place = "\(PostingTally.name(of: from)), line \(item.line)"
+                guard calls.count < BoardLimits().steps else {
+                    throw CommandFailure.usage("\(place): a job can have at most \(calls.count) steps")
+                }
+                switch item.job {
+                case .success(let filed) where filed.board != nil && filed.board != children.childBoard ?? board.board:
+                    throw CommandFailure.usage("\(place): all children go to one board; use --child-board")
+                case .success(let filed): calls.append(children.call(filed.job, as: "\(options.step)[\(calls.count)]"))
+                case .failure(let error): throw CommandFailure.usage(Console.printable("\(place): \(error.message)"))
+                }
+            }
+            return calls
+        }
+    }
+}
+
+/// What `step call` and `step call-all` share.
+struct ChildOptions: ParsableArguments {
+    @Option(help: ArgumentHelp("The children's board, if it is not the job's own.", valueName: "name"))
+    var childBoard: String?
+
+    @Flag(help: "Don't cancel the children when the job is trashed.")
+    var detach = false
+
+    func call(_ job: NewJob, as step: String) -> NewStep {
+        var child = job
+        let inherited = ProcessInfo.processInfo.environment["TRACEPARENT", default: ""]
+        if child.traceparent == nil, !inherited.isEmpty { child.traceparent = inherited }
+        return NewStep(step, .child(child, isDetached: detach))
+    }
+}

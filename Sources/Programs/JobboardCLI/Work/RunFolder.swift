@@ -1,0 +1,64 @@
+import BoardRules
+import CommandSupport
+import FoundationEssentials
+import Glibc
+import WireFormat
+
+/// The private folder through which `jobboard work` and the `jobboard step` commands of one run talk to each other.
+///
+/// A step that has to wait only leaves a note here. The worker ends the claim once the script has ended, so that no other worker
+/// gets the job while it still runs. Whoever needs the folder first creates it; most runs never do.
+struct RunFolder: Sendable {
+    /// Files of lines. Names of steps have no control characters.
+    enum Note: String {
+        /// The steps that the job has to wait for.
+        case awaited
+        /// Why the job has to come back later.
+        case postponed
+        /// Why running the job again can't help.
+        case rejected
+        /// The steps that this run has passed.
+        case passed
+    }
+
+    static let variable = "JOBBOARD_RUN_FOLDER"
+    private static let parent = FileManager.default.temporaryDirectory.path
+
+    let path: String
+
+    static func random() -> RunFolder { RunFolder(path: "\(parent)/jobboard-run-\(JobID.random())") }
+
+    var exists: Bool { access(path, F_OK) == 0 }
+
+    func remove() { if exists { try? FileManager.default.removeItem(atPath: path) } }
+
+    /// Writes the job as JSON, and returns the file's path.
+    func save(_ job: Job) throws(CommandFailure) -> String {
+        var writer = JSONWriter()
+        writer.write(job, duplicate: false)
+        writer.endLine()
+        try append(writer.bytes, to: "job.json")
+        return "\(path)/job.json"
+    }
+
+    func add(_ lines: [String], to note: Note) throws(CommandFailure) {
+        try append(lines.flatMap { Array($0.utf8) + [0x0a] }, to: note.rawValue)
+    }
+
+    func clear(_ note: Note) { unlink("\(path)/\(note.rawValue)") }
+
+    func lines(of note: Note) -> [String] {
+        let bytes = FileManager.default.contents(atPath: "\(path)/\(note.rawValue)").map { [UInt8]($0) } ?? []
+        return bytes.split(separator: 0x0a).map { String(decoding: $0, as: UTF8.self) }
+    }
+
+    private func append(_ bytes: [UInt8], to name: String) throws(CommandFailure) {
+        let isThere = mkdir(path, 0o700) == 0 || errno == EEXIST
+        let file = isThere ? open("\(path)/\(name)", O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0o600) : -1
+        let code = file < 0 ? errno : Console.write(bytes, to: file)
+        if file >= 0 { close(file) }
+        guard code == 0 else {
+            throw .failed("can't write in \(path): \(String(cString: strerror(code))); set TMPDIR for 'jobboard work'")
+        }
+    }
+}
