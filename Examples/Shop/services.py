@@ -16,6 +16,11 @@ def charge(customer: str, amount: Decimal) -> str:
     return payment
 
 
+def refund(payment: str, customer: str) -> None:
+    with open("charges.txt", "a") as charges:
+        print(payment, customer, "refunded", file=charges)
+
+
 def book_parcel(address: str) -> str:
     """Returns the tracking number. The carrier is slow, which leaves you time to kill the worker."""
     print(f"booking a parcel to {address}")

@@ -122,9 +122,9 @@ def test_watchfiles_restarts_a_busy_worker_and_leaves_no_process(project, direct
     assert (job.state, job.claims, job.failures, job.lost_claims) == ("UNCLAIMED", 2, 0, 0)
 
 
-def test_the_shop_resumes_an_order_after_kill_9_and_charges_once(project, direct):
+def test_the_shop_charges_once_despite_kill_9_and_refunds_what_is_not_approved(project, direct):
     shutil.copytree(ROOT / "Examples/Shop", project.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("charges.txt"))
-    commands, curl = blocks((project.folder / "README.md").read_text())
+    commands, curl, approve = blocks((project.folder / "README.md").read_text())
     web, worker = (shlex.split(line) for line in commands.splitlines())
     work = ("-m", "jobboard", *worker[1:], "--ttl", "2s")
     order, port = json.loads(shlex.split(curl)[-1]), free_port()
@@ -132,19 +132,41 @@ def test_the_shop_resumes_an_order_after_kill_9_and_charges_once(project, direct
     doomed = project.start(*work, CARRIER_SECONDS="3600")
     wait_for(lambda: "Uvicorn running" in project.output)
 
+    def ledger(customer):
+        lines = map(str.split, (project.folder / "charges.txt").read_text().splitlines())
+        return [(payment, what) for payment, who, what in lines if who == customer]
+
     with httpx.Client(base_url=f"http://127.0.0.1:{port}", timeout=PATIENCE, trust_env=False) as http:
 
-        def outcome(uuid):
-            return wait_for(lambda: (status := http.get(f"/orders/{uuid}").json())["state"] != "pending" and status)
+        def place(**changes):
+            return http.post("/orders", json=order | changes).json()["id"]
 
-        placed = http.post("/orders", json=order).json()["id"]
+        def reaches(uuid, state):
+            return wait_for(lambda: (status := http.get(f"/orders/{uuid}").json())["state"] == state and status, state)
+
+        def decide(uuid, decision):
+            return http.post(f"/orders/{uuid}/approval", json=decision).status_code
+
+        placed, declined = place(), place(customer="bob")
+        for uuid, decision in [(placed, json.loads(shlex.split(approve)[-1])), (declined, {"approved": False})]:
+            reaches(uuid, "needs_approval")
+            assert decide(uuid, decision) == 202
         wait_for(lambda: "booking a parcel" in project.output)
+        wait_for(lambda: list(direct.jobs(name="refund", state="complete")))
         doomed.kill()
-        project.start(*work, CARRIER_SECONDS="0")
-        unsold = order | {"items": [*order["items"], {"product": "kettle", "quantity": 1}]}
-        assert outcome(http.post("/orders", json=unsold).json()["id"])["state"] == "failed"
-        receipt = outcome(placed)["receipt"]
+        project.start(*work, CARRIER_SECONDS="0", APPROVAL_DEADLINE="0.1s")
+        reaches(place(customer="cy"), "failed")
+        reaches(place(customer="di", items=[*order["items"], {"product": "kettle", "quantity": 1}]), "failed")
+        reaches(place(customer="ed", items=order["items"][:1]), "shipped")
+        receipt = reaches(placed, "shipped")["receipt"]
+        reaches(declined, "failed")
+        assert [decide(uuid, {"approved": True}) for uuid in (placed, declined, uuid4())] == [409, 409, 404]
         assert http.get(f"/orders/{uuid4()}").status_code == 404
+    wait_for(lambda: not direct.count())
     assert [line["amount"] for line in receipt["lines"]] == ["24.90", "26.10"] and receipt["total"] == "51.00"
-    assert (project.folder / "charges.txt").read_text() == f"{receipt['payment']} ada 51.00\n"
-    assert project.output.count("booking a parcel") >= 2
+    assert ledger("ada") == [(receipt["payment"], "51.00")]
+    for customer in ("bob", "cy"):
+        (payment, amount), refund = ledger(customer)
+        assert (amount, refund) == ("51.00", (payment, "refunded"))
+    assert not ledger("di") and [amount for _, amount in ledger("ed")] == ["24.90"]
+    assert project.output.count("booking a parcel") >= 3
