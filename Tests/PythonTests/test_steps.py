@@ -90,23 +90,24 @@ def test_a_mistake_with_a_step_trashes_the_job_at_once(app, job_board):
 
 
 def test_a_step_is_stored_after_an_outage_that_outlasts_the_client_s_timeout(app, proxy, direct, monkeypatch):
-    calls, attempts, record = [], [], workflows.record_without_answer
+    calls, attempts, senders = [], [], {name: getattr(workflows, name) for name in ("record_each", "record_without_answer")}
 
-    def impatiently(cluster, *args):
+    def impatiently(send, cluster, *args):
         attempts.append(1)
-        return record(cluster.using(timeout=0.05 if len(attempts) == 1 else PATIENCE), *args)
+        return send(cluster.using(timeout=0.05 if len(attempts) < 3 else PATIENCE), *args)
 
     def charge():
         calls.append(1)
-        proxy.drops = lambda _, __, body, ___: b'"record"' in body and len(attempts) == 1
+        proxy.drops = lambda _, __, body, ___: b'"record"' in body and len(attempts) < 3
         return "paid"
 
-    monkeypatch.setattr(workflows, "record_without_answer", impatiently)
+    for name, send in senders.items():
+        monkeypatch.setattr(workflows, name, functools.partial(impatiently, send))
     handle = app.task(name="t")(lambda: current().step("charge", charge)).post()
     jobboard.App._redirect = jobboard.Client(proxy.url, direct.board, timeout=PATIENCE)
     with working(app):
         assert handle.result(PATIENCE) == "paid"
-    assert (calls, len(attempts), handle.job.claims) == ([1], 2, 1)
+    assert (calls, len(attempts), handle.job.claims) == ([1], 3, 1)
 
 
 def test_no_step_starts_once_the_claim_has_ended(app, direct):

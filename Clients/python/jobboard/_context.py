@@ -230,7 +230,7 @@ class Context:
         result can't be stored, `post` is called inside a step, or the cluster is not finalized to format 3.
         """
         with StepCall(self, name, function, returns, keep_on) as step:
-            if not step.is_recorded:
+            if not step.is_replayed:
                 step.prepare()
                 try:
                     result: Any = function()
@@ -254,7 +254,7 @@ class Context:
         import asyncio
 
         with StepCall(self, name, function, returns, keep_on) as step:
-            if not step.is_recorded:
+            if not step.is_replayed:
                 step.task = asyncio.current_task()
                 if self._journal.is_known_to_record and self._journal.has_own_place(name):
                     step.prepare()

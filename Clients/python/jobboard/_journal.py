@@ -6,6 +6,7 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
+from jobboard import _recorder
 from jobboard._checkpoint import ERRORS, STEPS, UNSTORED, Checkpoint, copied
 from jobboard._client import Client
 from jobboard._core import formats, values, workflows
@@ -24,11 +25,16 @@ def _size(name: str, value: Any = None, subject: str | None = None) -> int:
     except ValueError:
         # Another program may have stored a number that Python can't write.
         length = len(str(value))
-    return _OVERHEAD + len(name.encode()) + len((subject or "").encode()) + length
+    return _OVERHEAD + len(name.encode()) + (len(subject.encode()) if subject else 0) + length
 
 
 def _step(name: str, kind: str, state: str, value: Any = None) -> Step:
     return Step.from_json({"name": name, "kind": kind, "state": state, "value": value})
+
+
+def value_of(step: Step) -> Any:
+    """The task may change what it gets."""
+    return copied(step.value, "the result") if isinstance(step.value, dict | list) else step.value
 
 
 class Journal:
@@ -121,7 +127,9 @@ class Journal:
         """`state`: done, failed or unstored."""
         if is_own:
             try:
-                self.record([new := new_step(name, state, value)])
+                new = _new_step(name, state, value)
+                if not (_recorder.is_shared(new) and _recorder.record(self.client, self.job, new)):
+                    self.record([new])
                 self.note(new, "value", state)
                 return
             except Unsupported:
@@ -158,7 +166,7 @@ class Journal:
                 self.steps[step.name] = step
 
 
-def new_step(name: str, state: str, value: Any) -> NewStep:
+def _new_step(name: str, state: str, value: Any) -> NewStep:
     if state == "failed":
         return NewStep.error(name, value["type"], value["message"])
     return NewStep.unstored(name) if state == "unstored" else NewStep(name, value)

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import functools
 import inspect
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any, Protocol
 
-from jobboard import _convert
-from jobboard._checkpoint import copied
+from jobboard import _convert, _recorder
 from jobboard._core import values
 from jobboard._core.steps import NewStep
-from jobboard._journal import Journal
+from jobboard._journal import Journal, value_of
 from jobboard._rules import Exceptions, FinalErrors, Rules, classes, summary
 from jobboard._waits import Suspended, check_kind, used_twice
 from jobboard.errors import ClaimLost, InvalidArgument, StepFailed, TooLarge, Unsupported
@@ -43,15 +41,20 @@ class StepCall:
     #: Its result is recorded as a step, and not in the checkpoint.
     _is_own = False
     task: Any = None
+    keep_on: tuple[type[BaseException], ...] = ()
+    _type: _convert.Type | None = None
     #: The error of `keep_on` that it has raised.
     kept: BaseException | None = None
 
     def __init__(self, context: _Run, name: str, function: Callable[[], Any], returns: Any, keep_on: Exceptions) -> None:
         self._context, self._journal, self._finals, self.name = context, context._journal, context._finals, name
         self._threads: set[object] = set()
+        if not isinstance(name, str) or not name or not callable(function):
+            usage = 'a step takes a name and a function, as in step("charge", lambda: charge(order))'
+            raise self._finals.mark(InvalidArgument(usage))
+        if not keep_on and returns is None and not context._rules.convert:
+            return
         with self._finals.marking():
-            if not isinstance(name, str) or not name or not callable(function):
-                raise InvalidArgument('a step takes a name and a function, as in step("charge", lambda: charge(order))')
             self.keep_on, what = classes(keep_on or (), "keep_on"), f"the result of the step {name!r}"
             self._type = None if returns is None else _convert.Type(returns, what)
             if returns is None and context._rules.convert:
@@ -69,13 +72,13 @@ class StepCall:
                 check_kind(recorded, "value")
         if (earlier := context._steps.setdefault(self.name, self)) is not self and not earlier.has_failed:
             raise self._finals.mark(used_twice(self.name))
-        context._steps[self.name], self._threads, self._is_replayed = self, earlier._threads, recorded is not None
+        context._steps[self.name], self._threads, self.is_replayed = self, earlier._threads, recorded is not None
         self._outer = running_step.set(self)
         return self
 
     def __exit__(self, *_: object) -> None:
         running_step.reset(self._outer)
-        self.has_failed, self._has_ended = not self.is_recorded, True
+        self.has_failed, self._has_ended = self._recorded is None, True
         if self.has_failed:
             self._journal.release(self.name)
 
@@ -89,10 +92,6 @@ class StepCall:
     @property
     def _recorded(self) -> Step | None:
         return self._journal.find(self.name, with_errors=bool(self.keep_on))
-
-    @property
-    def is_recorded(self) -> bool:
-        return self._recorded is not None
 
     def cancel(self) -> None:
         """From any thread, and only once so that it can clean up."""
@@ -130,21 +129,31 @@ class StepCall:
             raise self._finals.mark(type(error)(text)) from None
 
     def start_recording(self, result: Any) -> Awaitable[None]:
-        """`record` for the event loop."""
+        """`record` for the event loop. A small result needs no thread."""
         import asyncio
 
-        from jobboard import _recorder
-
-        alone = functools.partial(self.record, result)
+        loop, new, journal = asyncio.get_running_loop(), None, self._journal
         if self._is_own and self.kept is None:
             # `record` meets any error again, and handles it.
             with suppress(Exception):
-                plain = result if self._type is None else self._type.dump_loosely(result, omits_unset=True)
-                future = _recorder.record(self._journal, NewStep(self.name, plain), alone)
-                self._threads.add(future)
-                future.add_done_callback(self._threads.discard)
-                return future
-        return asyncio.get_running_loop().run_in_executor(None, alone)
+                new = NewStep(self.name, result if self._type is None else self._type.dump_loosely(result, omits_unset=True))
+        if new is None or not _recorder.is_shared(new):
+            return loop.run_in_executor(None, self.record, result)
+
+        def done(is_recorded: bool) -> None:
+            if is_recorded:
+                journal.note(new, "value", "done")
+                future.set_result(None)
+            else:
+                loop.run_in_executor(None, self.record, result).add_done_callback(pass_on)
+
+        def pass_on(alone: asyncio.Future[None]) -> None:
+            future.set_result(None) if (error := alone.exception()) is None else future.set_exception(error)
+
+        self._threads.add(future := loop.create_future())
+        future.add_done_callback(self._threads.discard)
+        _recorder.record_later(journal.client, journal.job, new, done)
+        return future
 
     def result(self) -> Any:
         step = self._recorded
@@ -153,11 +162,11 @@ class StepCall:
             # Another program may have kept any value.
             kept = {"type": "an error", "message": step.value} | (step.value if isinstance(step.value, dict) else {})
             raise StepFailed(f"the step {self.name!r} has raised {kept['type']}: {kept['message']}", details=kept) from self.kept
-        plain = copied(step.value, "the result")
+        plain = value_of(step)
         try:
             return plain if self._type is None else self._type.load(plain)
         except Exception as error:
-            if self._is_replayed and isinstance(error, InvalidArgument):
+            if self.is_replayed and isinstance(error, InvalidArgument):
                 self._context._leave_to_another(str(error))
             self._finals.mark(error)
             raise

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Any
 
-from jobboard._checkpoint import copied
 from jobboard._core import formats, values
 from jobboard._core.posts import NewJob
 from jobboard._core.steps import MOST_AT_ONCE, NewStep, batches, checked_name
 from jobboard._core.values import Duration
 from jobboard._core.workflows import Suspend
-from jobboard._journal import Journal
+from jobboard._journal import Journal, value_of
 from jobboard._rules import final
 from jobboard.errors import InvalidArgument, JobboardError, JobCancelled, JobFailed
 from jobboard.models import Step
@@ -93,7 +92,7 @@ class Wait:
                 raise final(TimeoutError(f"the signal {self._signal!r} has not come in time"))
             if step.state == "failed":
                 raise final(_failure(step))
-        return [copied(step.value, "the result") for step in steps]
+        return [value_of(step) for step in steps]
 
 
 def _failure(step: Step) -> JobFailed:
