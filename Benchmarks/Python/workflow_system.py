@@ -6,7 +6,7 @@ import signal
 import sys
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 
@@ -57,15 +57,18 @@ class System(ABC):
         """Waits for them."""
 
     def rate(self, variant: Variant, count: int, workers: int) -> servers.Figures:
-        """Times a backlog from its first step to its last."""
-        server_pids, runs = self.stage.all_pids(), Runs(self.stage.folder)
-        workflows = self.start("chain", count)
-        with self._working(variant.command, workers) as worker_pids:
-            self._wait(runs, 1)
-            costs = servers.measure(runs.count, lambda: self._wait(runs, count * STEPS), worker_pids(), server_pids)
+        """Empties a backlog. The first tenth of the steps is left out, since the workers start and connect."""
+        runs, workflows, steps = Runs(self.stage.folder), self.start("chain", count), count * STEPS
+        with self._working(variant.command, workers) as roots:
+            self._wait(runs, steps // 10)
+            # Only now, since PostgreSQL has a process for each connection.
+            python = [pid for worker in roots for pid in processes.tree(worker)]
+            others = [pid for pid in self.stage.all_pids() if pid not in python]
+            # The last pause of the wait makes its end inexact, so the rate is taken from the steps' own times.
+            costs = servers.measure(runs.count, lambda: self._wait(runs, steps), python, others)
             self._check(workflows, [expected(number, STEPS) for number in range(count)], runs, STEPS)
-        times = runs.times()
-        return servers.Figures(count / (times[-1] - times[0]), costs.client * STEPS, costs.servers * STEPS)
+        times = runs.times()[steps // 10 :]
+        return servers.Figures((len(times) - 1) / STEPS / (times[-1] - times[0]), costs.client * STEPS, costs.servers * STEPS)
 
     def latencies(self, count: int) -> list[float]:
         """Milliseconds from the call that sends a signal to the start of the next step, for one signal at a time."""
@@ -86,10 +89,9 @@ class System(ABC):
         return [(ran - began) * 1000 for began, ran in zip(sent, runs.times()[count:], strict=True)]
 
     @contextmanager
-    def _working(self, command: list[str], count: int) -> Iterator[Callable[[], list[int]]]:
+    def _working(self, command: list[str], count: int) -> Iterator[list[int]]:
         names = [f"worker{number}" for number in range(count)]
-        workers = [self.stage.spawn(name, [sys.executable, *command], env=self.environment) for name in names]
-        yield lambda: [pid for worker in workers for pid in processes.tree(worker.pid)]
+        yield [self.stage.spawn(name, [sys.executable, *command], env=self.environment).pid for name in names]
         for name in names:
             self.stage.end(name, signal.SIGTERM)
 
