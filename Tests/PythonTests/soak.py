@@ -187,21 +187,25 @@ def soak(folder, seed, jobs, program=None, cgroup=None):
     return run.record
 
 
+def server(parser):
+    program = os.environ.get("JOBBOARD") or str(Path(__file__).parents[2] / ".build/debug/jobboard")
+    if not shutil.which(program):
+        parser.error(f"there is no server at {program}; build it, or set JOBBOARD")
+    return program
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--jobs", type=int, default=10_000, help="healthy jobs (default: 10000)")
     options, started = parser.parse_args(), time.monotonic()
-    program = Path(os.environ.get("JOBBOARD") or Path(__file__).parents[2] / ".build/debug/jobboard")
     if options.jobs < 1:
         parser.error("--jobs must be at least 1")
-    if not shutil.which(program):
-        parser.error(f"there is no server at {program}; build it, or set JOBBOARD")
-    folder = Path(tempfile.mkdtemp(prefix="jobboard-soak-"))
+    program, folder = server(parser), Path(tempfile.mkdtemp(prefix="jobboard-soak-"))
     with memory_cgroup() as cgroup:
         memory = "in a cgroup" if cgroup else "only in pretence, by SIGKILL: no cgroup could be made"
         print(f"The workers' log is {folder}/output. Memory is exhausted {memory}.", flush=True)
-        record = soak(folder, options.seed, options.jobs, str(program), cgroup)
+        record = soak(folder, options.seed, options.jobs, program, cgroup)
     for problem in (problems := list(record.problems())):
         print(problem)
     if not problems:
