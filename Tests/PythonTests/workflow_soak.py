@@ -33,8 +33,8 @@ SHARES = {"order": 70, "shared": 25, "doomed": 5}
 EVERY = {"kill": 250, "deploy": 300, "leader": 500}
 #: The workers, and their boards.
 SEATS = {"new1": ("flows", "shared"), "new2": ("flows", "shared"), "old": ("shared",)}
-#: Unfinished jobs above which posting pauses, so that a slow machine still has its faults among the workflows.
-BACKLOG = 1500
+#: Ready jobs above which posting pauses. Otherwise a slow machine would have its faults and signals before the workflows run.
+BACKLOG = 40
 
 
 def plan(chance, workflows):
@@ -109,6 +109,9 @@ class Soak:
             with contextlib.suppress(jobboard.errors.Unclaimable):
                 client.signal(job, "late", key)
 
+    def has_short_queue(self):
+        return sum(client.status().ready for client in self.boards.values()) < BACKLOG
+
     def unfinished(self):
         return sum(client.count() for client in self.boards.values())
 
@@ -119,8 +122,8 @@ class Soak:
             try:
                 for self.posted, workflow in enumerate(workflows):
                     time.sleep(max(began + seconds * self.posted / len(workflows) - time.monotonic(), 0))
-                    if self.posted % 50 == 0:
-                        wait_for(lambda: self.unfinished() < BACKLOG, "the workers take jobs")
+                    if self.posted % 10 == 0:
+                        wait_for(self.has_short_queue, "the workers take jobs")
                     futures.append(pool.submit(self.accompany, *workflow))
             finally:
                 self.posted = len(workflows)
@@ -177,13 +180,13 @@ def main():
     record, counts = run.record, Counter(run.faults)
     problems, excuses = list(record.problems()), Counter(excuse for _, excuse in record.repeats)
     handovers = [record.handovers("old", "new"), record.handovers("new", "old")]
-    if options.workflows >= 5000 and not (excuses["killed"] and all(handovers)):
-        problems.append("the run shows too little: no kill interrupted a step, or the versions didn't take turns")
+    late = Counter(values == {"timed out"} for (_, step), values in record.given.items() if step == "late")
+    if options.workflows >= 5000 and not all([excuses["killed"], *handovers, late[False], late[True]]):
+        problems.append("the run shows too little: it needs interrupted steps, turns of both versions, and both ends of a race")
     for problem in problems:
         print(problem)
     if not problems:
         shutil.rmtree(folder)
-    late = Counter(values == {"timed out"} for (_, step), values in record.given.items() if step == "late")
     print(f"{len(record.jobs)} jobs ran {len(record.calls)} steps; {late[False]} signals beat a timeout, {late[True]} did not")
     print(f"unrecorded steps ran again {excuses['killed']} times after a kill, and {excuses['lost']} times after a lost claim")
     print(f"jobs went {handovers[0]} times from a worker of 0.3.0 to one of today, and {handovers[1]} times the other way")
