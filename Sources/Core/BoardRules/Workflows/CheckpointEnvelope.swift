@@ -66,6 +66,16 @@ extension JobExtras {
 }
 
 extension Job {
+    /// The job as a list gives it.
+    package func listed(_ limits: BoardLimits) -> Job {
+        guard let values = workflow?.values else { return self }
+        var job = showingSteps(limits).withoutSteps
+        if !values.inbox.isEmpty || extras?.hidesSteps(most: limits.checkpointBytes) == true {
+            job.changeWorkflow { $0.omitted = values.entryCount }
+        }
+        return job
+    }
+
     /// The job as a claim or a read gives it: with its steps in the checkpoint too, if that can show them.
     package func showingSteps(_ limits: BoardLimits) -> Job {
         guard let shown = extras?.shownCheckpoint(most: limits.checkpointBytes) else { return self }

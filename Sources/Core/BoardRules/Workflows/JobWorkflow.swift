@@ -12,6 +12,8 @@ package final class JobWorkflow: Sendable, Equatable {
         package var hookJob: JobID?
         /// The job has suspended, or has recorded a sleep, a wait or a call. It then counts as running between its claims.
         package var hasWaited = false
+        /// Only in a list: the number of steps and signals that the job has, if its checkpoint doesn't show them all.
+        package var omitted = 0
 
         package init() {}
 
@@ -95,7 +97,7 @@ package struct JobCaller: Sendable, Equatable {
     package let link: JobLink
     /// The child goes on when its caller is trashed.
     package let isDetached: Bool
-    /// The number of its ancestors in its own group. In a `fifo` group, a greater one goes first.
+    /// 0, or one more than the lead of its ancestors in its own group. In a `fifo` group, a greater one goes first.
     package let lead: UInt8
 
     package init(_ link: JobLink, isDetached: Bool, lead: UInt8) {
@@ -129,6 +131,8 @@ extension Job {
     public var steps: [JobStep] { workflow.map { Array($0.values.steps) } ?? [] }
     /// The signals that no wait has taken yet, the oldest first. An answer has them if it has the `steps`.
     public var signals: [JobSignal] { workflow?.values.inbox ?? [] }
+    /// In a list, the number of the job's steps and signals, unless its `checkpoint` shows them all. Otherwise 0.
+    public var omittedSteps: Int { workflow?.values.omitted ?? 0 }
     /// What the job waits for; nil unless it is suspended. A suspended job is `unclaimed`.
     public var suspension: JobSuspension? { workflow?.values.suspension }
     /// The job that posted this one as its child.

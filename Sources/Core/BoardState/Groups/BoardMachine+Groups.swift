@@ -32,7 +32,7 @@ extension BoardMachine {
             groups.assign(job: slot, named: slots.name(of: slot), to: group)
         }
         // A child goes before the callers that wait for it.
-        let lead = UInt64(slots[slot].workflow?.values.caller?.lead ?? 0)
+        let lead = UInt64(slots[slot].lead)
         groups.move(job: slot, inLineAt: (UInt64(JobCaller.longestLead) - lead) << 58 | position, from: old, to: new)
         let index = groups.index(ofJob: slot)
         offer(index)

@@ -94,7 +94,7 @@ extension BoardMachine {
             return []
         }
         var candidates = jobs.filter { slots[$0].state == .unclaimed }
-        func place(_ slot: Slot) -> (Int, UInt64) { (-Int(slots[slot].workflow?.values.caller?.lead ?? 0), slots[slot].position) }
+        func place(_ slot: Slot) -> (Int, UInt64) { (-Int(slots[slot].lead), slots[slot].position) }
         if policy?.order == .fifo { candidates = candidates.min { place($0) < place($1) }.map { [$0] } ?? [] }
         let paused = boards[group.board].policy?.unclaimableNames ?? []
         let claimable = candidates.filter { slots[$0].isReady && !paused.contains(slots.name(of: $0)) }

@@ -123,7 +123,7 @@ private struct PageBuilder {
         }
         scansLeft -= matcher.records(toSearch: job.lastFailure)
         if matches {
-            let job = job.showingSteps(limits).withoutSteps
+            let job = job.listed(limits)
             page.jobs.append(job)
             bytesLeft -= job.answerBytes
         }

@@ -25,7 +25,7 @@ extension BoardMachine {
     /// name index. If the board has many jobs, it does nothing else: it claims no job and must be repeated.
     package func needsNameIndex(_ want: ClaimNext) -> Bool {
         guard want.name != nil, let board = boards.indexes[want.board] else { return false }
-        guard !boards[board].hasNames, boards[board].ready > 0 else { return false }
+        guard !boards[board].hasNames, boards[board].ready > 0 || firstAside(for: want, on: board) != nil else { return false }
         return !(boards[board].policy?.stopsClaims(of: want.name) ?? false)
     }
 

@@ -30,7 +30,7 @@ extension BoardMachine {
             let operation = operations[offset]
             let applied = operate(operation, &claims, events: &events)
             let isBrief = applied.isPlainPost(operation)
-            room.answer -= isBrief ? Self.briefBytes : answerBytes(of: applied)
+            room.answer -= isBrief ? Self.briefBytes : answerBytes(of: applied) + operation.searchCost
             // The exchange is answered once, so a claim that found nothing stays without a job.
             let retained = retained(of: applied) ?? .done
             room.kept -= retained.cost
@@ -99,7 +99,7 @@ extension BoardMachine {
         var (outcomes, room) = ([Outcome](), Room(limits))
         for operation in operations where !room.isUsedUp {
             guard case .none(let outcome) = prospect(of: SessionCommand(operation: operation, key: key)) else { return .effect }
-            room.answer -= outcome.answerBytes
+            room.answer -= outcome.answerBytes + operation.searchCost
             room.kept -= (outcome.retained ?? .done).cost
             outcomes.append(outcome)
         }
@@ -140,6 +140,14 @@ extension BoardMachine {
             }
         }
         return outcomes
+    }
+}
+
+extension Command {
+    /// Each name is a search among a job's steps. Counting those as bytes of the answer bounds the work of an exchange.
+    fileprivate var searchCost: Int {
+        guard case .workflow(.record(let want)) = self else { return 0 }
+        return 64 * (want.steps.count + (want.wait?.names.count ?? 0))
     }
 }
 

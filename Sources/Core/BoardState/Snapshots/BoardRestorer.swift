@@ -222,7 +222,9 @@ package struct BoardRestorer: Sendable {
     private mutating func insert(_ saved: SavedJob) throws(BrokenInvariant) -> Slot {
         let job = saved.job
         try require(Int(saved.board) < machine.boards.count, "\(job.id) is on an unknown board")
-        try require(machine.slots.count < machine.limits.jobs, "there are too many jobs")
+        // Hooks can take the last places while a post that was admitted is carried out.
+        let most = machine.limits.jobs + (machine.follows(.hasNoWorkflows) ? 0 : machine.limits.postJobs)
+        try require(machine.slots.count < most, "there are too many jobs")
         try require(job.position >= 1 && job.position <= machine.lastPosition, "\(job.id): bad position")
         try require(
             (job.position...machine.lastPosition).contains(saved.lastEvent), "\(job.id): bad position of its last event")

@@ -9,6 +9,7 @@ extension BoardRestorer {
         try require(values.entryCount <= limits.steps && values.entryBytes <= limits.stepBytes, "\(job.id) has too many steps")
         let isBounded = values.steps.open.count <= limits.stepsAtOnce && values.inbox.count <= limits.inboxSignals
         try require(isBounded, "\(job.id) has too many waits or signals")
+        try require(values.omitted == 0, "\(job.id) lacks its steps")
         try require(job.state != .complete || values.entryCount == 0, "\(job.id) is complete and has steps")
         try require(values.isSuspensionSound && (isIdle || values.suspension == nil), "\(job.id) has an impossible suspension")
         let mayBeAside = isIdle && values.suspension == nil && job.extras?.values.isWaiting == false

@@ -101,10 +101,9 @@ extension BoardMachine {
             let job = jobs[index]
             if case .gone = steps[index] { return .gone(goneHolder(of: job.key, on: board)) }
             if steps[index].isNew {
-                let lead = job.group.map { name in
-                    lineage.count { slots[$0].extras?.values.group?.hasSameBytes(as: name) == true }
-                }
-                let calledBy = JobCaller(link(to: caller), isDetached: detached[index], lead: UInt8(lead ?? 0))
+                let lead = lineage.filter { job.group.map(slots[$0].isInGroup) == true }.map { slots[$0].lead + 1 }.max()
+                let calledBy = JobCaller(
+                    link(to: caller), isDetached: detached[index], lead: min(lead ?? 0, JobCaller.longestLead))
                 return .job(insert(job, on: boardForPost(board), caller: calledBy, holders: holders, events: &events))
             }
             if steps[index].hasEffect { _ = carryOut(steps[index], job, on: board, [], &events) }
@@ -179,6 +178,12 @@ extension BoardMachine {
         if let call = calls.isCalled(edge.to, by: caller), slots[call.slot].isOnBoard { return }
         _ = cancel(edge.slot, into: &events)
     }
+}
+
+extension JobRecord {
+    var lead: UInt8 { workflow?.values.caller?.lead ?? 0 }
+
+    fileprivate func isInGroup(_ name: String) -> Bool { extras?.values.group?.hasSameBytes(as: name) == true }
 }
 
 extension BoardMachine.PostStep {

@@ -40,6 +40,9 @@ extension BoardMachine {
         } else {
             changeWorkflow(of: slot) { $0.inbox.append(signal) }
         }
-        return job(in: slot).withoutBody
+        // The claim is not the sender's, so a repeated answer could not name its owner.
+        var job = job(in: slot).withoutBody
+        (job.owner, job.fence, job.claimEnd) = (nil, nil, nil)
+        return job
     }
 }

@@ -59,7 +59,7 @@ package struct Grant: Sendable, Equatable {
     /// The answer without what only `read` may see, and without what belongs to other boards.
     /// - Parameters:
     ///   - posted: the jobs of the request, if it was a post.
-    ///   - operations: those of the request, if it was an exchange.
+    ///   - operations: those of the request, if it was a write.
     package func redacted(_ response: Response, posted: [NewJob] = [], operations: [Command] = []) -> Response {
         guard !mayRead else { return boards.map { Self.confined(response, to: $0) } ?? response }
         switch response {
@@ -105,10 +105,15 @@ package struct Grant: Sendable, Equatable {
         case .claimed(let jobs):
             // A new claim has no progress, so any is a later one's.
             return .claimed(jobs.map { withoutResult($0.progress == nil ? $0 : changing($0) { $0.progress = nil }) })
-        case .changed(let job): return job.state == .complete ? outcome : .changed(withoutResult(job))
+        case .changed(let job):
+            if case .workflow(.signal)? = operations.first { return .changed(forPoster(job, sent: nil)) }
+            return job.state == .complete ? outcome : .changed(withoutResult(job))
         case .exchanged(let outcomes):
             return .exchanged(
-                outcomes.indices.map { redacted(outcomes[$0], $0 < operations.count ? operations[$0].facts.newJobs : []) })
+                outcomes.indices.map { offset in
+                    let operation = offset < operations.count ? [operations[offset]] : []
+                    return redacted(outcomes[offset], operation.first?.facts.newJobs ?? [], operation)
+                })
         case .sessionOpened, .sessionClosed, .done, .bulk, .refused, .created: return outcome
         }
     }

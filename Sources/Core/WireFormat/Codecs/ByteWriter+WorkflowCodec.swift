@@ -8,7 +8,7 @@ extension ByteWriter {
         varint(
             flag(values.hook != nil, 0) | flag(values.hookJob != nil, 1) | flag(!values.steps.isEmpty, 2)
                 | flag(!values.inbox.isEmpty, 3) | flag(values.suspension != nil, 4) | flag(values.caller != nil, 5)
-                | flag(values.hasWaited, 6))
+                | flag(values.hasWaited, 6) | flag(values.omitted > 0, 7))
         if let hook = values.hook { newJob(hook) }
         if let id = values.hookJob { jobID(id) }
         if !values.steps.isEmpty { varint(UInt64(values.steps.count)) }
@@ -20,10 +20,12 @@ extension ByteWriter {
             timestamp(signal.sentOn)
         }
         if let value = values.suspension { suspension(value) }
-        guard let caller = values.caller else { return }
-        link(caller.link)
-        bool(caller.isDetached)
-        u8(caller.lead)
+        if let caller = values.caller {
+            link(caller.link)
+            bool(caller.isDetached)
+            u8(caller.lead)
+        }
+        if values.omitted > 0 { varint(UInt64(values.omitted)) }
     }
 
     private mutating func step(_ step: JobStep) {
@@ -58,7 +60,7 @@ extension ByteWriter {
 extension ByteReader {
     /// `isPosted`: it belongs to a post, which can only have a hook.
     mutating func workflow(isPosted: Bool) throws(WireError) -> JobWorkflow? {
-        let flags = try flags(known: isPosted ? 0b11 : 0b111_1111)
+        let flags = try flags(known: isPosted ? 0b11 : 0b1111_1111)
         var values = JobWorkflow.Values()
         if flags.has(0) { values.hook = try newJob(mayHaveHook: false) }
         if flags.has(1) { values.hookJob = try jobID() }
@@ -71,7 +73,10 @@ extension ByteReader {
         if flags.has(4) { values.suspension = try suspension() }
         if flags.has(5) { values.caller = JobCaller(try link(), isDetached: try bool(), lead: try u8()) }
         values.hasWaited = flags.has(6)
-        guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty else {
+        if flags.has(7) { values.omitted = try number() }
+        guard flags != 0, flags.has(2) != values.steps.isEmpty, flags.has(3) != values.inbox.isEmpty,
+            flags.has(7) == (values.omitted > 0)
+        else {
             throw WireError("a field for no steps or no signals")
         }
         return JobWorkflow(values)

@@ -111,6 +111,9 @@ extension JobField {
         JobField(
             "signals", .object([JobSignal].jsonSchema), "The signals that no wait has taken yet.",
             get: .inExtras { $0.signals.unlessEmpty.map { .json($0.jsonText) } }),
+        JobField(
+            "omitted_steps", .number, "In a list, the number of steps and signals, unless the checkpoint shows them all.",
+            get: .inExtras { $0.omittedSteps > 0 ? .number(UInt64($0.omittedSteps)) : nil }),
         JobField("duplicate", .flag, "True in the response to a repeated post.", get: .ifDuplicate),
         JobField("partial", .flag, "True in a replayed response that lacks some fields.", get: .ifTrue { $0.isPartial }),
         JobField(

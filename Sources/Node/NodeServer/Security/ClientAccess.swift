@@ -103,7 +103,7 @@ final class ClientAccess {
         }
         if rule.isAdministrative { audit(request, rule, principal) }
         if let response = screenExchange(&request, for: principal) { return response }
-        if !principal.grant.mayRead, case .write(let call, _) = request, call.command.mayPost {
+        if !principal.grant.mayRead, case .write(let call, _) = request, call.command.mayShowOthersJobs {
             restricted[number] = (principal, call.command)
         } else if forwarding != nil, principal.grant.isRestricted {
             restricted[number] = (principal, nil)
@@ -158,10 +158,8 @@ final class ClientAccess {
         case .success(let principal):
             let open = restricted.isEmpty ? nil : restricted.removeValue(forKey: number)
             let grant = (open?.principal ?? principal).grant
-            guard case .exchange(let operations)? = open?.command else {
-                return grant.redacted(response, posted: open?.command?.facts.newJobs ?? [])
-            }
-            return grant.redacted(response, operations: operations)
+            return grant.redacted(
+                response, posted: open?.command?.facts.newJobs ?? [], operations: open?.command?.operations ?? [])
         case .failure(var error):
             error.outcome = .unknown
             return .failed(error)
@@ -223,10 +221,10 @@ final class ClientAccess {
 }
 
 extension Command {
-    /// Whether its answer may have posted jobs.
-    fileprivate var mayPost: Bool {
+    /// Whether its answer may have jobs that the caller does not hold.
+    fileprivate var mayShowOthersJobs: Bool {
         switch self {
-        case .post, .exchange: true
+        case .post, .exchange, .workflow(.signal): true
         default: false
         }
     }
