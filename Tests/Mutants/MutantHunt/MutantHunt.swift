@@ -7,6 +7,7 @@ import Simulation
 ///     MutantHunt members NODES SEEDS [FIRST]     the same, but only the seeds with changes of members
 ///     MutantHunt flow NODES SEEDS [FIRST]        the same, but only those with groups, schedules and dependencies
 ///     MutantHunt archive NODES SEEDS [FIRST]     the same, but only those with journals and finished jobs
+///     MutantHunt workflows NODES SEEDS [FIRST]   the same, but only those with workflows
 ///     MutantHunt log SEEDS [FIRST]               one log on one disk, with the same seeds
 ///     MutantHunt search NAME                     all states within the bounds of that name
 ///
@@ -19,12 +20,13 @@ import Simulation
     static func main() {
         let words = Array(CommandLine.arguments.dropFirst())
         switch (words.first, words.count) {
-        case ("simulator", 3...4), ("members", 3...4), ("flow", 3...4), ("archive", 3...4):
+        case ("simulator", 3...4), ("members", 3...4), ("flow", 3...4), ("archive", 3...4), ("workflows", 3...4):
             guard let nodes = Int(words[1]), (1...15).contains(nodes) else { usage() }
             sweep(words[2...]) { seed in
                 if words[0] == "members", !Feature.members.isDrawn(by: seed) { return }
                 if words[0] == "flow", !Feature.groups.isDrawn(by: seed) { return }
                 if words[0] == "archive", !Feature.journals.isDrawn(by: seed) || !Feature.results.isDrawn(by: seed) { return }
+                if words[0] == "workflows", !Feature.workflows.isDrawn(by: seed) { return }
                 var cluster = SimulatedCluster(seed: seed, nodes: nodes)
                 _ = try cluster.run(milliseconds: milliseconds)
             }
@@ -71,7 +73,7 @@ import Simulation
     }
 
     private static func usage() -> Never {
-        say("usage: MutantHunt simulator|members|flow|archive NODES SEEDS [FIRST] | log SEEDS [FIRST] | search NAME")
+        say("usage: MutantHunt simulator|members|flow|archive|workflows NODES SEEDS [FIRST] | log SEEDS [FIRST] | search NAME")
         exit(64)
     }
 

@@ -66,7 +66,7 @@ struct ConversationFuzzer {
     }
 
     private mutating func request(_ session: UInt64, _ sequence: UInt64) -> Request {
-        switch UInt8.random(in: 0...21, using: &dice) {
+        switch UInt8.random(in: 0...24, using: &dice) {
         case 0: return .read(.job(board: chance(0.5) ? nil : text(), job()), fresh: chance(0.5))
         case 1: return .read(.owner(board: text(), job()), fresh: chance(0.5))
         case 2: return .read(.jobs(jobsQuery()), fresh: chance(0.5))
@@ -95,6 +95,10 @@ struct ConversationFuzzer {
         case 16:
             let cursor = chance(0.5) ? nil : BulkPreview.Cursor(after: number(), last: number())
             return .read(chance(0.3) ? .bulkOperations : .bulkPreview(bulkRequest(), from: cursor), fresh: chance(0.5))
+        case 17:
+            return .read(
+                .flow(board: text(), .steps(job(), from: chance(0.5) ? "\(number())" : text(), limit: short())),
+                fresh: chance(0.5))
         default:
             return StrangerSpeech.command(
                 command(), session: chance(0.7) ? session : number(), sequence: chance(0.8) ? sequence : number(),
@@ -110,22 +114,25 @@ struct ConversationFuzzer {
     private mutating func filter() -> JobFilter {
         let terms: [JobFilter.Term] = [
             .state([.unclaimed, .complete]), .owner(text()), .name(text()), .namePrefix(text()), .tag(text()),
-            .age(atLeastMilliseconds: number()), .position(atMost: number()), .failure(containing: text()),
+            .age(atLeastMilliseconds: number()), .position(atMost: number()), .failure(containing: text()), .waitsFor(text()),
         ]
         return JobFilter(terms.filter { _ in chance(0.2) })
     }
 
     private mutating func command() -> Command {
         let lease = chance(0.5) ? nil : short()
-        switch UInt8.random(in: 0...18, using: &dice) {
+        switch UInt8.random(in: 0...23, using: &dice) {
         case 0: return .closeSession
         case 1: return .post(board: text(), jobs: (0..<Int.random(in: 0...8, using: &dice)).map { _ in newJob() })
-        case 2: return .claim(board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key())
+        case 2:
+            return .claim(
+                board: text(), job: job(), who: text(), leaseMilliseconds: lease, session: key(), seesSteps: chance(0.5))
         case 3:
-            return .claimNext(
-                ClaimNext(
-                    board: text(), who: text(), count: short(), leaseMilliseconds: lease,
-                    priorities: chance(0.5) ? [] : [.high, .low], name: chance(0.5) ? nil : text(), session: key()))
+            var want = ClaimNext(
+                board: text(), who: text(), count: short(), leaseMilliseconds: lease,
+                priorities: chance(0.5) ? [] : [.high, .low], name: chance(0.5) ? nil : text(), session: key())
+            want.seesSteps = chance(0.5)
+            return .claimNext(want)
         case 4: return .extend(credential(), leaseMilliseconds: lease)
         case 5:
             return .abandon(credential(), delayMilliseconds: chance(0.5) ? nil : number(), failure: chance(0.5) ? nil : text())
@@ -149,11 +156,41 @@ struct ConversationFuzzer {
         case 11: return .configure(board: text(), settings(), resets: chance(0.5))
         case 14: return .abandonUnstarted(credential(), delayMilliseconds: chance(0.5) ? nil : number())
         case 15...17: return .exchange((0..<Int.random(in: 0...4, using: &dice)).map { _ in operation() })
+        case 18...22: return .workflow(workflowCommand())
         default:
             return .consume(
                 credential(), result: chance(0.5) ? nil : Array(text().utf8), followUps: chance(0.5) ? [] : [newJob(), newJob()])
         }
     }
+
+    private mutating func workflowCommand() -> WorkflowCommand {
+        if chance(0.3) {
+            return .signal(board: text(), to: chance(0.5) ? .job(job()) : .key(text()), name: text(), value: json())
+        }
+        if chance(0.3) {
+            let resets: [StepReset] = [.keepSteps, .fromStep(text()), .afresh]
+            return .restore(board: text(), job: job(), resets.randomElement(using: &dice) ?? .afresh, revives: chance(0.5))
+        }
+        let steps = (0..<Int.random(in: 0...4, using: &dice)).map { _ in NewStep(text(), stepAction()) }
+        let wait = chance(0.5) ? nil : StepWait(chance(0.5) ? steps.map(\.name) : [text()], needsAll: chance(0.5))
+        return .record(StepRequest(credential(), steps: steps, childBoard: chance(0.7) ? nil : text(), wait: wait))
+    }
+
+    private mutating func stepAction() -> NewStep.Action {
+        let deadline: StepDeadline =
+            chance(0.5) ? .after(milliseconds: number()) : .at(JobTimestamp(milliseconds: Int64(bitPattern: number())))
+        switch UInt8.random(in: 0...5, using: &dice) {
+        case 0: return .value(json())
+        case 1: return .error(json())
+        case 2: return .unstored
+        case 3: return .sleep(deadline)
+        case 4: return .signal(text(), timeout: chance(0.5) ? nil : deadline)
+        default: return .child(newJob(), isDetached: chance(0.5))
+        }
+    }
+
+    /// Half of the time it is none.
+    private mutating func json() -> [UInt8] { Array((chance(0.5) ? "[\(number())]" : text()).utf8) }
 
     private mutating func operation() -> Command {
         let any = command()
@@ -206,6 +243,7 @@ struct ConversationFuzzer {
         if chance(0.2) { job.failureLimit = short() }
         if chance(0.2) { job.notBefore = JobTimestamp(milliseconds: Int64(bitPattern: number())) }
         if chance(0.2) { job.book = JobBook(uuid: job.id, name: text()) }
+        if chance(0.2) { job.onTrash = newJob() }
         return job
     }
 

@@ -248,7 +248,8 @@ struct ClusterChecker {
                 throw Violation("node \(engine.replica.id) has a board that differs from the log's")
             }
         }
-        for job in posted where !reference.purged.contains(job) {
+        let purged = reference.purged
+        for job in posted where !purged.contains(job) {
             guard let state = engines[0].state.machine.job(job, on: SimulatedClient.board)?.state else {
                 throw Violation("acknowledged job \(job) is missing")
             }

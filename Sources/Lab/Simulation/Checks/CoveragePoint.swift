@@ -163,6 +163,16 @@ package enum CoveragePoint: String, Sendable, CaseIterable {
     case exchangesFull = "exchanges_full"
     case exchangesAnsweredAfterFailOver = "exchanges_answered_after_fail_over"
     case unstartedAbandons = "unstarted_abandons"
+    case suspensions
+    case signalsReceived = "signals_received"
+    case waitsTimedOut = "waits_timed_out"
+    case childrenEnded = "children_ended"
+    case childrenCalledAgain = "children_called_again"
+    case hooksFired = "hooks_fired"
+    case stepsReset = "steps_reset"
+    case stepsShownToOldWorkers = "steps_shown_to_old_workers"
+    /// Entries after which a job waited for a newer worker.
+    case jobsSetAside = "jobs_set_aside"
 
     /// The first point that is observed, not injected.
     private static let firstSeen = CoveragePoint.starts

@@ -79,6 +79,8 @@ extension Outcome {
         switch (self, operation) {
         // It may repeat an earlier consume.
         case (.changed, .consume): false
+        // The job may have had all these steps.
+        case (.changed, .workflow(.record(let want))): want.wait != nil
         case (.changed, _), (.created, _): true
         case (.claimed(let jobs), _): !jobs.isEmpty
         case (.posted(_, let duplicates), _): duplicates.contains(false)

@@ -34,6 +34,8 @@ extension SimulatedClient {
         /// The goals of an exchange; any other goal is its only part.
         var parts: [Goal] { if case .exchange(let parts) = self { parts } else { [self] } }
 
+        var isSignal: Bool { if case .board(.workflow(.signal)) = self { true } else { false } }
+
         /// A post whose key another job has may change that job, and says that it posted nothing.
         var mayChangeAnotherJob: Bool { if case .post(let job) = self { job.onConflict != .same } else { false } }
     }

@@ -42,6 +42,7 @@ extension SimulatedClient {
         var board: SplitMix64?
         var flow: SimulatedFlow?
         var results: SimulatedResults?
+        var workflows: SimulatedWorkflows?
         var exchanges: SimulatedExchanges?
     }
 }

@@ -52,16 +52,23 @@ struct SimulatedClient {
     mutating func choose(_ random: inout SplitMix64, known: [JobID], format: DataFormat, at time: UInt64) {
         operations = []
         choices.exchanges?.learn(format)
+        choices.workflows?.learn(format)
         if session == 0 { return openSession(&random) }
         let who = name
         var chosen =
-            choices.results?.goal(as: who) ?? (boardCommand() ?? bulk.command() ?? choices.flow?.command(as: who)).map(Goal.board)
+            sideGoal() ?? (boardCommand() ?? bulk.command() ?? choices.flow?.command(as: who)).map(Goal.board)
             ?? owning?.choose() ?? jobGoal(&random, known: known)
         if isOperation(chosen), let count = choices.exchanges?.operationCount() {
             chosen = exchange(beginningWith: chosen, atMost: count, &random, known: known)
         }
         begin(chosen, at: time)
-        if operations.contains(where: { $0?.changesBoard == true }) { idempotency.chooseKey(for: who) }
+        if operations.contains(where: { $0?.changesBoard == true }) || chosen.isSignal { idempotency.chooseKey(for: who) }
+    }
+
+    /// Sometimes, something to do on the boards of results and workflows.
+    mutating func sideGoal() -> Goal? {
+        let who = name
+        return choices.results?.goal(as: who) ?? choices.workflows?.command(as: who).map(Goal.board)
     }
 
     /// Something to do with the jobs of the usual board.
@@ -179,10 +186,12 @@ struct SimulatedClient {
     }
 
     /// Called after all faults have ended, to claim and consume all remaining jobs.
-    mutating func chooseToDrain(_ random: inout SplitMix64, at time: UInt64) {
+    mutating func chooseToDrain(_ random: inout SplitMix64, hasWorkflows: Bool, at time: UInt64) {
         operations = []
         owning?.chooseToDrain()
         if session == 0 { return openSession(&random) }
+        let who = name
+        if hasWorkflows, let command = choices.workflows?.commandToDrain(as: who) { return begin(.board(command), at: time) }
         guard let claim = jobs.held.popLast() else { return begin(.claimNext(count: 4, lease: 5000, name: nil), at: time) }
         begin(.consume(claim.job, fence: claim.fence, followUp: nil), at: time)
     }

@@ -25,20 +25,14 @@ extension SimulatedClient {
     /// With small budgets, nodes are not prepared for much larger commands.
     private static let exchangeBytes = 2800
 
-    func isOperation(_ goal: Goal) -> Bool {
-        switch command(for: goal) {
-        case .post, .claim, .claimNext, .extend, .abandon, .abandonUnstarted, .consume, .trash: true
-        default: false
-        }
-    }
+    func isOperation(_ goal: Goal) -> Bool { command(for: goal)?.isOperation == true }
 
     /// Adds goals for all boards. Those that don't fit are forgotten.
     mutating func exchange(beginningWith first: Goal, atMost count: Int, _ random: inout SplitMix64, known: [JobID]) -> Goal {
         let who = name
         var parts = [first]
         for _ in 1..<count {
-            var next =
-                choices.results?.goal(as: who) ?? choices.flow?.command(as: who).map(Goal.board) ?? jobGoal(&random, known: known)
+            var next = sideGoal() ?? choices.flow?.command(as: who).map(Goal.board) ?? jobGoal(&random, known: known)
             if case .claimNext(let most, let lease, let wanted, _) = next, case .claimNext? = parts.last {
                 next = .claimNext(count: most, lease: lease, name: wanted, fillsUp: random.below(2) == 0)
             }

@@ -37,6 +37,8 @@ struct ClusterSetup {
         if workload.hasExchanges, random.below(3) == 0 {
             (settings.limits.exchangeBytes, settings.limits.exchangeKeptBytes) = (300 << Int(random.below(4)), 400)
         }
+        // Half of the children's results are referenced.
+        if workload.hasWorkflows { settings.limits.copiedResultBytes = 3 }
         if smallBudgets > 0 { settings.drawSmallBudgets(from: smallBudgets) }
         self.settings = settings
         segmentBytes = random.below(2) == 0 ? 16 << 10 : 64 << 10

@@ -16,7 +16,9 @@ extension SimulatedCluster {
                 clients[client].choose(&random, known: checker.record.knownJobs, format: format, at: time)
             // Begin nothing new, so that the nodes' states can be compared.
             case .healing: return
-            case .draining: clients[client].chooseToDrain(&random, at: time)
+            case .draining:
+                let hasWorkflows = checker.reference.state.machine.count(board: SimulatedWorkflows.board, state: nil) > 0
+                clients[client].chooseToDrain(&random, hasWorkflows: hasWorkflows, at: time)
             }
             for part in clients[client].goal?.parts ?? [] {
                 switch part {

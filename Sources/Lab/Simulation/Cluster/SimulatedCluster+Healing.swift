@@ -15,7 +15,7 @@ extension SimulatedCluster {
     private static let restingTime: UInt64 = 3_000_000
     private static let leaderTime = 1000 * leaderBound
     private static let healingTime = 1000 * agreementBound
-    /// Without faults, at least one job must be consumed in this time, in microseconds: leases and delays end by then.
+    /// Without faults, a job must end or get a step in this time, in microseconds: leases and delays end by then.
     private static let workTime: UInt64 = 15_000_000
 
     /// Ends all faults. Within bounded time there must be a leader, the logs must be equal, and clients must be able to consume
@@ -91,15 +91,18 @@ extension SimulatedCluster {
         phase = .draining
         let extraTime = Self.workTime * 10 / 9
         var doneAt = time
-        var done = report.consumed
+        var done = progress
         while openJobs > 0 {
             try advance(until: time + 200_000)
-            if report.consumed > done { (done, doneAt) = (report.consumed, time) }
+            if progress > done { (done, doneAt) = (progress, time) }
             guard time < doneAt + extraTime else {
                 throw Violation("no job has been consumed for too long, and \(openJobs) are left:\n\(description)")
             }
         }
     }
+
+    /// A workflow whose wake-up is lost stays open, and adds nothing to this.
+    private var progress: Int { report.consumed + checker.reference.workflows.progress }
 
     /// Without those of `SimulatedFlow`, whose schedules go on posting, and of `SimulatedResults`.
     private var openJobs: Int {

@@ -5,9 +5,11 @@ import PeerProtocol
 import WireFormat
 
 extension SimulatedCluster {
-    /// State that can grow beyond the limit, apart from sessions and idempotency keys: the owners of claimed jobs, and retained
-    /// answers. In bytes.
+    /// State that can grow beyond the limit, apart from what has limits of its own: the owners of claimed jobs, and bulk
+    /// operations. In bytes.
     private static let unlimitedBytes = 8 << 10
+    /// The size of a job that a hook posts, which no limit refuses.
+    private static let hookBytes = 1280
 
     /// The accounted state never exceeds the largest memory limit of any node, and a leader respects each follower's limit as
     /// soon as the follower has reported it.
@@ -15,7 +17,7 @@ extension SimulatedCluster {
         guard let most = nodes.indices.lazy.map({ nodes[$0].installed.memoryBytes }).max(), most > 0 else { return }
         let machine = engine.state.machine
         let unlimited = machine.sessionCount * StateCost.session + machine.owningSessionBytes + machine.idempotencyBytes
-        let used = machine.accountedBytes - unlimited
+        let used = machine.accountedBytes - unlimited - machine.retainedBytes - checker.reference.workflows.hooks * Self.hookBytes
         guard used <= Int(most) + Self.unlimitedBytes else {
             throw Violation("node \(engine.replica.id) holds \(used) bytes, but the largest limit is \(most)")
         }

@@ -137,7 +137,6 @@ extension SimulatedCluster {
         try checkStamps(effects, of: engine, at: node)
         let hasTicked = if case .tick? = inputs.first { true } else { false }
         try checkSessions(effects, of: engine, at: node, hasTicked: hasTicked, ledBefore: before.leads)
-        try checkMemory(engine, after: inputs, wasLeader: before.leads, in: before.term)
         if engine.replica.isLeader, !before.leads { try checker.checkElection(of: engine.replica, nodes[node].truth) }
         if engine.replica.commit > before.commit {
             trace.note(time, "node \(nodes[node].id) commits entry \(engine.replica.commit)")
@@ -145,6 +144,7 @@ extension SimulatedCluster {
             try checkEndedSessions()
             recordBulkChanges()
         }
+        try checkMemory(engine, after: inputs, wasLeader: before.leads, in: before.term)
         note(UInt64(node), engine.replica.term, engine.replica.commit, engine.state.machine.lastPosition, UInt64(effects.count))
         for effect in keepingWatchesInOrder(effects) {
             try perform(effect, at: node, engine)

@@ -51,6 +51,9 @@ extension SimulatedCluster {
         case (_, .refused(let error)): return refused(client, error)
         case (.board(let command), _) where command.facts.board == SimulatedResults.board:
             clients[client].choices.results?.took(outcome)
+        case (.board(let command), _) where command.facts.board == SimulatedWorkflows.board:
+            try checker.reference.workflows.check(outcome, of: command)
+            clients[client].choices.workflows?.took(outcome)
         case (.openOwning, .sessionOpened): clients[client].owning?.opened()
         case (.closeOwning, .sessionClosed): clients[client].owning?.ended()
         case (.post(let job), .posted(let jobs, let duplicates)):

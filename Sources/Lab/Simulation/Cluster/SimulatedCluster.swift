@@ -69,6 +69,9 @@ package struct SimulatedCluster {
             if workload.hasBulk { clients[client].bulk.random = SplitMix64(seed: random.next()) }
             if workload.hasFlow { clients[client].choices.flow = SimulatedFlow(seed: random.next()) }
             if workload.hasResults { clients[client].choices.results = SimulatedResults(seed: random.next()) }
+            if workload.hasWorkflows {
+                clients[client].choices.workflows = SimulatedWorkflows(seed: random.next(), isOld: client == 0)
+            }
             if workload.hasIdempotencyKeys { clients[client].idempotency.random = SplitMix64(seed: random.next()) }
             if workload.hasExchanges {
                 clients[client].choices.exchanges = SimulatedExchanges(random: SplitMix64(seed: random.next()))

@@ -15,7 +15,7 @@ package enum Feature: String, Sendable, CaseIterable {
     case sessions
     case smallBudgets = "small_budgets"
     case memoryLimits = "memory_limits"
-    case journals, results, exchanges
+    case journals, results, exchanges, workflows
 
     /// Whether the run of this seed tries to reach it.
     package func isDrawn(by seed: UInt64) -> Bool {
@@ -37,6 +37,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .journals: workload.hasJournals
         case .results: workload.hasResults
         case .exchanges: workload.hasExchanges
+        case .workflows: workload.hasWorkflows
         }
     }
 
@@ -60,6 +61,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .journals: met(.journalReads)
         case .results: met(.jobsCancelled, .runsTooLong, .checkpointsClaimed, .parentsRead, .finishedJobsRead)
         case .exchanges: met(.exchanges)
+        case .workflows: met(.suspensions)
         }
     }
 
@@ -69,7 +71,7 @@ package enum Feature: String, Sendable, CaseIterable {
         case .upgrade, .newestFormat: .newest
         case .members, .groups, .schedules, .dependencies: .two
         case .results: .three
-        case .exchanges: .four
+        case .exchanges, .workflows: .four
         default: .one
         }
     }

@@ -19,6 +19,8 @@ struct Workload {
     let hasResults: Bool
     /// Exchanges beside single commands, callers' sessions and unstarted abandons.
     let hasExchanges: Bool
+    /// Steps, sleeps, signals, children and hooks, beside a worker that knows none of them.
+    let hasWorkflows: Bool
 
     init(seed: UInt64, plan: FaultPlan) {
         func has(_ feature: String, percent: UInt64) -> Bool { SplitMix64(seed: seed, for: feature, percent: percent) != nil }
@@ -33,5 +35,6 @@ struct Workload {
         hasJournals = has("journals", percent: 50)
         hasResults = has("results", percent: 25) && plan.lastFormat >= .three
         hasExchanges = has("exchanges", percent: 60) && plan.lastFormat >= .four
+        hasWorkflows = has("workflows", percent: 30) && plan.lastFormat >= .four
     }
 }

@@ -11,14 +11,15 @@ struct ReferenceBoard {
     private var live: [JobID: UInt64] = [:]
     /// How many leases expired, by job.
     private var lost: [JobID: Int] = [:]
+    /// Jobs that are complete, trashed or purged.
     private var gone: Set<JobID> = []
-    private(set) var purged: Set<JobID> = []
     /// The posting positions of all jobs.
     private var places: [JobID: UInt64] = [:]
     private var paused: [PausedName: BoardFlow] = [:]
     var bulk = BulkCheck()
     private var flow = FlowCheck()
     private(set) var results = ResultCheck()
+    private(set) var workflows = WorkflowCheck()
     private var last = (fence: UInt64(0), time: UInt64(0))
     /// The requests that had an effect, in log order.
     private(set) var effects: [(key: CallKey, index: LogIndex, term: Term)] = []
@@ -68,6 +69,7 @@ struct ReferenceBoard {
         if entry.kind == .tick { coverage.add(.timeEntries) }
         for event in new { try take(event, &coverage) }
         try results.checkTimeLimits(in: state.machine)
+        try workflows.endEntry(in: state.machine, &coverage)
         events += new
     }
 
@@ -83,6 +85,7 @@ struct ReferenceBoard {
     ) throws(Violation) {
         flow.take(command, at: position)
         try results.take(command, outcome, &coverage)
+        try workflows.take(command, outcome, &coverage)
         if case .extend(_, let lease?, _, _) = command, case .changed(let job) = outcome, let end = job.leaseUntil,
             end.milliseconds != Int64(entry.time) + Int64(lease)
         {
@@ -108,6 +111,8 @@ struct ReferenceBoard {
             "entry \(entry.index) applies a second request with an idempotency key \(entry.time - last) ms after the first")
     }
 
+    var purged: Set<JobID> { Set(events.lazy.filter { $0.kind == .purged }.compactMap(\.job)) }
+
     mutating func takeEndedSessions() -> [UInt64] {
         defer { endedSessions = [] }
         return endedSessions
@@ -123,6 +128,7 @@ struct ReferenceBoard {
     private mutating func take(_ event: JobEvent, _ coverage: inout Coverage) throws(Violation) {
         try flow.take(event, in: state.machine, &coverage)
         try results.take(event, &coverage)
+        workflows.take(event, &coverage)
         if event.bulk != nil {
             try bulk.take(event, isClaimed: event.job.map { live[$0] != nil } ?? false, place: event.job.flatMap { places[$0] })
             coverage.add(event.kind == .bulkDone ? .bulkDone : .bulkChanges)
@@ -144,7 +150,7 @@ struct ReferenceBoard {
                     throw Violation("job \(job) was claimed after \(lost) lost claims, but may lose at most \(most)")
                 }
             }
-        case .abandoned, .failed, .leaseExpired, .consumed:
+        case .abandoned, .failed, .leaseExpired, .consumed, .suspended:
             try endClaim(of: job, event)
             if event.kind == .leaseExpired {
                 coverage.add(.leaseExpiries)
@@ -172,7 +178,6 @@ struct ReferenceBoard {
             coverage.add(.jobsRestored)
         case .purged:
             guard gone.contains(job) else { throw Violation("job \(job) was purged from the board") }
-            purged.insert(job)
             coverage.add(.jobsPurged)
         case .changed:
             // A job that is in the trash because of a dependency can still be cancelled.

@@ -1,0 +1,116 @@
+import BoardState
+
+/// Checks what is promised of steps, signals, old workers and hooks, on the board of `SimulatedWorkflows`. After each entry it
+/// compares the jobs that had events with what it saw of them last.
+struct WorkflowCheck {
+    private struct Known {
+        var hasHook = false
+        var steps: [JobStep] = []
+        /// The values of the signals that must be in its steps or its inbox.
+        var signals: Set<[UInt8]> = []
+        /// A restore has dropped steps, and the signals that they had taken.
+        var wasReset = false
+    }
+
+    // The order of the dictionary and the sets is never used.
+    private var jobs: [JobID: Known] = [:]
+    private var signals: Set<[UInt8]> = []
+    /// The jobs with events in the present entry.
+    private var changed: [JobID] = []
+    /// Hooks that were posted, and trashings of jobs that have one.
+    private(set) var hooks = 0
+    private var trashings = 0
+    /// Grows with each new step, and with each job that ends.
+    private(set) var progress = 0
+
+    /// A command that had an effect.
+    mutating func take(_ command: Command, _ outcome: Outcome, _ coverage: inout Coverage) throws(Violation) {
+        guard command.facts.board == SimulatedWorkflows.board else { return }
+        for job in command.facts.newJobs where job.onTrash != nil { jobs[job.id, default: Known()].hasHook = true }
+        switch (command, outcome) {
+        case (.workflow(.signal(_, _, _, let value)), .changed(let job)):
+            guard signals.insert(value).inserted else { throw Violation("a signal to job \(job.id) is applied twice") }
+            jobs[job.id, default: Known()].signals.insert(value)
+        case (.workflow(.restore(_, let id, let reset, _)), .changed) where reset != .keepSteps:
+            var kept: [JobStep] = []
+            if case .fromStep(let name) = reset { kept = Array((jobs[id]?.steps ?? []).prefix { $0.name != name }) }
+            drop(stepsOf: id, keeping: kept)
+            coverage.add(.stepsReset)
+        case (_, .claimed(let claimed)) where command.facts.who?.hasPrefix(SimulatedWorkflows.oldPrefix) == true:
+            for job in claimed where !job.steps.isEmpty {
+                let shown = CheckpointEnvelope(job.checkpoint).names
+                guard job.steps.allSatisfy({ $0.kind == .value && shown.contains(Array($0.name.utf8)) }) else {
+                    throw Violation("an old worker gets job \(job.id), whose checkpoint doesn't show its steps")
+                }
+                coverage.add(.stepsShownToOldWorkers)
+            }
+        default: break
+        }
+    }
+
+    private mutating func drop(stepsOf id: JobID, keeping kept: [JobStep]) {
+        jobs[id]?.steps = kept
+        jobs[id]?.wasReset = true
+    }
+
+    mutating func take(_ event: JobEvent, _ coverage: inout Coverage) {
+        guard event.board == SimulatedWorkflows.board, let id = event.job else { return }
+        if !changed.contains(id) { changed.append(id) }
+        switch event.kind {
+        case .posted where event.name == WorkflowRun.hook:
+            hooks += 1
+            coverage.add(.hooksFired)
+        case .suspended: coverage.add(.suspensions)
+        case .consumed: progress += 1
+        case .trashed:
+            progress += 1
+            if jobs[id]?.hasHook == true { trashings += 1 }
+        // A child that is called again starts afresh if its hook has fired.
+        case .restored where event.name == WorkflowRun.child && jobs[id]?.hasHook == true: drop(stepsOf: id, keeping: [])
+        case .restored:
+            for (offset, step) in (jobs[id]?.steps ?? []).enumerated() where step.kind == .child && step.state == .failed {
+                jobs[id]?.steps[offset].state = .reopened
+            }
+        default: break
+        }
+    }
+
+    mutating func endEntry(in machine: BoardMachine, _ coverage: inout Coverage) throws(Violation) {
+        guard hooks == trashings else { throw Violation("\(hooks) hooks have fired for \(trashings) trashings") }
+        let board = SimulatedWorkflows.board
+        if machine.offeredCount(board: board) > machine.claimableCount(board: board) { coverage.add(.jobsSetAside) }
+        for id in changed {
+            guard let job = machine.job(id, on: board), job.state != .complete else { continue }
+            var known = jobs[id] ?? Known()
+            try Self.compare(job.steps, with: known.steps, of: id, &coverage)
+            let found = job.steps.filter { $0.kind == .signal && $0.state == .done }.map(\.value) + job.signals.map(\.value)
+            guard Set(found).count == found.count, known.signals.isSuperset(of: found) else {
+                throw Violation("job \(id) has a signal twice, or one that was not sent to it")
+            }
+            guard known.wasReset || found.count == known.signals.count else { throw Violation("job \(id) has lost a signal") }
+            progress += job.steps.count - known.steps.count
+            (known.steps, known.signals, known.wasReset) = (job.steps, Set(found), false)
+            jobs[id] = known
+        }
+        changed = []
+    }
+
+    private static func compare(
+        _ steps: [JobStep], with earlier: [JobStep], of id: JobID, _ coverage: inout Coverage
+    ) throws(Violation) {
+        guard steps.count >= earlier.count else { throw Violation("job \(id) has lost steps") }
+        for (old, new) in zip(earlier, steps) where old != new {
+            guard old.state == .pending || old.state == .reopened, old.name == new.name, old.kind == new.kind else {
+                throw Violation("a step of job \(id) has changed from \(old) to \(new)")
+            }
+            if new.kind == .signal { coverage.add(new.state == .done ? .signalsReceived : .waitsTimedOut) }
+            if new.kind == .child { coverage.add(old.state == .pending ? .childrenEnded : .childrenCalledAgain) }
+        }
+    }
+
+    /// A client was told this outcome.
+    func check(_ outcome: Outcome, of command: Command) throws(Violation) {
+        guard case .workflow(.signal(_, _, _, let value)) = command, case .changed(let job) = outcome else { return }
+        guard signals.contains(value) else { throw Violation("a signal to job \(job.id) is acknowledged, but not in the log") }
+    }
+}

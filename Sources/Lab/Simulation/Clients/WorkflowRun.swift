@@ -1,0 +1,78 @@
+import BoardRules
+import Consensus
+
+/// One claim of a simulated workflow. A job's id determines its stages, so any worker can resume it.
+struct WorkflowRun {
+    /// The names of jobs: those that clients post, their children, and their `on_trash`.
+    static let (parent, child, hook) = ("parent", "child", "hook")
+
+    private enum Stage: CaseIterable {
+        case value, sleep, signal
+        /// The first of a signal and a sleep.
+        case race
+        case allChildren, anyChild
+
+        var stepCount: Int { [.value, .sleep, .signal].contains(self) ? 1 : 2 }
+        var needsAll: Bool { self != .race && self != .anyChild }
+
+        func names(at number: Int) -> [String] { (0..<stepCount).map { "\(number).\($0)" } }
+
+        func isOver(at number: Int, in job: Job) -> Bool {
+            let states = names(at: number).map { name in job.steps.first { $0.name == name }?.state ?? .reopened }
+            guard !states.contains(.reopened) else { return false }
+            return needsAll ? !states.contains(.pending) : states.contains { $0 != .pending }
+        }
+    }
+
+    let claim: ClaimCredential
+    /// The stages that are left, with their numbers as indices.
+    private var stages: ArraySlice<Stage>
+    /// The last command has ended the claim.
+    private(set) var isOver = false
+
+    init(_ job: Job) {
+        claim = ClaimCredential(board: job.board, job: job.id, who: job.owner ?? "", fence: job.fence)
+        var dice = SplitMix64(seed: job.id.low)
+        // Children call no children.
+        let (kinds, most): (UInt64, UInt64) = job.name == Self.parent ? (6, 4) : (4, 2)
+        let all = [Stage.value] + (0..<dice.below(most)).map { _ in Stage.allCases[Int(dice.below(kinds))] }
+        stages = all[(all.indices.first { !all[$0].isOver(at: $0, in: job) } ?? all.count)...]
+    }
+
+    static func signalName(_ random: inout SplitMix64) -> String { random.below(4) == 0 ? "stop" : "go" }
+
+    static func newJob(_ name: String, _ random: inout SplitMix64) -> NewJob {
+        var job = NewJob(id: JobID.random(using: &random), name: name, details: [])
+        // If memory is too short for its steps, lost claims end it.
+        (job.maxFailures, job.maxLostClaims) = (2, 3)
+        if name != hook, random.below(2) == 0 { job.onTrash = newJob(hook, &random) }
+        return job
+    }
+
+    mutating func next(_ random: inout SplitMix64) -> Command {
+        guard let stage = stages.first else {
+            isOver = true
+            return .consume(claim, result: Array("\(random.below(2000))".utf8), followUps: [])
+        }
+        let names = stage.names(at: stages.startIndex)
+        var steps = names.indices.map { NewStep(names[$0], Self.action($0, of: stage, &random)) }
+        // A second value for a name must be left out.
+        if stages.startIndex > 0, random.below(4) == 0 { steps.append(NewStep("0.0", Self.action(0, of: .value, &random))) }
+        if stage == .value { stages.removeFirst() }
+        // Steps that are recorded before their suspension may be settled under the claim.
+        isOver = stage != .value && random.below(3) > 0
+        return .workflow(
+            .record(StepRequest(claim, steps: steps, wait: isOver ? StepWait(names, needsAll: stage.needsAll) : nil)))
+    }
+
+    private static func action(_ offset: Int, of stage: Stage, _ random: inout SplitMix64) -> NewStep.Action {
+        switch (stage, offset) {
+        case (.value, _): return .value(Array("\(random.below(1_000_000))".utf8))
+        case (.sleep, _), (.race, 0): return .sleep(.after(milliseconds: random.below(400)))
+        case (.signal, _), (.race, _):
+            let timeout = random.below(random.below(4) == 0 ? 3000 : 500)
+            return .signal(signalName(&random), timeout: .after(milliseconds: timeout))
+        case (.allChildren, _), (.anyChild, _): return .child(newJob(child, &random), isDetached: random.below(4) == 0)
+        }
+    }
+}
