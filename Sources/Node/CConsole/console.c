@@ -57,6 +57,9 @@ static const unsigned char schedules_js[] = {
 static const unsigned char states_js[] = {
 #embed "Files/states.js"
 };
+static const unsigned char steps_js[] = {
+#embed "Files/steps.js"
+};
 static const unsigned char ui_js[] = {
 #embed "Files/ui.js"
 };
@@ -86,6 +89,7 @@ static const struct jobboard_console_file files[] = {
     {"related.js", related_js, sizeof related_js},
     {"schedules.js", schedules_js, sizeof schedules_js},
     {"states.js", states_js, sizeof states_js},
+    {"steps.js", steps_js, sizeof steps_js},
     {"ui.js", ui_js, sizeof ui_js},
     {"workflow.js", workflow_js, sizeof workflow_js},
     {"workers.js", workers_js, sizeof workers_js},

@@ -84,16 +84,50 @@ const typing = (word) => ({
 
 const it = (jobs, one, many) => (jobs.length === 1 ? one : many);
 
+/** Once its on_trash job has run, a job's steps may no longer hold, so a restore must say what becomes of them. */
+const isRestorable = (job) => job.state === 'TRASHED' && !job.on_trash_job;
+
+const dependants = {
+  name: 'dependants', label: 'Jobs that were trashed because of it', tag: 'select', initial: 'stay',
+  children: options([['stay', 'stay in the trash'], ['return', 'are restored too']]),
+};
+
+/** A restore that says what becomes of the steps. `reset`: its key in the request, with its value. */
+const restoring = (label, [key, value], fits, effect) => ({
+  verb: 'restore-steps', command: 'restore', label, done: 'restored', effect, fields: [dependants],
+  fits: (job) => job.state === 'TRASHED' && !known.nodes.some((node) => node.status?.format < 4) && fits(job),
+  body: (job, form) => ({ [key]: value, with_dependants: form.dependants === 'return' }),
+  options: (job, form) => ({ [key.replace('_', '-')]: value, 'with-dependants': form.dependants === 'return' }),
+});
+
+export const restoreFrom = (step) => restoring('Restore from a step', ['from_step', step], () => true,
+  () => `It goes back to the board without the step ${step} and those after it, which will run again.`);
+
 /**
  * What can be done to jobs, in the order of the buttons. A new action needs an entry here and nothing else.
  *
  * - `verb`: the last part of the path, and the command unless `command` is another one
  * - `fits`: whether it makes sense for a job
  * - `effect`: what will happen, for one job or several
- * - `body`: of the request; `options`: those of the command
+ * - `fields`: those of its `Form`, or a function that makes them for the jobs
+ * - `body`: of the request; `options`: those of the command, and `words`: its arguments after the uuid
  * - `bulk`: the same for all jobs that match a filter, with the states that it takes
  */
 export const actions = [
+  {
+    verb: 'signal', label: 'Send signal', done: 'signalled',
+    fits: (job) => ['UNCLAIMED', 'CLAIMED'].includes(job.state) && Boolean(job.suspended ?? job.steps ?? job.signals),
+    effect: (jobs) => `${it(jobs, "The job's", "Each job's")} oldest wait for this name takes the signal. If there is none, it stays in the inbox.`,
+    fields: ([job]) => [
+      {
+        name: 'name', label: 'Signal', check: checkName,
+        initial: job.suspended?.step.signal ?? job.steps?.find((step) => step.state === 'pending' && step.signal)?.signal,
+      },
+      { name: 'value', label: 'Value', hint: 'JSON, optional', isOptional: true, tag: 'textarea', check: checkJSON, input: { rows: 3, spellcheck: false } },
+    ],
+    body: (job, { name, value }) => ({ name, value: value && exactly(value) }),
+    words: (form) => [form.name ?? 'NAME'], options: (job, { value }) => ({ value }),
+  },
   {
     verb: 'claim', label: 'Claim', done: 'claimed', fits: (job) => job.shown === 'READY',
     effect: () => 'You own the job until the lease expires; no worker can claim it in the meantime.',
@@ -134,16 +168,20 @@ export const actions = [
     fields: [who, reason], body: (job, form) => form, options: (job, form) => form,
   },
   {
-    verb: 'restore', label: 'Restore', done: 'restored', fits: (job) => job.state === 'TRASHED', bulk: { action: 'restore', states: ['TRASHED'] },
+    verb: 'restore', label: 'Restore', done: 'restored', fits: isRestorable, bulk: { action: 'restore', states: ['TRASHED'] },
     effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board, without any delay or backoff.`,
     body: () => undefined, options: () => ({}),
   },
   {
-    verb: 'restore-with-dependants', command: 'restore', label: 'Restore with dependants', done: 'restored', fits: (job) => job.state === 'TRASHED',
+    verb: 'restore-with-dependants', command: 'restore', label: 'Restore with dependants', done: 'restored', fits: isRestorable,
     bulk: { action: 'restore', states: ['TRASHED'], withDependants: true },
     effect: (jobs) => `${it(jobs, 'It goes', 'They go')} back to the board, and so do the jobs that were trashed because of ${it(jobs, 'it', 'them')}.`,
     body: () => undefined, options: () => ({ 'with-dependants': true }),
   },
+  restoring('Restore with its steps', ['keep_steps', true], (job) => Boolean(job.on_trash_job),
+    () => 'Finished steps will not run again, although the on_trash job may have undone them.'),
+  restoring('Restore afresh', ['afresh', true], (job) => Boolean(job.on_trash_job ?? job.steps ?? job.checkpoint),
+    () => 'The steps, the checkpoint and the last progress are dropped, so all work is done again.'),
   {
     verb: 'purge', label: 'Purge', done: 'purged', isDangerous: true, fits: (job) => ['TRASHED', 'COMPLETE'].includes(job.state),
     bulk: { action: 'purge', states: ['TRASHED', 'COMPLETE'] },
@@ -189,12 +227,14 @@ export function Retry({ job, changed }) {
 
 function ActionForm({ action, jobs, changed, close }) {
   const [job] = jobs;
-  const command = (form) => commandLine([action.command ?? action.verb, job.uuid], { ...action.options(job, form), board: job.board });
+  const command = (form) =>
+    commandLine([action.command ?? action.verb, job.uuid, ...action.words?.(form) ?? []], { ...action.options(job, form), board: job.board });
+  const fields = typeof action.fields === 'function' ? action.fields(jobs) : action.fields;
   const send = async (form, progress) => {
     try { await run(action, jobs, form, progress); } finally { changed(); }
   };
   return html`
-    <${Form} ...${action} command=${command} send=${send} close=${close}>
+    <${Form} ...${action} fields=${fields} command=${command} send=${send} close=${close}>
       <p>${action.effect(jobs)}${jobs.length > 1 && ' The command for the first job:'}</p><//>`;
 }
 
@@ -354,14 +394,15 @@ export const openPost = (from = {}, { title = 'Post a job', warning } = {}) => o
     details: form.details, ...(form.priority !== 'NORMAL' && priorityOption(form)), delay: form.delay, key: form.key, tag: tagsOf(form.tags),
     'max-failures': form.failures && wholeNumber(form.failures), 'max-lost-claims': from.max_lost_claims?.toString(),
     book: from.book && `${from.book.uuid}:${from.book.name}`, group: form.group, lease: duration(from.lease_ms),
-    'max-run': duration(from.max_run_ms), after: parentsOf(from), 'after-failed': parentsOf(from) && from.after_failed, board: form.board,
+    'max-run': duration(from.max_run_ms), after: parentsOf(from), 'after-failed': parentsOf(from) && from.after_failed,
+    'on-trash': from.on_trash && JSON.stringify(from.on_trash), board: form.board,
   }),
   send: async (form) => {
     const job = await post(`${boardPath(form.board)}/jobs`, {
       name: form.name, priority: form.priority, details: form.details && exactly(form.details), delay_ms: form.delay && milliseconds(form.delay),
       key: form.key, tags: tagsOf(form.tags), max_failures: form.failures && wholeNumber(form.failures), max_lost_claims: from.max_lost_claims,
       book: from.book, group: form.group, lease_ms: from.lease_ms, max_run_ms: from.max_run_ms,
-      after: parentsOf(from), after_failed: parentsOf(from) && from.after_failed,
+      after: parentsOf(from), after_failed: parentsOf(from) && from.after_failed, on_trash: from.on_trash,
     });
     note(job.duplicate ? `Nothing was posted: ${job.name} holds this key` : `${job.name} posted`,
       { isBad: job.duplicate, href: `#/jobs/${job.board}/${job.uuid}`, link: 'show it' });

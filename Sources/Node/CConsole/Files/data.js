@@ -252,8 +252,12 @@ export const everyState = 'unclaimed,claimed,trashed,complete';
 /** @param {?string} only `ready` or `waiting`, which filters can't tell apart */
 export const boardLink = (board, filter, only) => linkTo(['jobs'], { board, filter, only });
 
-/** The list of the jobs that are ready, waiting, claimed, trashed or complete. */
+/** The condition that selects suspended jobs. */
+export const isSuspended = 'waits_for=*';
+
+/** The list of the jobs that are ready, waiting, suspended, claimed, trashed or complete. */
 export function stateLink(board, state, filter = '') {
+  if (state === 'suspended') return boardLink(board, `state=unclaimed ${isSuspended} ${filter}`.trim());
   const only = ['ready', 'waiting'].includes(state) && state;
   return boardLink(board, `${state ? `state=${only ? 'unclaimed' : state}` : ''} ${filter}`.trim(), only || null);
 }

@@ -38,10 +38,14 @@ async function readOn(path, signal, { events, next }) {
 /** Events in groups, since people don't look for one of so many kinds. */
 const groups = {
   Posted: 'POSTED,REPLACED', Claimed: 'CLAIMED,EXTENDED,ABANDONED', Consumed: 'CONSUMED', Failed: 'FAILED,LEASE_EXPIRED,TRASHED', Missed: 'MISSED',
-  'Manual': 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
+  Suspended: 'SUSPENDED,WOKEN,SIGNALLED', Manual: 'RESTORED,PURGED,CHANGED,PAUSED,RESUMED,BULK_STARTED,BULK_DONE',
 };
 
 export const Kind = ({ of }) => html`<span class="what ${of.toLowerCase()}">${of.replace('_', ' ')}</span>`;
+
+/** The text of an event is a failure, or the name of a signal. */
+export const EventText = ({ event }) =>
+  (event.event === 'SIGNALLED' ? short(event.failure && `signal ${event.failure}`) : html`<${Failure} text=${event.failure} />`);
 
 const columns = [
   ['Position', (event) => count(event.position), 'number muted'],
@@ -51,7 +55,7 @@ const columns = [
   ['Job', (event) => (event.uuid ? html`<${JobName} job=${event} />`
     : html`<span class="muted">${event.name ? short(`jobs named ${event.name}`) : 'the whole board'}</span>`), 'name'],
   ['Owner', (event) => short(event.owner), 'wraps'],
-  ['Failure', (event) => html`<${Failure} text=${event.failure} />`, 'text'],
+  ['Failure', (event) => html`<${EventText} event=${event} />`, 'text'],
 ];
 
 export function Events({ query }) {

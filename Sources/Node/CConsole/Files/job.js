@@ -2,21 +2,23 @@
 import { useEffect } from './preact-10.27.2-htm-3.1.1.min.js';
 import { boardLink, boardPath, caller, getExactly, linkTo, now, useData, useRecent } from './data.js';
 import { clock, count, html, plural, precise, rate, span, words } from './format.js';
-import { Age, Copy, Empty, Facts, Failure, JSONText, Loaded, Sign, State, brief } from './ui.js';
+import { Age, Copy, Empty, Facts, Failure, JSONText, JobLink, Loaded, State } from './ui.js';
 import { withState } from './states.js';
 import { Workflow } from './workflow.js';
-import { Kind } from './events.js';
+import { Inbox, Steps, ownCheckpoint } from './steps.js';
+import { EventText, Kind } from './events.js';
 import { useNews } from './live.js';
 import { actions, openAction, openPost } from './actions.js';
 
 const groupLink = (board, group) => html`<a href=${linkTo(['groups'], { board, pattern: group })}>${group}</a>`;
-const jobLinks = (board, uuids) => html`${uuids.slice(0, 5).map((uuid, index) => html`
-  ${index > 0 && ', '}<a href=${linkTo(['jobs', board, uuid])} title=${uuid}><code>${uuid.slice(0, 8)}</code></a>`)}${uuids.length > 5 && ' and others'}`;
+/** `steps` know the boards of children. */
+const jobLinks = (board, uuids, steps = []) => html`${uuids.slice(0, 5).map((uuid, index) => html`
+  ${index > 0 && ', '}<${JobLink} to=${steps.find(({ child }) => child?.uuid === uuid)?.child ?? { board, uuid }} />`)}${uuids.length > 5 && ' and others'}`;
 
 /** A reason in words. Those of newer nodes are shown by their names. */
 function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, job) {
   const { board } = job;
-  const group = groupLink(board, text), others = uuids && html`: ${jobLinks(board, uuids)}`;
+  const group = groupLink(board, text), others = uuids && html`: ${jobLinks(board, uuids, job.steps)}`;
   const wait = until && html`${clock(until)}, in <${Age} at=${until} ahead />`;
   switch (reason) {
     case 'delayed': return html`It was posted or abandoned with a delay, and can't be claimed before ${wait}.${
@@ -29,17 +31,25 @@ function inWords({ reason, until, failures, text, jobs, waits_for: uuids }, job)
     case 'after':
       return text ? html`It waits for group ${group}, which has ${jobs ? `${plural(jobs, 'job')} left` : 'jobs in the trash'}${others}.`
         : html`It waits for jobs that are not complete${others}.`;
+    case 'sleep': return html`It sleeps in step <b>${text}</b> until ${wait}.`;
+    case 'signal': return html`It waits for the signal <b>${text}</b>${wait && html`, at most until ${wait}`}.`;
+    case 'children': return html`It waits for ${plural(jobs, 'child', 'children')}${others}.`;
+    case 'needs_newer_worker': return 'A worker has skipped it, since it is too old to see the steps. It needs a worker with a newer library.';
     case 'no_claim_waits': return 'No worker is waiting for a job like this.';
     default: return html`It is ${words(reason)}${wait && html` until ${wait}`}${text && `: ${text}`}.`;
   }
 }
 
+const Suspension = ({ since, count: number, all }) => html`
+  <p>It has been suspended since ${clock(since)}, for <${Age} at=${since} />, and holds no worker.${
+    number > 1 && ` It wakes when ${all ? `all of ${count(number)} steps have` : `one of ${count(number)} steps has`} ended.`}</p>`;
+
 /** Why a job that no worker has isn't running, as the leader explains it. */
 function Waiting({ from, job, consumed }) {
   if (!from.data) return html`<p class="muted">${from.error ? `Can't reach the leader: ${from.error.message}` : 'Asking the leader…'}</p>`;
   const { reasons, ahead, ahead_is_exact: isExact, last_claim: last } = from.data;
-  // Its place in line says nothing while other jobs hold it back.
-  const isHeld = reasons.some(({ reason }) => /^(after$|group_)/.test(reason));
+  // Its place in line says nothing while something else holds it back.
+  const isHeld = job.suspended || reasons.some(({ reason }) => /^(after$|group_|needs_newer_worker$)/.test(reason));
   return html`
     ${reasons.map((reason) => html`<p>${inWords(reason, job)}</p>`)}
     <p>
@@ -71,7 +81,7 @@ function summary(job) {
 const headings = { CLAIMED: 'It is running', TRASHED: 'Why is it in the trash?', COMPLETE: 'It is done' };
 
 /** What a job does after an event, for the column of lengths. */
-const phases = { CLAIMED: 'ran', EXTENDED: 'ran', CONSUMED: '', TRASHED: '' };
+const phases = { CLAIMED: 'ran', EXTENDED: 'ran', SUSPENDED: 'suspended', CONSUMED: '', TRASHED: '' };
 
 const Timeline = ({ events, isWhole }) => html`
   <section class="panel">
@@ -79,8 +89,9 @@ const Timeline = ({ events, isWhole }) => html`
     <ol class="timeline">
       ${!isWhole && html`<li class="muted">Earlier events are no longer kept.</li>`}
       ${events.map((event, index) => {
-        const before = events[index - 1];
-        const phase = before && (phases[before.event] ?? 'waited');
+        // A signal changes nothing about what the job does.
+        const before = events.findLast((one, place) => place < index && one.event !== 'SIGNALLED');
+        const phase = before && event.event !== 'SIGNALLED' && (phases[before.event] ?? 'waited');
         const length = before && Date.parse(event.at) - Date.parse(before.at);
         return html`<li key=${event.position}>
           <time title="Position ${event.position}">${clock(event.at, { milliseconds: true })}</time>
@@ -88,7 +99,7 @@ const Timeline = ({ events, isWhole }) => html`
           <div>
             ${event.owner && html`<b>${event.owner}</b> `}
             ${event.event === 'CLAIMED' && html`<span class="muted">fence ${count(event.fence)}</span>`}
-            <${Failure} text=${event.failure} />
+            <${EventText} event=${event} />
           </div>
           <span class="muted number">${phase && `${phase} ${length < 1000 ? precise(length) : span(length)}`}</span>
         </li>`;
@@ -113,6 +124,8 @@ const facts = (job) => [
   job.after && ['After', jobLinks(job.board, job.after)],
   job.after_group && ['After group', groupLink(job.board, job.after_group)],
   job.after_failed && ['If a dependency fails', job.after_failed],
+  job.called_by && ['Called by', html`<${JobLink} to=${job.called_by} />`],
+  job.on_trash && ['On trash', job.on_trash.name],
   job.key && ['Key', job.key],
   job.tags?.length > 0 && ['Tags', job.tags.join(', ')],
   job.book && ['Book', `${job.book.name} (${job.book.uuid})`],
@@ -122,20 +135,7 @@ const facts = (job) => [
 ];
 
 const Document = ({ title, value }) => value !== null && value !== undefined && html`
-  <section class="panel"><h2>${title} <${Copy} text=${JSON.stringify(value)} what=${title.toLowerCase()} /></h2><${JSONText} value=${value} /></section>`;
-
-/** Workers keep the results of steps in the checkpoint, beside the task's own value. */
-function Checkpoint({ value }) {
-  const isEnvelope = value?.$steps?.constructor === Object;
-  const steps = isEnvelope ? Object.entries(value.$steps) : [];
-  return html`
-    ${steps.length > 0 && html`
-      <section class="panel steps">
-        <h2>Finished steps <${Copy} text=${JSON.stringify(value.$steps)} what="steps" /></h2>
-        <ol>${steps.map(([name, result]) => html`<li><span><${Sign} state="COMPLETE" /> ${name}</span><code>${brief(result)}</code></li>`)}</ol>
-      </section>`}
-    <${Document} title="Checkpoint" value=${isEnvelope ? value.$checkpoint : value} />`;
-}
+  <section class="panel"><h2>${title} <${Copy} text=${() => JSON.stringify(value)} what=${title.toLowerCase()} /></h2><${JSONText} value=${value} /></section>`;
 
 /** Workers count crashes in the progress. */
 const ownProgress = (value) => (typeof value?.$crashes === 'number' ? value.progress : value);
@@ -184,7 +184,9 @@ export function Job({ board, id }) {
       </div>
       <section class="panel why ${job.shown.toLowerCase()}">
         <h2>${headings[job.state] ?? 'Why is it not running?'}</h2>
+        ${job.shown === 'SUSPENDED' && html`<${Suspension} ...${job.suspended} />`}
         ${job.state === 'UNCLAIMED' ? html`<${Waiting} from=${explanation} job=${job} consumed=${recent.consumed?.at(-1)} />` : html`<p>${summary(job)}</p>`}
+        ${job.on_trash_job && html`<p>Its on_trash job was posted: ${jobLinks(board, [job.on_trash_job])}.</p>`}
         ${job.last_failure && job.last_failure !== 'cancelled' && (job.state === 'COMPLETE'
           ? html`<p class="muted">An earlier attempt failed:</p><${Failure} text=${job.last_failure} />`
           : html`<p class="muted">Last failure:</p><pre class="failure">${job.last_failure}</pre>`)}
@@ -195,7 +197,9 @@ export function Job({ board, id }) {
           <${Document} title="Arguments" value=${job.details} />
           ${lack && html`<section class="panel"><h2>Arguments</h2><p class="muted">${lack}</p></section>`}
           <${Document} title="Result" value=${job.result} />
-          <${Checkpoint} value=${job.checkpoint} />
+          <${Steps} job=${job} changed=${reload} key=${job.uuid} />
+          <${Inbox} signals=${job.signals} />
+          <${Document} title="Checkpoint" value=${ownCheckpoint(job)} />
           <${Document} title="Progress" value=${ownProgress(job.progress)} />
           ${history.data && html`<${Timeline} events=${history.data.events} isWhole=${history.data.complete} />`}
         </div>

@@ -1,9 +1,9 @@
 // The jobs of a board or of all: found by a filter that is part of the address, and acted on one by one, several or all at once.
 import { useEffect, useRef, useState } from './preact-10.27.2-htm-3.1.1.min.js';
-import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
+import { address, allBoards, boardLink, boardPath, caller, everyState, get, getBoards, getExactly, go, isPaused, isSuspended, linkTo, settings, stateLink, useBoards, useCell, useData } from './data.js';
 import { clock, count, escaped, html, plural, words } from './format.js';
 import { Age, BoardHeading, Empty, Failure, FilterBar, JobName, Loaded, State, Table, brief, short } from './ui.js';
-import { holdsOf, readyOf, withState, withStates } from './states.js';
+import { holdsOf, readyOf, suspendedOf, waitingOf, withState, withStates } from './states.js';
 import { Operations, Retry, actions, openAction, openBulk, openPause, openPost, openResume, retrying, runNow } from './actions.js';
 
 const pageLength = 100;
@@ -14,24 +14,25 @@ const term = /(?:[^\s"]|"(?:[^"\\]|\\.)*")+/g;
 const terms = (filter) => filter?.match(term) ?? [];
 const isState = (one) => /^state=/i.test(one);
 const stateOf = (filter) => terms(filter).find(isState)?.slice(6).toUpperCase();
-const withoutState = (filter) => terms(filter).filter((one) => !isState(one)).join(' ');
+const withoutState = (filter) => terms(filter).filter((one) => !isState(one) && one !== isSuspended).join(' ');
 
 /** Jobs that have left the board are in no line, and the latest matter most. */
 export const isNewestFirst = (filter) => /TRASHED|COMPLETE/.test(stateOf(filter));
 
 /** How many jobs a board has in one of the states of the tabs. */
 const sizeOf = (board, state) => ({
-  '': board.unclaimed + board.claimed, ready: readyOf(board), waiting: board.unclaimed - readyOf(board),
+  '': board.unclaimed + board.claimed, ready: readyOf(board), waiting: waitingOf(board), suspended: suspendedOf(board),
   [everyState]: board.unclaimed + board.claimed + board.trashed + board.complete,
 }[state] ?? board[state]);
-const statesOf = ({ only, filter }) => (only ?? stateOf(filter) ?? '').toLowerCase();
+const statesOf = ({ only, filter }) => (only ?? (terms(filter).includes(isSuspended) ? 'suspended' : stateOf(filter)) ?? '').toLowerCase();
 
-const tabs = ['On the board', 'Ready', 'Waiting', 'Claimed', 'Trashed', 'Complete', 'All'];
+const tabs = ['On the board', 'Ready', 'Waiting', 'Suspended', 'Claimed', 'Trashed', 'Complete', 'All'];
 
 const Tabs = ({ query, boards, children }) => html`
   <nav class="tabs" aria-label="State">
     ${tabs.map((label, index) => {
       const state = label === 'All' ? everyState : index ? label.toLowerCase() : '';
+      if (state === 'suspended' && state !== statesOf(query) && !boards?.some(suspendedOf)) return null;
       return html`
         <a href=${stateLink(query.board, state, withoutState(query.filter))} aria-current=${state === statesOf(query) && !query.stored ? 'true' : undefined}>
           ${label} <span class="muted">${boards && !withoutState(query.filter) && count(boards.reduce((sum, board) => sum + sizeOf(board, state), 0))}</span></a>`;
@@ -59,7 +60,7 @@ async function searchBoard(board, { filter, only, cursor, stored }, signal) {
   let page = { cursor }, limit = pageLength;
   do {
     page = await getExactly(address(path, { cursor: page.cursor, limit }), signal);
-    jobs.push(...(await withStates(page.jobs, holds, signal)).filter((job) => !only || (job.shown === 'READY') === (only === 'ready')));
+    jobs.push(...(await withStates(page.jobs, holds, signal)).filter((job) => !only || (!job.suspended && (job.shown === 'READY') === (only === 'ready'))));
     if (jobs.length >= expected && jobs.length < pageLength) page.cursor = null;
     if (only && !jobs.length) limit = 1000;
   } while (page.cursor && jobs.length < pageLength && Date.now() - start < (jobs.length ? fillTime : searchTime));
@@ -103,9 +104,16 @@ async function searchUUID(start, signal) {
 
 const oneLine = (text) => text && html`<code title=${escaped(text)}>${text}</code>`;
 
+/** What a suspended job waits for, in a few words. */
+function awaited({ step, count: number }) {
+  if (number > 1) return html`<span class="awaited muted">for ${plural(number, 'step')}</span>`;
+  return html`<span class="awaited muted">${step.kind === 'sleep' ? html`wakes in <${Age} at=${step.until} ahead />`
+    : short(step.signal ? `for signal ${step.signal}` : `for child ${step.name}`)}</span>`;
+}
+
 const columns = [
   ['Job', (job) => html`<${JobName} job=${job} />`, 'name'],
-  ['State', (job) => html`<${State} state=${job.shown} />${job.isDelayed && html`
+  ['State', (job) => html`<${State} state=${job.shown} />${job.shown === 'SUSPENDED' && awaited(job.suspended)}${job.isDelayed && html`
     <span class="next muted"> ${job.claims ? 'retry' : 'starts'} in <${Age} at=${job.not_before} ahead /></span>`}`],
   // Lists have the results of complete jobs, but not their arguments.
   ['Arguments', (job) => oneLine(job.state === 'COMPLETE' ? brief(job.result).replace(/^(?=.)/, '→ ') : brief(job.details)), 'text arguments'],

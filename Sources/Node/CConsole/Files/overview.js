@@ -3,7 +3,7 @@ import { allBoards, boardLink, caller, isLoggedIn, linkTo, stateLink, useBoards,
 import { count, html, plural, rate, span } from './format.js';
 import { Chart, Sparkline } from './charts.js';
 import { Age, Command, Empty, Failure, JobName, Loaded, Sign, Table } from './ui.js';
-import { readyOf } from './states.js';
+import { readyOf, suspendedOf, waitingOf } from './states.js';
 import { readTroubles } from './schedules.js';
 import { readLatest } from './events.js';
 import { openPause, openPost, openResume } from './actions.js';
@@ -21,13 +21,14 @@ const number = (label, value) => [
   `number ${label.toLowerCase()}`,
 ];
 
-const columns = [
+const columnsFor = (boards) => [
   ['Board', (board) => html`
     <a href=${boardLink(board.board)}>${board.board}</a>
     ${board.paused && html` <span class="state paused"><${Sign} state="PAUSED" /> ${pauseText(board)}</span>`}
     ${board.paused_names > 0 && html` <a class="state paused" href=${boardLink(board.board)}><${Sign} state="PAUSED" /> ${plural(board.paused_names, 'name')} paused</a>`}`, 'name'],
   number('Ready', readyOf),
-  number('Waiting', (board) => board.unclaimed - readyOf(board)),
+  number('Waiting', waitingOf),
+  ...(boards.some(suspendedOf) ? [number('Suspended', suspendedOf)] : []),
   number('Claimed', (board) => board.claimed),
   number('Trashed', (board) => board.trashed),
   ['Oldest ready', (board) => html`<span class=${waitOf(board) > longWait ? 'late' : ''}>${span(waitOf(board))}</span>`, 'number'],
@@ -49,7 +50,7 @@ export function Boards({ query }) {
   return html`
     <div class="heading"><h1>Boards</h1><button class="main" onClick=${() => openPost()}>Post a job</button></div>
     <${Loaded} from=${answer}>${({ boards, cursor }) => (boards.length
-      ? html`<section class="panel"><${Table} columns=${[...columns, ...flowColumns, flow]} rows=${boards} id="board" /></section>
+      ? html`<section class="panel"><${Table} columns=${[...columnsFor(boards), ...flowColumns, flow]} rows=${boards} id="board" /></section>
         ${cursor && html`<p class="more"><a href=${linkTo(['boards'], { cursor })}>More boards</a></p>`}`
       : html`<${Empty} title="There are no boards yet"><p>A board is created when its first job is posted.</p><//>`)}
     <//>`;
@@ -103,18 +104,20 @@ function Figures({ boards, recent }) {
   const waits = boards.map(waitOf).filter((wait) => wait !== null);
   const figures = [
     ['Ready', sum(readyOf), recent.jobs_ready, 'Jobs that can be claimed now'],
-    ['Waiting', sum((board) => board.unclaimed - readyOf(board)), recent.jobs_waiting, 'Delayed, paused, in backoff, limited by their groups, or waiting for other jobs'],
+    ['Waiting', sum(waitingOf), recent.jobs_waiting, 'Delayed, paused, in backoff, limited by their groups, or waiting for other jobs'],
+    ...(boards.some(suspendedOf) ? [['Suspended', sum(suspendedOf), recent.jobs_suspended, 'Waiting for a time, a signal or their children']] : []),
     ['Claimed', sum((board) => board.claimed), recent.jobs_claimed, 'Jobs that workers have claimed'],
     ['Trashed', sum((board) => board.trashed), recent.jobs_trashed, 'Failed too often, expired, or trashed manually'],
     ['Posted/s', latest('posted'), recent.posted, 'Jobs posted per second', '#/events?show=Posted'],
     ['Consumed/s', latest('consumed'), recent.consumed, 'Jobs consumed per second', stateLink(allBoards, 'complete')],
     ['Oldest ready', span(waits.length ? Math.max(...waits) : null), recent.oldest_ready_ms, 'How long the first job in line has been ready', '#/boards'],
   ];
+  const states = figures.findIndex(([label]) => label === 'Posted/s');
   return html`
     <section class="figures" aria-label="Jobs on all boards">
       ${figures.map(([label, value, values, title, href = stateLink(allBoards, label.toLowerCase())], index) => html`
-        <a class="figure ${index < 4 ? label.toLowerCase() : 'muted'}" href=${href} title=${title}>
-          <span class="label">${index < 4 && html`<${Sign} state=${label.toUpperCase()} />`} ${label}</span>
+        <a class="figure ${index < states ? label.toLowerCase() : 'muted'}" href=${href} title=${title}>
+          <span class="label">${index < states && html`<${Sign} state=${label.toUpperCase()} />`} ${label}</span>
           <span class="value">${value}</span>
           <${Sparkline} values=${values} />
         </a>`)}
@@ -188,7 +191,7 @@ export function Overview({ cluster, state }) {
         <div class="columns">
           <section class="panel">
             <h2>Boards ${boards.length > shownBoards && html`<span class="muted">${shownBoards} of ${count(boards.length)}, longest wait first</span>`}</h2>
-            <${Table} columns=${columns} rows=${shown} id="board" />
+            <${Table} columns=${columnsFor(boards)} rows=${shown} id="board" />
           </section>
           ${caller.boards ? attention : html`<${Failures} />`}
         </div>`;

@@ -1,4 +1,4 @@
-// What people call the state of a job. An unclaimed job that no worker can claim is waiting, paused or limited.
+// What people call the state of a job. An unclaimed job that no worker can claim is suspended, waiting, paused or limited.
 import { address, boardPath, get, now } from './data.js';
 
 /**
@@ -16,7 +16,7 @@ export function withState(job, pauses = [], isLimited = false) {
   // A job has `after_failed` only while it waits for others.
   const isWaiting = isDelayed || job.after_failed;
   const isPaused = pauses.some((pause) => pause.out && [null, job.name].includes(pause.name));
-  const unclaimed = isWaiting ? 'WAITING' : isPaused ? 'PAUSED' : isLimited ? 'LIMITED' : 'READY';
+  const unclaimed = job.suspended ? 'SUSPENDED' : isWaiting ? 'WAITING' : isPaused ? 'PAUSED' : isLimited ? 'LIMITED' : 'READY';
   return { ...job, isDelayed, shown: job.state === 'UNCLAIMED' ? unclaimed : job.state };
 }
 
@@ -61,3 +61,9 @@ export async function withStates(jobs, holds, signal) {
 
 /** @type {(board: {ready: number, limited?: number}) => number} Nodes count the jobs that groups hold back as ready. */
 export const readyOf = (board) => Math.max(0, board.ready - (board.limited ?? 0));
+
+/** @type {(board: {suspended?: number}) => number} */
+export const suspendedOf = (board) => board.suspended ?? 0;
+
+/** @type {(board: {unclaimed: number, ready: number}) => number} The unclaimed jobs that are neither ready nor suspended. */
+export const waitingOf = (board) => board.unclaimed - readyOf(board) - suspendedOf(board);

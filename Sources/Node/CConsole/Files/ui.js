@@ -6,7 +6,7 @@ import { clock, escaped, html, span, uuidStart } from './format.js';
 /** Each state with its sign, so that colour is never all that tells them apart. */
 const states = {
   READY: ['○', 'Ready'], WAITING: ['◔', 'Waiting'], PAUSED: ['‖', 'Paused'], LIMITED: ['◑', 'Limited'], CLAIMED: ['●', 'Claimed'],
-  COMPLETE: ['✓', 'Complete'], TRASHED: ['✕', 'Trashed'],
+  SUSPENDED: ['◇', 'Suspended'], COMPLETE: ['✓', 'Complete'], TRASHED: ['✕', 'Trashed'],
 };
 
 export const Sign = ({ state }) => html`<span class="sign ${state.toLowerCase()}" aria-hidden="true">${states[state][0]}</span>`;
@@ -16,6 +16,10 @@ export const State = ({ state }) => html`<span class="state ${state.toLowerCase(
 /** A link to a job, with its uuid: shortened for the eye, whole for a selection. */
 export const JobName = ({ job }) => html`
   <a class="job" href=${linkTo(['jobs', job.board, job.uuid])} title=${escaped(job.name)}>${job.name}</a> <code class="uuid" title=${job.uuid}>${job.uuid}</code>`;
+
+/** A link to a job of which only the board and the uuid are known. */
+export const JobLink = ({ to: { board, uuid } }) => html`
+  <a href=${linkTo(['jobs', board, uuid])} title="${uuid} on ${board}"><code>${uuid.slice(0, 8)}</code></a>`;
 
 /** At most two lines of a name, so that one row can't fill the screen. */
 export const short = (text) => text && html`<span class="short" title=${escaped(text)}>${text}</span>`;
@@ -56,16 +60,23 @@ export async function copyWithNote(text) {
   }
 }
 
+/** `text` may be a function, if it is costly to make. */
 export const Copy = ({ text, what }) => html`
-  <button type="button" class="quiet" aria-label="Copy ${what}" title="Copy" onClick=${() => copyWithNote(text)}>
+  <button type="button" class="quiet" aria-label="Copy ${what}" title="Copy" onClick=${() => copyWithNote(typeof text === 'function' ? text() : text)}>
     <${Icon} path="M5.5 5.5V3h7.5v7.5h-2.5M3 5.5h7.5V13H3z" /></button>`;
 
 export const Command = ({ text }) => html`<div class="command"><code>${text}</code><${Copy} text=${text} what="command" /></div>`;
 
+/** Colours take an element for each word, which is too slow for a longer text. */
+const longestColoured = 100000;
+
 /** JSON with line breaks and colours. */
-export const JSONText = ({ value }) => html`
-  <pre class="json" tabindex="0">${JSON.stringify(value, null, 2).split(/("(?:[^"\\]|\\.)*":?|[\w.+-]+)/).map((part, index) =>
-    (index % 2 ? html`<span class=${part[0] !== '"' ? 'word' : part.endsWith(':') ? 'key' : 'string'}>${part}</span>` : part))}</pre>`;
+export function JSONText({ value }) {
+  const text = JSON.stringify(value, null, 2);
+  return html`
+    <pre class="json" tabindex="0">${text.length > longestColoured ? text : text.split(/("(?:[^"\\]|\\.)*":?|[\w.+-]+)/).map((part, index) =>
+      (index % 2 ? html`<span class=${part[0] !== '"' ? 'word' : part.endsWith(':') ? 'key' : 'string'}>${part}</span>` : part))}</pre>`;
+}
 
 /**
  * A table; on a phone each row is a card.

@@ -1,0 +1,102 @@
+// A job's steps in order, and the signals that no wait has taken yet.
+import { useState } from './preact-10.27.2-htm-3.1.1.min.js';
+import { clock, count, html, span } from './format.js';
+import { Age, Copy, JSONText, JobLink, Sign, brief } from './ui.js';
+import { openAction, restoreFrom } from './actions.js';
+
+/**
+ * @typedef {object} Job as in `openapi.json`
+ * @typedef {object} Step as in `openapi.json`; one from a checkpoint has no times
+ */
+
+const pageLength = 50;
+/** A value with a longer line than this opens to all of it. */
+const longestLine = 80;
+
+const isEnvelope = (checkpoint) => checkpoint?.$steps?.constructor === Object;
+
+/** @type {(job: Job) => any} Without the steps that older workers keep in it. */
+export const ownCheckpoint = ({ checkpoint }) => (isEnvelope(checkpoint) ? checkpoint.$checkpoint : checkpoint);
+
+/** @type {(job: Job) => Step[]} Those in the checkpoint come first, as for a restore from a step. */
+function stepsOf({ steps = [], checkpoint }) {
+  const all = new Map(Object.entries(isEnvelope(checkpoint) ? checkpoint.$steps : {})
+    .map(([name, value]) => [name, { name, value, kind: 'value', state: 'done' }]));
+  for (const step of steps) all.set(step.name, step);
+  return [...all.values()];
+}
+
+/** @param {{value: any}} properties A value may have a megabyte, so all of it is drawn only on demand. */
+function Value({ value }) {
+  const [isOpen, setOpen] = useState(false);
+  const line = brief(value);
+  if (line.length <= longestLine) return line && html`<code>${line}</code>`;
+  return html`
+    <details onToggle=${(event) => setOpen(event.target.open)}>
+      <summary><code>${line}</code></summary>${isOpen && html`<${JSONText} value=${value} />`}</details>`;
+}
+
+const signs = { pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed_out: 'WAITING', unstored: 'TRASHED', reopened: 'READY' };
+
+/** @type {(step: Step) => any} What the sign and the value leave unsaid. */
+function remark({ kind, state, until, signal, child, referenced }) {
+  const isPending = state === 'pending';
+  switch (kind) {
+    case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
+    case 'signal':
+      if (isPending) return `waits for the signal ${signal}${until ? `, until ${clock(until)}` : ''}`;
+      return state === 'done' ? `got the signal ${signal}` : `timed out without the signal ${signal}`;
+    case 'child':
+      return html`child <${JobLink} to=${child} /> ${{
+        pending: 'has not ended', failed: 'was trashed', reopened: 'will be called again',
+      }[state] ?? (referenced ? 'has a large result' : 'is complete')}`;
+    default: return { failed: 'failed with a kept error', unstored: 'ran, but its result could not be stored' }[state];
+  }
+}
+
+/** @type {(step: Step) => any} */
+function times({ kind, started_on: start, ended_on: end }) {
+  if (!start) return null;
+  const length = kind !== 'value' && (end ? span(Date.parse(end) - Date.parse(start)) : html`<${Age} at=${start} /> so far`);
+  return html`<time datetime=${start} title=${clock(start, { milliseconds: true })}>${clock(start)}</time>${length && html`, ${length}`}`;
+}
+
+/**
+ * One page of a list that the job's answer has in full.
+ * @param {{items: object[], first?: number, children: (item: object) => any}} properties `first`: the item to open at
+ */
+function Pages({ items, first = 0, children }) {
+  const [chosen, choose] = useState(null);
+  const last = Math.ceil(items.length / pageLength) - 1;
+  const page = Math.min(last, chosen ?? Math.floor(first / pageLength));
+  const start = page * pageLength, shown = items.slice(start, start + pageLength);
+  const turn = (label, to) => html`<button class="quiet" disabled=${to === page} onClick=${() => choose(to)}>${label}</button>`;
+  return html`
+    <ol start=${start + 1}>${shown.map((item, index) => html`<li key=${start + index}>${children(item)}</li>`)}</ol>
+    ${last > 0 && html`
+      <p class="more"><span class="muted">${count(start + 1)} to ${count(start + shown.length)} of ${count(items.length)}</span>
+        <span>${turn('First', 0)}${turn('Previous', Math.max(0, page - 1))}${turn('Next', Math.min(last, page + 1))}${turn('Last', last)}</span></p>`}`;
+}
+
+/** @param {{job: Job, changed: () => void}} properties Opens at the first step that is pending. */
+export function Steps({ job, changed }) {
+  const steps = stepsOf(job);
+  const restore = ({ name }) => html`
+    <button class="quiet" onClick=${() => openAction(restoreFrom(name), [job], changed)}>Restore from here…</button>`;
+  return steps.length > 0 && html`
+    <section class="panel steps">
+      <h2>Steps <${Copy} text=${() => JSON.stringify(steps)} what="steps" /></h2>
+      <${Pages} items=${steps} first=${Math.max(0, steps.findIndex(({ state }) => state === 'pending'))}>${(step) => html`
+        <span><${Sign} state=${signs[step.state] ?? 'WAITING'} /> ${step.name}</span>
+        <div>${remark(step) && html`<p>${remark(step)}</p>`}<${Value} value=${step.value} /></div>
+        <div class="when muted"><p>${times(step)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
+    </section>`;
+}
+
+/** @param {{signals?: object[]}} properties */
+export const Inbox = ({ signals }) => signals && html`
+  <section class="panel inbox">
+    <h2>Inbox <span class="muted">signals that no wait has taken</span></h2>
+    <${Pages} items=${signals}>${({ name, value, sent_on: time }) => html`
+      <span>${name}</span><div><${Value} value=${value} /></div><time class="when muted" datetime=${time}>${clock(time)}</time>`}<//>
+  </section>`;
