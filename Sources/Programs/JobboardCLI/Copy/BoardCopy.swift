@@ -43,22 +43,28 @@ struct BoardCopy {
         let hasWorkflows = jobs.values.contains { $0.workflow != nil }
         let all = CopyPlan(
             source: hasWorkflows ? Array(jobs.values) : [], selected: filter == nil ? nil : selected, target: [:], now: .now)
-        let present = all.steps.filter { $0.steps != nil && $0.caller == nil }.compactMap { known[$0.job.id] }
-        let open = try await target.withSteps(present.filter(StepWriter.mayBeUnfinished)).filter { copy in
-            StepWriter.mayBeUnfinished(copy) && copy.createdOn != jobs[copy.id]?.createdOn
-                && (jobs[copy.id]?.steps.isEmpty == false || copy.signals.count < jobs[copy.id]?.signals.count ?? 0)
-        }
-        let openIDs = Set(open.map(\.id))
-        resumed = all.steps.filter { openIDs.contains($0.job.id) }
+        resumed = try await Self.interrupted(among: all.steps, source: jobs, known: known, in: target)
         writer = StepWriter(client: target, board: board)
         for step in all.steps + plan.steps where step.caller != nil { writer.children[step.job.id] = step }
         try await prepareWorkflows(jobs, from: source, to: target)
     }
 
+    /// A job with its original's time is no copy: the source was restored from the target's backup.
+    private static func interrupted(
+        among steps: [CopyPlan.Step], source: [JobID: Job], known: [JobID: Job], in target: JobboardClient
+    ) async throws -> [CopyPlan.Step] {
+        let present = steps.filter { $0.steps != nil && $0.caller == nil }.compactMap { known[$0.job.id] }
+        let open = try await target.withSteps(present.filter(StepWriter.mayBeUnfinished)).filter { copy in
+            guard let original = source[copy.id], copy.createdOn != original.createdOn else { return false }
+            return StepWriter.mayBeUnfinished(copy) && (!original.steps.isEmpty || copy.signals.count < original.signals.count)
+        }
+        let ids = Set(open.map(\.id))
+        return steps.filter { ids.contains($0.job.id) }
+    }
+
     private static func jobs(of board: String, in source: JobboardClient) async throws -> [Job] {
         var jobs: [Job] = []
         for try await job in source.jobs(states: [.unclaimed, .claimed, .trashed], board: board) { jobs.append(job) }
-        guard !jobs.isEmpty, try await source.hasWorkflows(board: board) else { return jobs }
         jobs = try await source.withSteps(jobs).filter { $0.state != .complete }
         for (offset, job) in jobs.enumerated() where job.steps.contains(where: \.isReferenced) {
             let steps = StepList(try await source.everyStep(of: job.id, board: board))
@@ -73,7 +79,7 @@ struct BoardCopy {
     {
         for step in plan.steps {
             guard let link = jobs[step.job.id]?.calledBy, link.board != board,
-                let caller = try await source.jobIfKnown(link), caller.state != .complete
+                let caller = try await source.jobIfKnown(link.id, board: link.board), caller.state != .complete
             else { continue }
             throw CommandFailure.cannotCopy(
                 step.job.id, "is a child of job \(link.id) on board \(link.board); a family can't be split")
@@ -85,7 +91,7 @@ struct BoardCopy {
         for step in (plan.steps + resumed + Array(writer.children.values)).flatMap({ $0.steps?.steps ?? [] })
         where step.state == .done {
             guard let link = step.child, writer.completeChildren[link.id] == nil else { continue }
-            writer.completeChildren[link.id] = try await source.jobIfKnown(link)?.name
+            writer.completeChildren[link.id] = try await source.jobIfKnown(link.id, board: link.board)?.name
         }
         try await writer.requireQuietBoard(for: (plan.steps + resumed).filter { $0.steps?.steps.isEmpty == false }.map(\.job))
     }
@@ -179,18 +185,12 @@ extension NewJob {
 }
 
 extension JobboardClient {
+    /// Throws `unsupported` before format 4. It asks about a job that doesn't exist.
     func requireWorkflows(board: String) async throws {
-        guard try await !hasWorkflows(board: board) else { return }
-        throw JobboardError(
-            .unsupported, "steps, signals, on_trash and details over 256 KiB need format 4; see 'jobboard upgrade status'")
-    }
-
-    fileprivate func jobIfKnown(_ link: JobLink) async throws(JobboardError) -> Job? {
         do {
-            return try await job(link.id, board: link.board)
+            _ = try await stepsPage(of: .random(), limit: 1, board: board)
         } catch {
             guard error.code == .notFound else { throw error }
-            return nil
         }
     }
 

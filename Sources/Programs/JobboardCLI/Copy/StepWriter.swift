@@ -134,23 +134,28 @@ extension CommandFailure {
 extension JobboardClient {
     /// The listed jobs with their steps and signals, which only a read of a single job gives. It leaves out those that are gone.
     func withSteps(_ listed: [Job]) async throws -> [Job] {
-        var jobs: [Job] = []
-        for start in stride(from: 0, to: listed.count, by: 128) {
-            var read = [Job?](repeating: nil, count: min(128, listed.count - start))
+        var jobs: [Job?] = listed
+        // A checkpoint may show steps.
+        var rest = listed.indices.filter { listed[$0].omittedSteps > 0 || listed[$0].checkpoint != nil }[...]
+        while !rest.isEmpty {
+            let some = rest.prefix(64)
             try await withThrowingTaskGroup(of: (Int, Job?).self) { group in
-                for (offset, job) in listed[start..<start + read.count].enumerated() {
-                    group.addTask {
-                        do {
-                            return (offset, job.state == .complete ? job : try await self.job(job.id, board: job.board))
-                        } catch let error as JobboardError where error.code == .notFound {
-                            return (offset, nil)
-                        }
-                    }
+                for offset in some where listed[offset].state != .complete {
+                    group.addTask { [job = listed[offset]] in (offset, try await self.jobIfKnown(job.id, board: job.board)) }
                 }
-                for try await (offset, job) in group { read[offset] = job }
+                for try await (offset, job) in group { jobs[offset] = job }
             }
-            jobs += read.compactMap(\.self)
+            rest = rest.dropFirst(some.count)
         }
-        return jobs
+        return jobs.compactMap(\.self)
+    }
+
+    func jobIfKnown(_ id: JobID, board: String) async throws(JobboardError) -> Job? {
+        do {
+            return try await job(id, board: board)
+        } catch {
+            guard error.code == .notFound else { throw error }
+            return nil
+        }
     }
 }

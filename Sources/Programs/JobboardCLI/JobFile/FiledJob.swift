@@ -60,11 +60,12 @@ struct FiledJob: Sendable {
         steps = try StepCopy(value, of: text)
         hookJob = member("on_trash_job")?.string.flatMap { JobID(spelled: $0) }
         let hasOldSteps = member("checkpoint")?.members?.contains { $0.name == "$steps" } ?? false
-        if steps != nil || hasOldSteps || member("suspended") != nil { losses.append(.steps) }
+        let lacksSteps = member("omitted_steps") != nil
+        if steps != nil || hasOldSteps || lacksSteps { losses.append(.steps) }
         if member("called_by") != nil || steps?.steps.contains(where: { $0.kind == .child }) == true {
             obstacle = "belongs to a family of jobs; use 'jobboard board copy'"
-        } else if member("suspended") != nil, steps == nil {
-            obstacle = "is suspended, but its steps are missing; list it with --with-steps"
+        } else if lacksSteps {
+            obstacle = "has steps or signals that the file lacks; list it with --with-steps"
         } else {
             obstacle = steps?.obstacle(for: job)
         }

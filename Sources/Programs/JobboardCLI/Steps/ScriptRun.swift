@@ -48,7 +48,8 @@ struct ScriptRun {
     /// The step of this name, also if a worker of 0.3.0 has kept it in the checkpoint; nil if it has to be recorded.
     func step(_ name: String, kind: JobStep.Kind, of job: Job) throws(CommandFailure) -> JobStep? {
         let steps = job.workflow?.values.steps ?? StepList()
-        guard let step = steps.offset(of: name).map({ steps[$0] }) ?? Self.checkpointed(name, of: job) else { return nil }
+        let real: JobStep? = steps.offset(of: name).map { steps[$0] }
+        guard let step = real ?? (kind == .value ? Self.checkpointed(name, of: job) : nil) else { return nil }
         guard step.kind == kind else {
             throw rejection("step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step")
         }
@@ -109,22 +110,40 @@ struct ScriptRun {
     func settled(_ wanted: [NewStep], kind: JobStep.Kind, childBoard: String? = nil) async throws -> [JobStep] {
         var job = try await begin(wanted.map(\.name))
         let missing = try wanted.filter { try step($0.name, kind: kind, of: job) == nil }
+        var refusal: JobboardError?
         if !missing.isEmpty {
             // Children can't be taken back, so none is posted unless all fit.
             try requireRoom(for: missing, in: job)
-            do {
-                for batch in NewStep.batches(missing) { try await record(batch, childBoard: childBoard) }
-            } catch let error as JobboardError {
-                throw try await ending(after: error, hasChildren: kind == .child)
-            }
+            refusal = try await recordWhatFits(missing, childBoard: childBoard)
             job = try await claimedJob()
         }
         var steps = try wanted.compactMap { try step($0.name, kind: kind, of: job) }
         let pending = steps.filter { $0.state == .pending }
         guard pending.isEmpty else { throw try await suspend(for: pending.map(\.name)) }
+        if let refusal { throw try await postpone(after: refusal) }
         if steps.contains(where: \.isReferenced) { steps = try await resolved(steps, of: job) }
         try pass(wanted.map(\.name))
         return steps
+    }
+
+    /// Returns why some children have to wait. More children than a quota allows get through in parts, over several runs.
+    private func recordWhatFits(_ steps: [NewStep], childBoard: String?) async throws -> JobboardError? {
+        var batches = NewStep.batches(steps)[...]
+        while let batch = batches.popFirst() {
+            do {
+                try await record(batch, childBoard: childBoard)
+            } catch let error as JobboardError {
+                if error.code == .invalidArgument || error.code == .tooLarge {
+                    throw rejection("can't record the step: \(error.message)", code: error.code.rawValue)
+                }
+                guard batch[0].child != nil, [.quotaExceeded, .paused, .overloaded, .readOnly].contains(error.code) else {
+                    throw error
+                }
+                guard error.code == .quotaExceeded, batch.count > 1 else { return error }
+                batches = [Array(batch[..<(batch.count / 2)]), Array(batch[(batch.count / 2)...])] + batches
+            }
+        }
+        return nil
     }
 
     private func resolved(_ steps: [JobStep], of job: Job) async throws -> [JobStep] {
@@ -181,12 +200,7 @@ struct ScriptRun {
         return CommandFailure(.suspended, code: "suspended", Console.printable("job \(id) waits for step '\(names[0])'"))
     }
 
-    /// What becomes of a run whose steps were refused.
-    private func ending(after error: JobboardError, hasChildren: Bool) async throws -> any Error {
-        if error.code == .invalidArgument || error.code == .tooLarge {
-            return rejection("can't record the step: \(error.message)", code: error.code.rawValue)
-        }
-        guard hasChildren, [.quotaExceeded, .paused, .overloaded, .readOnly].contains(error.code) else { return error }
+    private func postpone(after error: JobboardError) async throws -> CommandFailure {
         let reason = Console.printable("the children are refused for now: \(error.message)")
         if let folder {
             try folder.add([reason], to: .postponed)

@@ -22,8 +22,7 @@ struct StepOptions: ParsableArguments {
     var fence: UInt64?
 
     func validate() throws {
-        let hasControls = step.unicodeScalars.contains { $0.value < 0x20 || (0x7f...0x9f).contains($0.value) }
-        guard (1...Self.longestName).contains(step.utf8.count), !hasControls else {
+        guard (1...Self.longestName).contains(step.utf8.count), !step.hasControlCharacter else {
             throw ValidationError("a step's name must have 1 to \(Self.longestName) bytes, and no control characters")
         }
     }

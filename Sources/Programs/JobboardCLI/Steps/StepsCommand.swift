@@ -57,15 +57,4 @@ extension JobboardClient {
         }
         return steps
     }
-
-    /// Whether the cluster has format 4. It asks about a job that doesn't exist.
-    func hasWorkflows(board: String? = nil) async throws(JobboardError) -> Bool {
-        do {
-            _ = try await stepsPage(of: .random(), limit: 1, board: board)
-        } catch {
-            guard error.code == .notFound || error.code == .unsupported else { throw error }
-            return error.code == .notFound
-        }
-        return true
-    }
 }
