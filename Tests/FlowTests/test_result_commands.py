@@ -1,28 +1,12 @@
 """The commands for parents, cancelling, time limits and checkpoints, and their warnings, on a real node."""
 
 import json
-from collections.abc import Iterator
 from typing import Any
 
-import pytest
 from Harness.backups import Board
 from jobboard._nodes import wait_for
 
 UNKNOWN = "00000000-0000-4000-8000-000000000001"
-
-
-@pytest.fixture(scope="module")
-def shared() -> Iterator[Board]:
-    with Board() as cluster:
-        cluster.start()
-        yield cluster
-
-
-@pytest.fixture
-def node(shared: Board, request: pytest.FixtureRequest) -> Board:
-    """Each test has a board of its own."""
-    shared.environment["JOBBOARD_BOARD"] = request.node.name[:40]
-    return shared
 
 
 def post(node: Board, *arguments: object) -> str:

@@ -56,3 +56,13 @@ def test_a_worker_reads_the_parents_of_its_own_job_and_a_poster_no_checkpoint(cl
     assert cluster.ask(path, token).json["checkpoint"] == "private"
     for answer in (cluster.ask(*posting), cluster.ask(*posting, headers=key)):
         assert answer.status < 300 and "private" not in answer.text
+
+
+def test_signal_works_alone_and_shows_no_job(cluster):
+    cluster.known_token("approver", "--roles", "signal", "--boards", "orders")
+    jobs, acting = "/v1/boards/orders/jobs", ["--board", "orders", *cluster.acting("approver")]
+    job = cluster.ask(jobs, cluster.admin, {"name": "a", "key": "k", "details": "private", "on_trash": {"name": "private"}}).json
+    for target in ([job["uuid"]], ["--key", "k"]):
+        assert "private" not in cluster.output("signal", *target, "approval", "--value", "1", *acting)
+    assert len(cluster.ask(f"{jobs}/{job['uuid']}", cluster.admin).json["signals"]) == 2
+    cluster.output("steps", job["uuid"], *acting, status=6)
