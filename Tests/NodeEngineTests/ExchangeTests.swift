@@ -145,6 +145,23 @@ import WireFormat
         #expect(node.engine.state.machine.lastPosition == 3)
     }
 
+    @Test func `a copy that comes after a shortage gets the refusal of the earlier copy in flight, with one budget`() throws {
+        var node = try Self.node(with: .archive)
+        node.diskIsStalled = true
+        let first = node.write(.exchange([Self.post(2), Self.next]))
+        guard case .request(_, .write(let call, let sending)) = first else { return }
+        try node.turn([first])
+        try node.turn([.journal(.backlog(false))])
+        try node.tick(2000)
+        try #require(!node.engine.routes.archive.holdsBackWrites)
+        let copy = node.request(1, .write(call, Sending(term: sending.term, isRepeated: true)))
+        try node.turn([copy])
+        node.diskIsStalled = false
+        try node.turn([])
+        #expect(try node.outcome(of: first).codes == [.overloaded, nil])
+        #expect(try node.outcome(of: copy).isSameAnswer(as: node.outcome(of: first)))
+    }
+
     @Test(arguments: [false, true]) func `refusals name their budgets`(hasEffect: Bool) throws {
         var node = try LoneEngine { ($0.limits.jobs, $0.limits.exchangeBytes) = (1, 400) }
         if !hasEffect { _ = try node.ask(Self.post(1)) }
@@ -225,13 +242,13 @@ import WireFormat
 
 extension LoneEngine {
     /// The answer to a request. A failure counts as a refusal.
-    fileprivate func outcome(of input: EngineInput) throws -> Outcome {
+    func outcome(of input: EngineInput) throws -> Outcome {
         let response = try #require(replies.last { $0.client == input.client }).response
         return try #require(response.commandOutcome ?? response.failure.map(Outcome.refused))
     }
 
     /// `token`: names a caller's session, in which the command has this `number`.
-    fileprivate mutating func ask(
+    mutating func ask(
         _ command: Command, in token: SessionToken? = nil, number: UInt64 = 0, isRepeated: Bool = false, on connection: UInt64 = 1
     ) throws -> Outcome {
         guard case .request(let client, .write(var call, var sending)) = write(command, on: connection) else {
@@ -244,7 +261,7 @@ extension LoneEngine {
         return try outcome(of: input)
     }
 
-    fileprivate mutating func exchange(_ operations: [Command]) throws -> [Outcome] {
+    mutating func exchange(_ operations: [Command]) throws -> [Outcome] {
         let outcome = try ask(.exchange(operations))
         guard case .exchanged(let outcomes) = outcome else { throw outcome.refusal ?? JobboardError(.internal, "\(outcome)") }
         return outcomes
@@ -254,13 +271,13 @@ extension LoneEngine {
         try ask(.openSession(SessionKey(high: 0, low: 0), ttlMilliseconds: 600_000), in: token)
     }
 
-    fileprivate func entries() throws -> [Entry] {
+    func entries() throws -> [Entry] {
         try (1...engine.state.index).map { try #require(engine.replica.log.entry(at: $0)) }
     }
 }
 
 extension Outcome {
-    fileprivate var refusal: JobboardError? { if case .refused(let error) = self { error } else { nil } }
+    var refusal: JobboardError? { if case .refused(let error) = self { error } else { nil } }
     /// For each operation of an exchange, the code of its refusal.
     fileprivate var codes: [JobboardError.Code?] { if case .exchanged(let outcomes) = self { outcomes.codes } else { [] } }
 }

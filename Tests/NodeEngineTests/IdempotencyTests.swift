@@ -109,6 +109,5 @@ import WireFormat
 }
 
 extension Outcome {
-    fileprivate var refusal: JobboardError? { if case .refused(let error) = self { error } else { nil } }
     fileprivate var jobs: [Job]? { if case .claimed(let jobs) = self { jobs } else { nil } }
 }

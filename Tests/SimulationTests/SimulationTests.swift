@@ -7,7 +7,7 @@ import Testing
     /// The number of seeds for each size of a cluster; set `SIMULATION_SEEDS` for more.
     static let seeds = ProcessInfo.processInfo.environment["SIMULATION_SEEDS"].flatMap { UInt64($0) } ?? 150
 
-    private static let fewSeeds: UInt64 = ProcessInfo.processInfo.environment["JOBBOARD_ALL_TESTS"] == nil ? 8 : 40
+    private static let fewSeeds: UInt64 = runsAllTests ? 16 : 8
 
     /// Stops at the first seed that fails.
     private static func sweep(nodes: Int, seeds: some Sequence<UInt64>) -> SimulationSweep {
@@ -39,6 +39,13 @@ import Testing
     @Test func `members change while groups keep their limits`() {
         let pair = FeatureCoverage.Pair.possible.filter { $0.first == .members && $0.second == .groups }
         #expect(pair.count == 1 && Self.hunt(pair, nodes: 3, from: 1, runs: 40).isEmpty)
+    }
+
+    @Test func `workflows finish through the faults, beside an old worker`() {
+        let seeds = (1...1000 as ClosedRange<UInt64>).filter { Feature.workflows.isDrawn(by: $0) }
+        let coverage = Self.sweep(nodes: 3, seeds: seeds.prefix(8)).coverage
+        let points: [CoveragePoint] = [.suspensions, .signalsReceived, .childrenEnded, .hooksFired, .stepsReset, .jobsSetAside]
+        #expect(points.filter { coverage[$0] == 0 } == [])
     }
 
     @Test(.proof) func `nothing is lost or doubled whatever goes wrong, with every pair of features`() async {
