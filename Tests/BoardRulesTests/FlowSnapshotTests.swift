@@ -102,7 +102,7 @@ import Testing
         _ = try decoder.finishCheck()
     }
 
-    @Test(arguments: 1...(runsAllTests ? 6 : 1) as ClosedRange<UInt64>)
+    @Test(arguments: 1...(runsProofs ? 6 : 1) as ClosedRange<UInt64>)
     func `a restored state goes on like the one that was saved`(seed: UInt64) throws {
         try run(seed: seed, steps: 1200, check)
     }

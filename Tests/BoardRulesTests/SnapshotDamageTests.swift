@@ -52,7 +52,7 @@ import Testing
     func `many changed bytes never stop the program`(format: DataFormat, seed: UInt64) throws {
         let bytes = try Self.sample(seed, blocks: 60, format: format)
         var dice = SeededRandom(seed: seed)
-        for _ in 0..<(runsAllTests ? 1500 : 150) {
+        for _ in 0..<(runsProofs ? 1500 : 150) {
             var broken = bytes
             // Change only a few bytes, so that some changes are found late. Small numbers are likely to be valid tags, flags and
             // lengths.

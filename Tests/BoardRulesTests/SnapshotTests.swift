@@ -56,7 +56,7 @@ import Testing
     func `a page at a time, a state is found to be readable`(format: DataFormat, seed: UInt64) throws {
         var maker = BlockMaker(seed: seed)
         var fixture = SnapshotService(format: format)
-        for step in 0..<(runsAllTests ? 1000 : 250) {
+        for step in 0..<(runsProofs ? 1000 : 250) {
             maker.took(fixture.apply(try maker.block(for: fixture.state.machine), at: maker.time).outcomes)
             guard step % 41 == 0 else { continue }
             let index = try Self.check(fixture.bytes, limits: RandomCommandTests.limits, pageBytes: 1)

@@ -1,10 +1,12 @@
 import Consensus
 import DiskSimulation
 import EventLog
+import TestSupport
 import Testing
 
 @Suite struct CrashTests {
-    @Test(arguments: 0..<6 as Range<UInt64>) func `power loss at every call loses nothing acknowledged`(seed: UInt64) throws {
+    @Test(arguments: 0..<(runsProofs ? 6 : 2) as Range<UInt64>)
+    func `power loss at every call loses nothing acknowledged`(seed: UInt64) throws {
         var call = 1
         while true {
             var logRun = LogRun(seed: seed)
@@ -16,7 +18,8 @@ import Testing
         #expect(call > 60)
     }
 
-    @Test(arguments: 100..<140 as Range<UInt64>) func `a long life of crashes loses nothing acknowledged`(seed: UInt64) throws {
+    @Test(arguments: 100..<(runsProofs ? 140 : 104) as Range<UInt64>)
+    func `a long life of crashes loses nothing acknowledged`(seed: UInt64) throws {
         var logRun = LogRun(seed: seed)
         for _ in 0..<40 {
             let call = 1 + logRun.random.below(60)
