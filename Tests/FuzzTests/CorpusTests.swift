@@ -95,6 +95,7 @@ import WireFormat
             #expect(try Corpus.holds(SnapshotMaker.flowState, as: "flow", of: target))
             #expect(try Corpus.holds(SnapshotMaker.resultState, as: "results", of: target))
             #expect(try Corpus.holds(SnapshotMaker.exchangeState, as: "exchange", of: target))
+            #expect(try Corpus.holds(SnapshotMaker.workflowState, as: "workflows", of: target))
         }
     }
 
@@ -107,8 +108,21 @@ import WireFormat
         #expect(jobs[4]?.parents.count == 2 && jobs[6]?.state == .trashed && jobs[7]?.postedBy == jobs[0]?.id)
     }
 
+    @Test func `the seed of workflows has what they add`() throws {
+        var decoder = SnapshotDecoder(limits: BoardLimits(), rememberedEvents: 1)
+        try decoder.take(SnapshotMaker.workflowState)
+        let machine = try decoder.finish().machine
+        let jobs = (1...5).map { machine.job(SnapshotMaker.id($0), on: "b") }
+        #expect(jobs[0]?.suspension?.count == 2 && jobs[0]?.signals.count == 1)
+        #expect(jobs[3]?.calledBy != nil && jobs[4]?.onTrashJob != nil)
+        #expect(machine.explain(SnapshotMaker.id(2), on: "b")?.reasons.map(\.kind) == [.needsNewerWorker])
+    }
+
     /// Otherwise the fuzzer would never get past the fingerprint.
-    @Test(arguments: [SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState])
+    @Test(arguments: [
+        SnapshotMaker.state, SnapshotMaker.flowState, SnapshotMaker.resultState, SnapshotMaker.exchangeState,
+        SnapshotMaker.workflowState,
+    ])
     func `a state's last record is corrected`(state: [UInt8]) {
         #expect(StateSealer.sealed(state.dropLast(8) + [UInt8](repeating: 0, count: 8)) == state)
     }

@@ -41,7 +41,7 @@ import WireFormat
                 if case .register(let entity, _) = call.command { elsewhere = entity.board == nil }
             }
             if case .read(.entities(let board, _, _), _) = request { elsewhere = board == nil }
-            for role in [AccessRoles.read, .post, .work, .admin, .cancel, .schedule] {
+            for role in [AccessRoles.read, .post, .work, .admin, .cancel, .schedule, .signal] {
                 let (isAllowed, rule) = (role == .admin || roles.contains(role), request.accessRule)
                 var grant = Grant(principal: "p", roles: role)
                 #expect((grant.refusal(of: rule) == nil) == isAllowed, "\(kind(of: request)) as \(role.names)")
@@ -81,6 +81,41 @@ import WireFormat
         let abandon = Command.abandonUnstarted(dice.credential(), delayMilliseconds: nil)
         #expect(Grant(principal: "p", roles: .work).refusal(of: abandon.accessRule) == nil)
         #expect(Grant(principal: "p", roles: [.read, .post]).refusal(of: abandon.accessRule)?.code == .forbidden)
+    }
+
+    @Test func `recording needs work, a signal its own role, and children elsewhere post and read there`() {
+        let claim = ClaimCredential(board: "a", job: JobID(high: 1, low: 2), who: "w")
+        func allows(_ command: WorkflowCommand, _ roles: AccessRoles, on boards: [String] = ["a"]) -> Bool {
+            Grant(principal: "p", roles: roles, boards: boards).refusal(of: Command.workflow(command).accessRule) == nil
+        }
+        let steps = [NewStep("c", .child(NewJob(name: "n")))]
+        let needs: [(WorkflowCommand, AccessRoles)] = [
+            (.record(StepRequest(claim, steps: steps)), .work),
+            (.signal(board: "a", to: .key("k"), name: "s", value: []), .signal),
+            (.restore(board: "a", job: claim.job, .afresh, revives: false), .admin),
+        ]
+        for (command, role) in needs {
+            #expect(allows(command, role) && !allows(command, role, on: ["b"]))
+            #expect(!allows(command, AccessRoles.all.subtracting([role, .admin])))
+        }
+        let elsewhere = WorkflowCommand.record(StepRequest(claim, steps: steps, childBoard: "b"))
+        #expect(allows(elsewhere, [.work, .post, .read], on: ["a", "b"]) && !allows(elsewhere, [.work, .post, .read]))
+        for roles in [[.work, .post], [.work, .read], [.post, .read]] as [AccessRoles] {
+            #expect(!allows(elsewhere, roles, on: ["a", "b"]))
+        }
+    }
+
+    @Test(arguments: [AccessRoles.signal, [.signal, .work]])
+    func `without read, the answer to a signal shows nothing of the work on the job`(roles: AccessRoles) {
+        let signal = Command.workflow(.signal(board: "d", to: .key("k"), name: "s", value: []))
+        let (grant, outcome) = (Grant(principal: "p", roles: roles), Outcome.changed(GoldenSamples.fullJob))
+        guard case .changed(let job)? = grant.redacted(.outcome(outcome), operations: [signal]).commandOutcome else {
+            Issue.record("the answer has no job")
+            return
+        }
+        #expect(
+            job.id == GoldenSamples.id && job.owner == nil && job.progress == nil && job.lastFailure == nil && job.tags.isEmpty)
+        #expect(grant.redacted(.outcome(.exchanged([outcome])), operations: [signal]) == .outcome(.exchanged([.changed(job)])))
     }
 
     /// A request that is repeated within its session gets a plain outcome.

@@ -1,4 +1,5 @@
 import BoardState
+import Primitives
 import Testing
 
 @testable import WireFormat
@@ -9,7 +10,7 @@ import Testing
     private static let limits = BoardLimits()
     private static let board = String(repeating: "b", count: limits.boardNameBytes)
     private static let who = name("w")
-    private static let largeText = Array("\"\(String(repeating: "x", count: limits.jsonBytes - 2))\"".utf8)
+    private static let largeText = json(limits.oldJSONBytes)
 
     private var machine = BoardMachine(limits: limits)
     private var calls: [SessionCommand] = []
@@ -20,6 +21,8 @@ import Testing
     private static func name(_ start: String) -> String {
         start + String(repeating: "n", count: limits.nameBytes - start.utf8.count)
     }
+
+    private static func json(_ bytes: Int) -> [UInt8] { [0x22] + [UInt8](repeating: 0x78, count: bytes - 2) + [0x22] }
 
     init() {
         begin()
@@ -167,6 +170,34 @@ import Testing
             _ = try size(.jobs(page))
             query.cursor = page.cursor
         } while query.cursor != nil
+    }
+
+    @Test mutating func `claims of the largest jobs of format 4, alone and late in an exchange`() throws {
+        let limits = Self.limits
+        machine.raise(to: .four)
+        var (small, full) = (job(details: Self.json(limits.exchangeBytes - 4096)), job(details: Self.json(limits.jsonBytes)))
+        full.onTrash = NewJob(name: "undo", details: Self.json(limits.hookBytes))
+        (small.delayMilliseconds, full.delayMilliseconds) = (nil, nil)
+        _ = try #require(try send(.post(board: Self.board, jobs: [small, full])))
+        let owner = ClaimCredential(board: Self.board, job: full.id, who: Self.who)
+        let claim = Command.claim(board: Self.board, job: full.id, who: Self.who, leaseMilliseconds: nil, seesSteps: true)
+        let steps = ["a", "b", "c"].map { NewStep($0, .value(Self.json(limits.stepBytes / 3 - StateCost.step - 1))) }
+        let failure = String(repeating: "f", count: limits.failureBytes)
+        let filling: [Command] = [
+            claim, .workflow(.record(StepRequest(owner, steps: steps))),
+            .extend(owner, leaseMilliseconds: nil, checkpoint: Self.json(limits.checkpointBytes)),
+            .abandon(owner, delayMilliseconds: 0, failure: failure),
+        ]
+        for command in filling { _ = try #require(try send(command)) }
+        var want = ClaimNext(board: Self.board, who: Self.who, count: 2)
+        want.seesSteps = true
+        let (before, sent) = (machine, calls)
+        // The claim ends before the job that would make it too large.
+        #expect(try #require(try send(.claimNext(want))) < limits.exchangeBytes)
+        #expect(try #require(try send(.claimNext(want))) > limits.jsonBytes + limits.stepBytes)
+        (machine, calls) = (before, sent)
+        #expect(try #require(try send(.exchange([.claimNext(want), claim]))) > 5 << 20)
+        try repeatAll()
     }
 
     /// The answer does not contain the follow-up jobs.

@@ -48,6 +48,15 @@ struct Format: Sendable, CustomTestStringConvertible {
             samples: { dice in dice.exchangeResponses().map { body(of: $0, number: 1) } }, recode: Recoding.response),
     ]
 
+    static let workflows = [
+        Format(
+            testDescription: "commands of workflows",
+            samples: { dice in dice.workflowCalls().map { [1] + CommandCodec.encode([$0]) } }, recode: Recoding.commands),
+        Format(
+            testDescription: "answers about workflows", mayGrow: true,
+            samples: { dice in dice.workflowResponses().map { body(of: $0, number: 1) } }, recode: Recoding.response),
+    ]
+
     static let requests = Format(
         testDescription: "requests",
         samples: { dice in dice.requests().map { body(of: $0, number: dice.number()) } },

@@ -10,7 +10,7 @@ struct FuzzSeedTests {
     @Test func `every golden sample is a fuzz seed`() throws {
         let commands = [
             GoldenSamples.commands, GoldenSamples.sessionCommands, GoldenSamples.flow.commands, GoldenSamples.results.commands,
-            GoldenSamples.exchangeCommands,
+            GoldenSamples.exchangeCommands, GoldenSamples.workflowCommands,
         ]
         for sample in commands.joined() {
             #expect(try Corpus.holds([1] + sample.bytes, as: sample.testDescription, of: "commands"))
@@ -21,6 +21,7 @@ struct FuzzSeedTests {
             ("requests", GoldenSamples.flow.requests), ("responses", GoldenSamples.flow.responses),
             ("requests", GoldenSamples.results.requests), ("responses", GoldenSamples.results.responses),
             ("requests", GoldenSamples.exchangeRequests), ("responses", GoldenSamples.exchangeResponses),
+            ("requests", GoldenSamples.workflowRequests), ("responses", GoldenSamples.workflowResponses),
         ]
         for (target, samples) in bodies {
             for sample in samples {

@@ -8,7 +8,7 @@ enum GoldenSamples {
         [
             commands, sessionCommands, [keyedCommand], requests, responses, peers, transfers, handshakes, flow.commands,
             flow.requests, flow.responses, results.commands, results.requests, results.responses, exchangeCommands,
-            exchangeRequests, exchangeResponses,
+            exchangeRequests, exchangeResponses, workflowCommands, workflowRequests, workflowResponses,
         ].joined())
 
     static let id = JobID(high: 0x0011_2233_4455_4677, low: 0x8899_aabb_ccdd_eeff)

@@ -1,16 +1,17 @@
 import Consensus
 import BoardRules
 import PeerProtocol
+import TestSupport
 import Testing
 import WireFormat
 
 /// Decoders get bytes from unknown senders and from corrupt disks. Any bytes must result in a value or an error, never in a
 /// crash.
 struct HostileBytesTests {
-    @Test(arguments: Format.all + [Format.resultCommands])
+    @Test(arguments: Format.all + [Format.resultCommands] + Format.workflows)
     func `every truncation is refused`(_ format: Format) throws {
         var dice = Dice(seed: 10)
-        for _ in 0..<5 {
+        for _ in 0..<(runsProofs ? 5 : 1) {
             for sample in format.samples(&dice) {
                 for length in 0..<sample.count where !Self.isWholeInFormatOne(sample.prefix(length), format) {
                     #expect(throws: WireError.self) { try format.recode(Array(sample.prefix(length))) }
@@ -46,11 +47,11 @@ struct HostileBytesTests {
     }
 
     /// If a flipped bit results in another valid message, these bytes must be the only encoding of that message.
-    @Test(arguments: Format.all + [Format.resultCommands])
+    @Test(arguments: Format.all + [Format.resultCommands] + Format.workflows)
     func `flipped bits never crash and nothing has two encodings`(_ format: Format) throws {
         var dice = Dice(seed: 12)
         var refused = 0
-        for _ in 0..<5 {
+        for _ in 0..<(runsProofs ? 5 : 1) {
             for sample in format.samples(&dice) {
                 for _ in 0..<200 {
                     var broken = sample
@@ -70,7 +71,7 @@ struct HostileBytesTests {
     @Test(arguments: Format.all) func `garbage never crashes`(_ format: Format) throws {
         var dice = Dice(seed: 13)
         var refused = 0
-        for round in 0..<100_000 {
+        for round in 0..<(runsProofs ? 100_000 : 20_000) {
             var garbage = round & 1 == 0 ? format.prefix : []
             for _ in 0..<dice.below(48) {
                 // Small bytes are valid tags, flags and lengths more often, so decoding gets further.
@@ -84,7 +85,15 @@ struct HostileBytesTests {
                 refused += 1
             }
         }
-        #expect(refused > 50_000)
+        #expect(refused > (runsProofs ? 50_000 : 10_000))
+    }
+
+    @Test func `a hook within a hook is not decoded`() {
+        var (job, hook) = (NewJob(name: "n"), NewJob(name: "undo"))
+        hook.onTrash = job
+        job.onTrash = hook
+        let request = write(.post(board: "b", jobs: [job]))
+        #expect(refusal(ofRequest: body(of: request)) == "a hook within a hook" && request.refusal?.code == .invalidArgument)
     }
 
     @Test func `a count that the bytes cannot hold is refused before anything is reserved`() {

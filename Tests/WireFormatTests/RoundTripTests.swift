@@ -47,6 +47,22 @@ struct RoundTripTests {
         }
     }
 
+    @Test func `workflows come back as they were`() throws {
+        var dice = Dice(seed: 9)
+        for _ in 0..<100 {
+            for call in dice.workflowCalls() {
+                #expect(try CommandCodec.encode([call]).withUnsafeBytes { try CommandCodec.decode($0, count: 1) } == [call])
+                #expect(call.command.needsFormatFour)
+            }
+            let request = dice.stepsRequest()
+            #expect(try body(of: request, number: 1).withUnsafeBytes { try ClientCodec.decodeRequest($0) }.request == request)
+            for response in dice.workflowResponses() {
+                let back = try body(of: response, number: 1).withUnsafeBytes { try ClientCodec.decodeResponse($0) }
+                #expect(back.response == response)
+            }
+        }
+    }
+
     /// The writer begins with 512 bytes.
     @Test(arguments: 470...520)
     func `fields and frames are whole wherever the writer grows`(filler: Int) throws {

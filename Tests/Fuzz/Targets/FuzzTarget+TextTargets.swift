@@ -15,10 +15,18 @@ extension FuzzTarget {
             return
         }
         hold(JSONSyntax.isValid(text), "the reader accepts JSON that the board refuses")
+        checkMembers(of: text, value)
         var writer = JSONWriter()
         writer.value(value)
         let again = try? JSONReader.read(writer.bytes)
         hold(again.map { $0.sameContent(as: value) } ?? false, "a value changes in a round trip")
+    }
+
+    /// The rules take checkpoints apart with a reader of their own.
+    private static func checkMembers(of text: [UInt8], _ value: JSONValue) {
+        guard let members = JSONMember.all(in: text) else { return hold(value.members == nil, "an object has no members") }
+        let again = try? JSONReader.read(JSONMember.object(members))
+        hold(again.map { $0.sameContent(as: value) } ?? false, "an object changes when it is taken apart")
     }
 
     static let jobJSON = FuzzTarget("job-json") { text in

@@ -19,6 +19,9 @@ package enum SnapshotMaker {
     /// A state that keeps the outcomes of an exchange, in its session and under its idempotency key.
     package static let exchangeState = applying(exchangeBlocks, in: .four, events: 1)
 
+    /// A state with steps of each kind, a signal, a suspension, children, a hook that has fired and a job that is set aside.
+    package static let workflowState = applying(workflowBlocks, in: .four, events: 1)
+
     private static func applying(_ blocks: [[SessionCommand]], in format: DataFormat, events: Int = rememberedEvents) -> [UInt8] {
         var state = AppliedState(rememberedEvents: events)
         var configuration = Configuration(voters: [NodeID(1), NodeID(2), NodeID(3)])
@@ -119,6 +122,26 @@ package enum SnapshotMaker {
             ]))
         exchange.key = IdempotencyKey(name: .init(text: ContentDigest(high: 1, low: 2)), content: ContentDigest(high: 3, low: 4))
         return [[calls[0]], [exchange]]
+    }()
+
+    private static let workflowBlocks: [[SessionCommand]] = {
+        var jobs = (1...5).map { NewJob(id: id($0), name: "n") }
+        for offset in [0, 4] { jobs[offset].onTrash = NewJob(id: id(0), name: "undo") }
+        func record(_ number: UInt64, _ steps: [NewStep], wait: [String]) -> Command {
+            .workflow(
+                .record(StepRequest(ClaimCredential(board: "b", job: id(number), who: "w"), steps: steps, wait: StepWait(wait))))
+        }
+        let steps = [
+            NewStep("a", .value(Array("1".utf8))), NewStep("b", .sleep(.after(milliseconds: 9000))),
+            NewStep("c", .signal("s", timeout: .after(milliseconds: 7))), NewStep("d", .child(jobs[3])),
+            NewStep("e", .child(jobs[4], isDetached: true)),
+        ]
+        let next = Command.claimNext(ClaimNext(board: "b", who: "w", count: 2))
+        return inTurn([
+            .post(board: "b", jobs: Array(jobs[..<2])), next, record(1, steps, wait: ["c", "d"]),
+            record(2, [NewStep("a", .unstored)], wait: ["a"]), .cancel(board: "b", job: id(5)), next,
+            .workflow(.signal(board: "b", to: .job(id(1)), name: "t", value: Array("2".utf8))),
+        ])
     }()
 
     /// Each call acknowledges the answers before it, so that the session retains only one.

@@ -1,0 +1,85 @@
+import BoardRules
+import WireFormat
+
+/// Steps, signals, children and hooks. They are apart from `commands()` and the like, whose values must not change.
+extension Dice {
+    /// A step has no times before 1970.
+    private mutating func stepTime() -> JobTimestamp { JobTimestamp(milliseconds: Int64(number() >> 1)) }
+    private mutating func link() -> JobLink { JobLink(board: text(), id: jobID(), position: number()) }
+    private mutating func deadline() -> StepDeadline { coin() ? .after(milliseconds: number()) : .at(time()) }
+
+    private mutating func hookedJob() -> NewJob {
+        var job = NewJob(id: jobID(), name: text())
+        job.onTrash = newJob()
+        if let id = maybe({ $0.jobID() }) { job.changeWorkflow { $0.hookJob = id } }
+        return job
+    }
+
+    private mutating func newStep() -> NewStep {
+        let actions: [NewStep.Action] = [
+            .value(bytes()), .error(bytes()), .unstored, .sleep(deadline()), .signal(text(), timeout: maybe { $0.deadline() }),
+            .child(coin() ? newJob() : hookedJob(), isDetached: coin()),
+        ]
+        return NewStep(text(), actions[below(actions.count)])
+    }
+
+    private mutating func step() -> JobStep {
+        var step = JobStep(text(), JobStep.Kind.allCases[below(4)], startedOn: time())
+        (step.state, step.value, step.isReferenced) = (JobStep.State.allCases[below(6)], bytes(), coin())
+        (step.endedOn, step.until) = (maybe { $0.stepTime() }, maybe { $0.stepTime() })
+        step.subject = maybe { $0.coin() ? .signal($0.text()) : .child($0.link()) }
+        return step
+    }
+
+    private mutating func workflowJob() -> Job {
+        var values = JobWorkflow.Values()
+        values.steps = StepList(list { $0.step() })
+        values.inbox = list { JobSignal($0.text(), value: $0.bytes(), sentOn: $0.time()) }
+        values.suspension = maybe {
+            JobSuspension(since: $0.time(), step: $0.step(), count: Int($0.small()), needsAll: $0.coin())
+        }
+        let awaited = list { Int($0.small()) }
+        values.suspension?.awaited = awaited
+        values.caller = maybe { JobCaller($0.link(), isDetached: $0.coin(), lead: UInt8($0.below(64))) }
+        (values.hook, values.hookJob, values.hasWaited) = (maybe { $0.newJob() }, maybe { $0.jobID() }, coin())
+        values.omitted = coin() ? 0 : Int(small())
+        var result = job()
+        result.changeWorkflow { $0 = values }
+        return result
+    }
+
+    /// A record, a signal and a restore.
+    mutating func workflowCommands() -> [Command] {
+        let wait = maybe { StepWait($0.list { $0.text() }, needsAll: $0.coin()) }
+        let want = StepRequest(credential(), steps: list { $0.newStep() }, childBoard: maybe { $0.text() }, wait: wait)
+        let resets: [StepReset] = [.keepSteps, .afresh, .fromStep(text())]
+        return [
+            .workflow(.record(want)),
+            .workflow(.signal(board: text(), to: coin() ? .job(jobID()) : .key(text()), name: text(), value: bytes())),
+            .workflow(.restore(board: text(), job: jobID(), resets[below(3)], revives: coin())),
+        ]
+    }
+
+    mutating func workflowCalls() -> [SessionCommand] {
+        var all = workflowCommands()
+        all.append(.exchange(workflowCommands().filter(\.isOperation)))
+        all.append(.post(board: text(), jobs: [hookedJob()]))
+        all.append(.startBulk(BulkRequest(board: text(), filter: JobFilter([.waitsFor(text())]), action: .trash)))
+        for var claim in commands() {
+            claim.seesSteps = true
+            if claim.seesSteps { all.append(claim) }
+        }
+        return all.map { SessionCommand(session: 300, sequence: 5, acknowledgedBelow: 4, command: $0) }
+    }
+
+    mutating func stepsRequest() -> Request {
+        .read(.flow(board: text(), .steps(jobID(), from: text(), limit: small())), fresh: coin())
+    }
+
+    mutating func workflowResponses() -> [Response] {
+        var (page, reason) = (boards(), WaitReason(.signal, until: maybe { $0.time() }, text: text()))
+        for index in page.boards.indices { page.boards[index].flow.suspended = number() }
+        reason.since = time()
+        return [.job(workflowJob()), .boards(page), .explanation(JobExplanation(reasons: [reason], lastClaim: nil))]
+    }
+}
