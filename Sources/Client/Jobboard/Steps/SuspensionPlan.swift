@@ -21,6 +21,7 @@ struct SuspensionPlan: Sendable {
 
     private(set) var requests = [Request()]
     let wait: StepWait
+    private var waits: [Wait] = []
 
     /// For steps that are recorded already.
     init(_ wait: StepWait) { self.wait = wait }
@@ -31,12 +32,27 @@ struct SuspensionPlan: Sendable {
         // before its last step is settled.
         let names: [String] = waits.count == 1 ? waits[0].names : waits.compactMap { $0.names.last }
         wait = StepWait(Array(names.suffix(limits.stepsAtOnce)), needsAll: waits.count == 1)
+        self.waits = waits
         for wait in waits {
             for step in wait.new { add(step, on: wait.board, limits) }
         }
     }
 
     var children: [NewJob] { requests.flatMap { $0.steps.compactMap(\.child) } }
+
+    /// The plan with the first half of its new children, so that a fan-out passes a smaller quota in parts. The next run calls
+    /// the others. Nil if there is at most one.
+    var halved: SuspensionPlan? {
+        let names: [String] = waits.flatMap { wait in wait.new.filter { $0.child != nil }.map(\.name) }
+        guard names.count > 1 else { return nil }
+        let later = Set(names[(names.count / 2)...])
+        let parts = waits.map { (wait: Wait) -> Wait in
+            Wait(
+                names: wait.names.filter { !later.contains($0) }, new: wait.new.filter { !later.contains($0.name) },
+                board: wait.board)
+        }
+        return SuspensionPlan(parts.filter { !$0.names.isEmpty })
+    }
 
     private mutating func add(_ step: NewStep, on board: String?, _ limits: BoardLimits) {
         let bytes: Int = step.child?.textBytes ?? 0

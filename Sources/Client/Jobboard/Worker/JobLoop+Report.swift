@@ -35,6 +35,10 @@ extension JobLoop {
                 return true
             } catch {
                 let details: Logger.Metadata = ["jobboard.job": "\(job.id)", "jobboard.error": "\(error)"]
+                if error.code == .quotaExceeded, case .suspend(let plan) = report, let half = plan.halved {
+                    report = .suspend(half)
+                    continue
+                }
                 var mayPass = error.isRetriable || error.code == .paused
                 if error.code == .quotaExceeded {
                     let since: Duration = fullSince ?? clock.now
