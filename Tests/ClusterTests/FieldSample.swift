@@ -55,6 +55,11 @@ struct FieldSample: Sendable {
             key: "tags", json: #"["shop:7","jpeg"]"#, arguments: ["--tag", "shop:7", "--tag", "jpeg"],
             set: { $0.tags = ["shop:7", "jpeg"] }, arrived: { $0.tags == ["shop:7", "jpeg"] }),
         FieldSample(
+            key: "on_trash", json: #"{"name":"undo","priority":"NORMAL","details":[8]}"#,
+            arguments: ["--on-trash", "undo", "--on-trash-details", "[8]"],
+            set: { $0.onTrash = NewJob(name: "undo", details: Array("[8]".utf8)) },
+            arrived: { $0.onTrash?.name == "undo" && $0.onTrash?.details == Array("[8]".utf8) }),
+        FieldSample(
             key: "traceparent", json: "\"\(trace)\"", arguments: [], environment: ["TRACEPARENT=\(trace)"],
             set: { $0.traceparent = trace }, arrived: { $0.traceparent == trace }),
     ]

@@ -9,13 +9,14 @@ import WireFormat
 /// Fails when a field is added to `NewJob` or `Job` but not to `JobField.all`, or to the table but not to every interface.
 @Suite(.alone) struct JobFieldTests {
     let kin = ["parents", "parent_group", "after_unknown_group", "posted_by"]
+    let progress = ["steps", "signals", "suspended", "called_by", "on_trash_job", "omitted_steps"]
 
     @Test func `the table has every stored property of a new job and of a job`() {
         let job = Job(
             id: .random(), board: "b", name: "n", details: [], priority: .normal, createdOn: FieldSample.past, position: 1,
             lastModified: FieldSample.past)
-        let extras = keys(of: JobExtras.Values())
-        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin
+        let extras = keys(of: JobExtras.Values(), JobWorkflow.Values())
+        let setByBoard = ["schedule", "scheduled_for", "run_until", "checkpoint"] + kin + progress
         let posted = keys(of: NewJob("n"), PostOptions.Values()).union(extras).subtracting(setByBoard)
         #expect(posted == Set(JobField.inputs.map(\.key)))
         // `duplicate` belongs to the response.
@@ -30,7 +31,9 @@ import WireFormat
             "id": ["uuid"], "keyMilliseconds": ["key_for_ms"], "keyEnd": ["key_until"], "failureLimit": ["max_failures"],
             "lostClaimLimit": ["max_lost_claims"], "claimCount": ["claims"], "failureCount": ["failures"],
             "claimEnd": ["lease_until", "session"], "isPartial": ["partial"], "isGone": ["gone"], "origin": [], "options": [],
-            "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin,
+            "rare": [], "extras": [], "turn": [], "part": [], "marks": [], "parents": kin, "workflow": [], "hasWaited": [],
+            "inbox": ["signals"], "suspension": ["suspended"], "caller": ["called_by"], "hook": ["on_trash"],
+            "hookJob": ["on_trash_job"], "omitted": ["omitted_steps"],
         ]
         let names = values.flatMap { Mirror(reflecting: $0).children.compactMap(\.label) }
         return Set(names.flatMap { renamed[$0] ?? [snakeCase($0)] })
@@ -54,6 +57,7 @@ import WireFormat
             for way in Interfaces.Way.allCases { try await postEveryField(way, &interfaces) }
             for way in Interfaces.Way.allCases { try await postWaiting(way, &interfaces) }
             try await fillTheBoardsFields(&interfaces)
+            try await fillTheWorkflowsFields(&interfaces)
             #expect(interfaces.keysWithValues == Set(JobField.outputs.map(\.key)))
         } catch {
             Issue.record(error)
@@ -98,6 +102,24 @@ import WireFormat
         let flow = client.flowControl(board: board)
         try await flow.set(Schedule("yearly", .cron("@yearly"), job: NewJob("n")))
         _ = try await interfaces.read(flow.runSchedule("yearly").id, on: board)
+    }
+
+    private func fillTheWorkflowsFields(_ interfaces: inout Interfaces) async throws {
+        let (client, board) = (interfaces.client, "workflow")
+        var (parent, child) = (NewJob("order"), NewJob("pack"))
+        (parent.id, child.id, parent.onTrash) = (.random(), .random(), NewJob("refund"))
+        try await client.post(parent, board: board)
+        try await client.signal(.job(parent.id), "early", json: Array("2468".utf8), board: board)
+        _ = try await client.claim(parent.id, worker: "ann", board: board)
+        try await client.record(
+            [NewStep("packing", .child(child))], of: parent.id, worker: "ann", suspendingFor: StepWait(["packing"]), board: board)
+        #expect(try await interfaces.read(parent.id, on: board).job.suspension?.step.child?.id == child.id)
+        #expect(try await interfaces.read(child.id, on: board).job.calledBy?.id == parent.id)
+        try interfaces.list(on: board)
+        _ = try await client.cancel(parent.id, board: board)
+        // Cancelling the child changes its step, so the reads would differ.
+        try await eventually("the child is cancelled") { try await client.job(child.id, board: board).state == .trashed }
+        #expect(try await interfaces.read(parent.id, on: board).job.onTrashJob != nil)
     }
 
     /// Takes a job through every step that sets a field.
@@ -187,9 +209,17 @@ private struct Interfaces {
         #expect(printed == json + "\n" && served == json)
         let card = try run(["show", "\(id)", "-o", "table"], on: board).output
         for member in try note(json) {
-            for text in Self.leaves(of: member.value) { #expect(card.contains(text), "\(member.name) is not in:\n\(card)") }
+            // A card has a summary of these.
+            let summaries = ["steps": job.steps.map(\.name), "suspended": [job.suspension?.step.name ?? ""]]
+            for text in summaries[member.name] ?? Self.leaves(of: member.value) {
+                #expect(card.contains(text), "\(member.name) is not in:\n\(card)")
+            }
         }
         return (job, json)
+    }
+
+    mutating func list(on board: String) throws {
+        for line in try run(["list", "-o", "jsonl"], on: board).output.split(separator: "\n") { try note(String(line)) }
     }
 
     /// Records and returns the members that have a value.

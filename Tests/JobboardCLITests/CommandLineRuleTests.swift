@@ -7,11 +7,12 @@ import Testing
 
 /// What holds for all commands. A new command has to be named in one of these lists, or gets its options from a shared group.
 @Suite struct CommandLineRuleTests {
-    /// What they print has its own form: the course of a run, a node's log lines, a secret, a script, or a line for Nagios.
+    /// What they print has its own form: the course of a run, a node's log lines, a secret, a script, a line for Nagios, or
+    /// the value of a step.
     private static let withoutOutput: Set = [
         "bench", "check backlog", "check disk", "check lag", "check livez", "check readyz", "completion", "demo", "gateway",
         "secret new", "serve", "work", "certs ca", "certs gateway", "certs node", "tokens add", "tokens revoke",
-        "resume-node",
+        "resume-node", "step call", "step call-all", "step run", "step sleep", "step wait",
     ]
 
     /// They destroy something, take it away from others, or change very many jobs.
@@ -31,7 +32,8 @@ import Testing
         "certs ca", "certs gateway", "certs node", "tokens add", "tokens list", "wait", "cancel", "dependants", "parents",
         "backup create", "backup inspect", "backup verify", "restore-backup", "upgrade data", "upgrade status",
         "members list", "group list", "group set", "group show", "schedule list", "schedule next", "schedule pause",
-        "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node",
+        "schedule resume", "schedule run", "schedule set", "schedule show", "resume-node", "signal", "steps", "step call",
+        "step call-all", "step run", "step sleep", "step wait",
     ]
 
     /// The options that say where and how, by the names of their variables.
