@@ -54,6 +54,18 @@ import Testing
         for number in 0..<56 as Range<UInt64> { #expect(try again.block(at: 10 * number + 5) == Self.block(number)) }
     }
 
+    /// Together they could be more than the frame in which a backup gets them.
+    @Test func `a block with a very large job is copied apart from those before it`() throws {
+        let peer = try journal(SimulatedDisk(), writing: 0..<2)
+        let large = JournalBlock(first: 21, count: 10, time: 0, payload: [UInt8](repeating: 7, count: 3 << 20))
+        try peer.append(large)
+        let own = try journal(SimulatedDisk(), writing: [3])
+        #expect(try own.fill(1..<31, with: peer.copy(1..<31) { _, _ in nil }) == 21)
+        try fill(21..<31, of: own, from: peer)
+        let isSame = try own.block(at: 25) == large
+        #expect(isSame)
+    }
+
     @Test func `a peer's damaged or misplaced blocks are refused`() throws {
         let (own, peer) = (try journal(SimulatedDisk(), writing: [9]), try journal(SimulatedDisk(), writing: 0..<10))
         var bytes = try peer.copy(1..<11) { _, _ in nil }

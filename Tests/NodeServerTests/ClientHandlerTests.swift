@@ -187,6 +187,23 @@ import WireFormat
         #expect(harness.refused(.unsentBytesPerConnection) == 1)
     }
 
+    @Test func `large jobs that were read at the same time are refused before they close the connection`() throws {
+        let harness = try ClientHandlerHarness { $0[.unsentBytesPerConnection] = 5000 }
+        try harness.greet()
+        harness.socket.isStalled = true
+        let (details, time) = ([UInt8](repeating: UInt8(ascii: "7"), count: 1500), JobTimestamp(milliseconds: 1))
+        let job = Job(
+            id: .random(), board: "b", name: "a", details: details, priority: .normal, createdOn: time, position: 1,
+            state: .complete, lastModified: time)
+        for number: UInt64 in 1...6 { _ = harness.handler.write(.job(job), number: number) }
+        harness.handler.flush()
+        harness.loop.run()
+        #expect(!harness.node.isGone)
+        #expect(
+            try answers(harness).values.count { if case .failed(let error) = $0 { error.code == .overloaded } else { false } }
+                == 4)
+    }
+
     @Test func `the connection that holds the most unread answers is closed when all together hold too much`() throws {
         let harness = try ClientHandlerHarness { $0[.unsentBytes] = 5000 }
         try harness.greet()

@@ -5,6 +5,8 @@ extension EventJournal {
 
     /// An answer to a peer ends at this size.
     private static let copiedBytes = 512 << 10
+    /// A larger block gets an answer of its own, since one with the largest job nearly fills the frame in which a backup gets it.
+    private static let sharingBytes = 2 << 20
 
     // MARK: Filling holes
 
@@ -12,6 +14,7 @@ extension EventJournal {
     package func copy(_ range: Range<UInt64>, trim: Trimmer) throws(EventLogError) -> [UInt8] {
         var (bytes, position) = ([UInt8](), range.lowerBound)
         while position < range.upperBound, bytes.count < Self.copiedBytes, let (block, stored) = try read(at: position) {
+            guard bytes.isEmpty || block.payload.count <= Self.sharingBytes else { break }
             // Each node cuts its own blocks.
             let wanted = position..<min(block.end, range.upperBound)
             if wanted == block.first..<block.end, !block.isCut {

@@ -209,7 +209,7 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
     func write(_ response: Response, number: UInt64) -> Bool {
         requests.ended(number, with: response)
         accepted.requests = requests.count
-        let start = output.count
+        let (start, response) = (output.count, postponingIfCrowded(response))
         if let access {
             ClientCodec.append(access.visible(response, number), number: number, to: &output)
         } else {
@@ -223,6 +223,17 @@ final class ClientHandler<Node: ClientListener>: ChannelDuplexHandler {
             ClientCodec.append(.failed(error), number: number, to: &output)
         }
         return start == 0 || hasOwnAnswers
+    }
+
+    /// Jobs from the archive arrive whenever the disk has them, and four of the largest would close the connection, which a
+    /// gateway shares among all its callers. The client repeats a read that is refused as `overloaded`.
+    private func postponingIfCrowded(_ response: Response) -> Response {
+        switch response {
+        case .job, .flow(.related):
+            guard unsent.count + output.count > budgets[.unsentBytesPerConnection] / 2 else { return response }
+            return .failed(JobboardError(.overloaded, "too many large responses are being sent; try again shortly"))
+        default: return response
+        }
     }
 
     func flush() {
