@@ -84,7 +84,8 @@ import WireFormat
     @Test func `the last hour has a value for each name, and ends with what is new`() throws {
         let recent = RecentHour()
         var board = BoardsPage.Board(name: "a")
-        (board.unclaimed, board.ready, board.claimed) = (5, 3, 2)
+        (board.unclaimed, board.ready, board.claimed) = (9, 3, 2)
+        board.flow.suspended = 4
         recent.add([1, 2.5, 3, 4, 5], [board], 2500, nil)
         recent.add([nil, 0, 0, 0, 0], nil, nil, nil)
         let samples = recent.samples(after: 0)
@@ -92,7 +93,7 @@ import WireFormat
         let first = Dictionary(uniqueKeysWithValues: zip(RecentHour.series, samples[0]))
         #expect(
             first["claimed"] == 2.5 && first["jobs_ready"] == 3 && first["jobs_waiting"] == 2 && first["oldest_ready_ms"] == 0)
-        #expect(first["commit_p99_ms"] == 2.5 && recent.commitP99 == nil)
+        #expect(first["jobs_suspended"] == 4 && first["commit_p99_ms"] == 2.5 && recent.commitP99 == nil)
         #expect(samples[1][1] == nil && samples[1].last == .some(nil))
         #expect(recent.samples(after: UInt64(try #require(samples[1][0]))).isEmpty)
         var json = JSONWriter()

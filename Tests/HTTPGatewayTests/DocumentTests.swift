@@ -24,6 +24,10 @@ import Testing
         }
     }
 
+    @Test func `a request can name all kinds of events`() {
+        #expect(JobEvent.Kind.allCases.count <= Parameter.mostValues)
+    }
+
     @Test func `every code that a route names is explained`() {
         for code in Set(RouteTable.all.flatMap(\.refusals)) { #expect(ErrorCode.find(code) != nil, "\(code)") }
     }

@@ -92,7 +92,7 @@ import WireFormat
                 "{}", #"{"name":""}"#, #"{"name":"a","nonsense":1}"#, #"[{"name":"a"},{"name":7}]"#, "[]",
                 #"[{"name":"a"},{"name":"b","uuid":"\#(held)"}]"#, #"{"name":"a","after":[\#(parents)]}"#,
                 #"{"name":"a","after":["\#(missing)"]}"#, #"{"name":"a","on_conflict":"replace"}"#,
-                #"{"name":"a","details":"\#(String(repeating: "x", count: 256 << 10))"}"#,
+                #"{"name":"a","details":"\#(String(repeating: "x", count: 1 << 20))"}"#,
                 #"{"name":"a","details":\#(String(repeating: "[", count: 130) + String(repeating: "]", count: 130))}"#,
             ]
             var cases = jobs.map { ("jobs", $0, #"{"action":"post","\#($0.hasPrefix("[") ? "jobs" : "job")":\#($0)}"#) }

@@ -38,7 +38,7 @@ import WireFormat
     @Test func `the busiest boards have rows of their own, and the others one together`() {
         let boards = (0..<300).map { number in
             var board = BoardsPage.Board(name: "b\(1000 + number)")
-            (board.unclaimed, board.ready) = (UInt64(number), 1)
+            (board.unclaimed, board.ready, board.flow.suspended) = (UInt64(number), 1, 2)
             board.readySince = JobTimestamp(milliseconds: Int64(5000 - number))
             return board
         }
@@ -46,6 +46,9 @@ import WireFormat
         #expect(rows.dropLast() == boards[100...])
         #expect(rows.last?.name == "_other" && rows.last?.unclaimed == (0..<100).reduce(0, +) && rows.last?.ready == 100)
         #expect(rows.last?.readySince == JobTimestamp(milliseconds: 4901))
+        var text = MetricsText()
+        BoardMetrics.add(rows, [], now: JobTimestamp(milliseconds: 0), to: &text)
+        #expect(text.text.contains("jobboard_board_suspended{board=\"_other\"} 200\n"))
         #expect(BoardMetrics.rows(Array(boards[..<200])) == Array(boards[..<200]))
     }
 

@@ -7,7 +7,7 @@ import WireFormat
 
 /// The direct reader may give up on anything, but what it reads must be what the general one reads.
 struct OperationReaderTests {
-    private let reader = OperationReader(who: "usual", board: "usual", traceparent: "header")
+    private let reader = OperationReader(who: "usual", board: "usual", traceparent: "header", seesSteps: true)
 
     /// What counts of an operation. Random ids differ between two readings.
     private struct Reading: Equatable {
@@ -18,6 +18,10 @@ struct OperationReaderTests {
         init(_ original: OperationFields) {
             var fields = original
             fields.newJobs = comparable(fields.newJobs)
+            for index in fields.recording.steps.indices {
+                guard case .child(let job, let isDetached) = fields.recording.steps[index].action else { continue }
+                fields.recording.steps[index].action = .child(comparable([job])[0], isDetached: isDetached)
+            }
             command = Result { () throws(Problem) in try fields.command() }
             (boards, returnsJob) = (fields.boards, fields.returnsJob)
         }

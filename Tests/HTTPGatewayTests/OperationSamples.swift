@@ -20,7 +20,10 @@ struct OperationSamples {
         "boards": [#"[{"board":"a"}]"#, #"[{"weight":1000,"board":"a"},{"board":"b"}]"#], "priority": [#""LOW""#, "null"],
         "key": [#""k""#], "tags": ["[]", #"["a","b:c"]"#], "max_failures": ["1", "4294967295"], "expires_after_ms": ["9"],
         "group": [#""g""#], "traceparent": [#""own""#], "after": ["[\(id)]"], "not_before": [#""2030-01-01T00:00:00Z""#],
-        "key_until": [#""claimed""#], "book": [#"{"uuid":\#(id),"name":""}"#],
+        "key_until": [#""claimed""#], "book": [#"{"uuid":\#(id),"name":""}"#], "on_trash": [#"{"name":"h","details":1}"#],
+        "value": json, "child_board": [#""c""#, "null"], "suspend": [#"{"all":["a"]}"#, #"{"any": ["a", "é"]}"#, "null"],
+        "timeout_ms": ["0", "9"], "until": [#""2030-01-01T00:00:00Z""#], "signal": [#""s""#, "null"],
+        "detach": ["true", "false"],
     ]
     private static let odd = [
         "null", "0", "00", "01", "-1", "1.0", "1e2", "99", "1025", "4294967296", "9007199254740992", "18446744073709551617",
@@ -35,10 +38,17 @@ struct OperationSamples {
         ("trash", ["uuid"], ["reason"]), ("extend", ["uuid"], ["fence", "lease_ms", "progress", "checkpoint", "return"]),
         ("post", ["job"], ["board", "who"]), ("post", ["jobs"], []), ("claim", ["uuid"], ["lease_ms", "session", "who"]),
         ("claim_next", [], ["board", "count", "name", "priorities", "session"]), ("claim_next", ["boards"], ["lease_ms"]),
+        ("record", ["uuid"], ["fence", "steps", "child_board", "suspend"]), ("record", ["uuid", "steps"], ["return"]),
+        ("signal", ["uuid", "name"], ["value", "return"]), ("signal", ["key", "name"], ["value", "board"]),
+    ]
+    private static let stepKeys: [(kind: String?, required: [String], optional: [String])] = [
+        (nil, [], ["value"]), ("error", [], ["value"]), ("unstored", [], []), ("sleep", ["delay_ms"], []),
+        ("sleep", ["until"], []),
+        ("signal", [], ["signal", "timeout_ms"]), ("signal", ["until"], []), ("child", ["job"], ["detach"]),
     ]
     private static let jobKeys = [
         "uuid", "details", "priority", "key", "tags", "max_failures", "expires_after_ms", "group", "traceparent", "after",
-        "not_before", "key_until", "book", "lease_ms", "delay_ms",
+        "not_before", "key_until", "book", "lease_ms", "delay_ms", "on_trash",
     ]
     private static let allKeys = values.keys.sorted() + ["job", "action", "state", "", #"na\u006de"#, "a_key_of_17_bytes"]
 
@@ -77,9 +87,14 @@ struct OperationSamples {
         return bytes
     }
 
-    private mutating func object(_ keys: [String], action: String? = nil) -> String {
+    private mutating func step() -> String {
+        let (kind, required, optional) = pick(Self.stepKeys)
+        return object(["name"] + required + optional.filter { _ in random.below(2) == 0 }, action: kind, as: "kind")
+    }
+
+    private mutating func object(_ keys: [String], action: String? = nil, as actionKey: String = "action") -> String {
         var members: [(String, String)] = []
-        if let action, !isOdd() { members.append(("action", isOdd() ? pick(Self.odd) : "\"\(action)\"")) }
+        if let action, !isOdd() { members.append((actionKey, isOdd() ? pick(Self.odd) : "\"\(action)\"")) }
         for key in keys + (isOdd() ? [pick(Self.allKeys)] : []) {
             if !isOdd() { members.append((key, value(of: key))) }
         }
@@ -93,6 +108,7 @@ struct OperationSamples {
         switch key {
         case "job": return job()
         case "jobs", "post": return list { $0.job() }
+        case "steps": return list { $0.step() }
         default: return pick(Self.values[key] ?? Self.odd)
         }
     }

@@ -33,6 +33,8 @@ import WireFormat
         case "startBulk": #"{"action":"purge","filter":""}"#
         case "setSchedule": #"{"every_ms":1000,"job":{"name":"a"}}"#
         case "exchange": #"{"operations":[{"action":"post","board":"b","job":{"name":"a"}}]}"#
+        case "recordSteps": #"{"who":"a","steps":[{"name":"a"}]}"#
+        case "restoreSteps": #"{"afresh":true}"#
         default: route.body.map(shortest)
         }
     }
@@ -110,7 +112,7 @@ import WireFormat
         }
     }
 
-    private struct Case {
+    struct Case {
         let operation: String
         let body: String?
         let status: Int
@@ -143,7 +145,7 @@ import WireFormat
             _ = try await gateway.post("/v1/boards/paused/jobs", #"{"name":"a"}"#)
             #expect(try await gateway.post("/v1/boards/paused/pause", #"{"in":true}"#).status == 200)
             let long = String(repeating: "x", count: 17 << 10)
-            let huge = "\"" + String(repeating: "x", count: 256 << 10) + "\""
+            let huge = "\"" + String(repeating: "x", count: 1 << 20) + "\""
             let other = #"{"name":"other","uuid":"\#(free)"}"#
             var cases: [(String, Case)] = [
                 (free, Case("postJobs", other, 409, "duplicate")),
@@ -177,9 +179,9 @@ import WireFormat
                 (unknown, Case("findExplanation", nil, 404, "not_found")),
             ]
             let done = Self.id.replacing("0192", with: "4192")
-            _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a","uuid":"\#(done)"}"#)
+            _ = try await gateway.post("/v1/boards/b/jobs", #"{"name":"a","uuid":"\#(done)","key":"d","key_for_ms":3600000}"#)
             for step in ["claim", "consume"] { _ = try await gateway.post("/v1/boards/b/jobs/\(done)/\(step)", #"{"who":"w1"}"#) }
-            cases += ["cancelJob", "listParents", "listDependants", "getStoredJob"].map {
+            cases += ["cancelJob", "listParents", "listDependants", "getStoredJob", "listSteps"].map {
                 (unknown, Case($0, nil, 404, "not_found"))
             }
             cases += [
@@ -215,13 +217,18 @@ import WireFormat
                 (free, Case("registerEntity", "{\(gone)}", 410, "session_expired")),
                 (free, Case("registerEntity", #"{\#(gone),"details":"\#(long)"}"#, 413, "too_large")),
             ]
-            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob"] {
+            let signal = #""name":"s","value":"\#(String(repeating: "x", count: 65_000))""#
+            for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/signal", #"{"key":"k",\#(signal)}"#) }
+            for _ in 0..<16 { _ = try await gateway.post("/v1/boards/b/jobs/\(free)/signal", "{\(signal)}") }
+            cases += Self.workflowCases(free: free, held: held, unknown: unknown, done: done, trashed: trashed, signal: signal)
+            for operation in ["extendClaim", "abandonJob", "consumeJob", "trashJob", "recordSteps"] {
+                let who = operation == "recordSteps" ? #""steps":[{"name":"a"}],"who""# : #""who""#
                 cases += [
-                    (unknown, Case(operation, #"{"who":"w1"}"#, 404, "not_found")),
+                    (unknown, Case(operation, #"{\#(who):"w1"}"#, 404, "not_found")),
                     // Without a fence, a job that is not claimed can be trashed.
-                    (free, Case(operation, #"{"who":"w1","fence":1}"#, 409, "not_claimed")),
-                    (held, Case(operation, #"{"who":"w2"}"#, 409, "not_owner", owner: "w1")),
-                    (held, Case(operation, #"{"who":"w1","fence":\#(fence - 1)}"#, 409, "stale_fence", owner: "w1")),
+                    (free, Case(operation, #"{\#(who):"w1","fence":1}"#, 409, "not_claimed")),
+                    (held, Case(operation, #"{\#(who):"w2"}"#, 409, "not_owner", owner: "w1")),
+                    (held, Case(operation, #"{\#(who):"w1","fence":\#(fence - 1)}"#, 409, "stale_fence", owner: "w1")),
                 ]
             }
             for (id, one) in cases {

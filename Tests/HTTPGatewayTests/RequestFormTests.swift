@@ -33,7 +33,7 @@ import WireFormat
 
     @Test(arguments: [
         ("/v1/events?kinds=,", "kinds"), ("/v1/events?kinds=POSTED,", "kinds"), ("/v1/boards/b/jobs?state=", "state"),
-        ("/v1/events?kinds=" + Array(repeating: "POSTED", count: 17).joined(separator: ","), "kinds"),
+        ("/v1/events?kinds=" + Array(repeating: "POSTED", count: 33).joined(separator: ","), "kinds"),
         ("/v1/events?wait_ms=0&wait_ms=0", "wait_ms"), ("/v1/boards/b/jobs?filter=", "filter"),
     ])
     func `a parameter without a sensible value is refused`(address: String, key: String) async throws {

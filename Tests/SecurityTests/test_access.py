@@ -11,20 +11,21 @@ from jobboard._nodes import PATIENCE, free_port, wait_for
 # The roles besides admin that may use each operation. Other tests cover login and logout.
 OPEN = "isLive isHealthy isReady getDocument explainError getConsole getConsoleFile logOut"
 ROLES = {
-    "read post work cancel schedule": "getCaller getVersion exchange openExchangeSession closeExchangeSession",
-    "read work": "getJob findJob getOwner explainClaim listParents",
+    "read post work cancel schedule signal": "getCaller getVersion exchange openExchangeSession closeExchangeSession",
+    "read work": "getJob findJob getOwner explainClaim listParents listSteps",
     "read cancel": "listBulk getBulk",
     "read schedule": "listSchedules getSchedule listScheduleTimes",
     "cancel": "cancelJob",
+    "signal": "signalJob signalByKey",
     "schedule": "setSchedule pauseSchedule resumeSchedule runSchedule deleteSchedule",
     "post": "postJobs",
     "work": "claimJob claimNext claimFromBoards finishJobs extendClaim abandonJob consumeJob trashJob openSession keepSession "
-    "closeSession registerEntity",
+    "closeSession registerEntity recordSteps",
     "read": "listJobs countJobs getBoard listBoards explainJob findExplanation getHistory findHistory listDependants "
     "watchEvents watchAllEvents listSessions listEntities getCluster getNodes getMetrics getRecentMetrics listGroups "
     "getStoredJob",
     "": "restoreJob purgeJob setJob releaseJob pauseBoard resumeBoard setBoard startBulk cancelBulk setGroupPolicy "
-    "deleteGroupPolicy restoreJobWithDependants",
+    "deleteGroupPolicy restoreJobWithDependants restoreSteps",
 }
 NO_BOARD = {"getCaller", "getVersion", "openSession", "keepSession", "closeSession", "registerEntity"}
 # An exchange has a refusal for each operation instead.
@@ -48,6 +49,10 @@ BODIES = {
     "postJobs": {"name": "a"},
     "trashJob": {"who": "w", "fence": 1},
     "openSession": {"who": "w", "ttl_ms": 1000},
+    "recordSteps": {"who": "w", "steps": [{"name": "a"}]},
+    "signalJob": {"name": "s"},
+    "signalByKey": {"key": "none", "name": "s"},
+    "restoreSteps": {"afresh": True},
     "setJob": {"priority": "LOW"},
     "setBoard": {"reset": True},
     "releaseJob": {"reason": "r"},
@@ -66,7 +71,7 @@ BODIES = {
 @pytest.mark.long
 def test_each_route_with_each_role_without_a_token_and_for_another_board(cluster):
     allowed = {operation: roles.split() for roles, operations in ROLES.items() for operation in operations.split()}
-    roles = ("read", "post", "work", "cancel", "schedule")
+    roles = ("read", "post", "work", "cancel", "schedule", "signal")
     tokens = {role: cluster.token(role, "--roles", role) for role in roles} | {"admin": cluster.admin}
     elsewhere = cluster.known_token("elsewhere", "--roles", "admin", "--boards", "other")
     # Reads name a job that a worker may see. Writes name one that doesn't exist, so that they change nothing.

@@ -1,0 +1,28 @@
+extension RefusalTests {
+    /// - Parameter signal: the keys of a signal that no longer fits into the inbox of `free`, nor into that of the key k.
+    static func workflowCases(
+        free: String, held: String, unknown: String, done: String, trashed: String, signal: String
+    ) -> [(String, Case)] {
+        func calling(_ child: String, on board: String = "b") -> String {
+            #"{"who":"w1","child_board":"\#(board)","steps":[{"name":"a","kind":"child","job":\#(child)}]}"#
+        }
+        let large = #""name":"a","value":"\#(String(repeating: "x", count: 1 << 20))""#
+        var cases = [
+            (held, Case("recordSteps", #"{"who":"w1","steps":[{\#(large)}]}"#, 413, "too_large")),
+            (held, Case("recordSteps", calling(#"{"name":"other","uuid":"\#(free)"}"#), 409, "duplicate")),
+            (held, Case("recordSteps", calling(#"{"name":"a"}"#, on: "paused"), 409, "paused")),
+            (held, Case("recordSteps", calling(#"{"name":"a","group":"full"}"#), 429, "quota_exceeded")),
+        ]
+        for (id, key, keys, status, code) in [
+            (unknown, "none", signal, 404, "not_found"), (done, "d", signal, 409, "unclaimable"),
+            (free, "k", signal, 429, "quota_exceeded"), (free, "k", large, 413, "too_large"),
+        ] {
+            cases.append((id, Case("signalJob", "{\(keys)}", status, code)))
+            cases.append((id, Case("signalByKey", #"{"key":"\#(key)",\#(keys)}"#, status, code)))
+        }
+        for (id, status, code) in [(unknown, 404, "not_found"), (free, 409, "not_trashed"), (trashed, 409, "duplicate")] {
+            cases.append((id, Case("restoreSteps", #"{"afresh":true}"#, status, code)))
+        }
+        return cases
+    }
+}
