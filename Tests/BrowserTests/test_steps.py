@@ -85,6 +85,7 @@ class StepTests(ConsoleCase):
         self.cluster.post(f"v1/boards/long/jobs/{job}/consume", {"who": "worker"})
         self.show(f"jobs/long/{job}")
         self.find(".heading .state", "Complete")
+        self.find(".steps li", "was pending when the job ended")
         self.press(".steps button", "First")
         self.press(".steps button", "Next")
         self.expect(".steps li > span", [f"✓ step {number}" for number in range(50, 100)])

@@ -116,7 +116,7 @@ export const restoreFrom = (step) => restoring('Restore from a step', ['from_ste
 export const actions = [
   {
     verb: 'signal', label: 'Send signal', done: 'signalled',
-    fits: (job) => ['UNCLAIMED', 'CLAIMED'].includes(job.state) && Boolean(job.suspended ?? job.steps ?? job.signals),
+    fits: (job) => ['UNCLAIMED', 'CLAIMED'].includes(job.state) && Boolean(job.suspended ?? job.steps ?? job.signals ?? job.omitted_steps),
     effect: (jobs) => `${it(jobs, "The job's", "Each job's")} oldest wait for this name takes the signal. If there is none, it stays in the inbox.`,
     fields: ([job]) => [
       {
@@ -180,7 +180,7 @@ export const actions = [
   },
   restoring('Restore with its steps', ['keep_steps', true], (job) => Boolean(job.on_trash_job),
     () => 'Finished steps will not run again, although the on_trash job may have undone them.'),
-  restoring('Restore afresh', ['afresh', true], (job) => Boolean(job.on_trash_job ?? job.steps ?? job.checkpoint),
+  restoring('Restore afresh', ['afresh', true], (job) => Boolean(job.on_trash_job ?? job.steps ?? job.omitted_steps ?? job.checkpoint),
     () => 'The steps, the checkpoint and the last progress are dropped, so all work is done again.'),
   {
     verb: 'purge', label: 'Purge', done: 'purged', isDangerous: true, fits: (job) => ['TRASHED', 'COMPLETE'].includes(job.state),

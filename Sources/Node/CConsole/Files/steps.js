@@ -38,9 +38,10 @@ function Value({ value }) {
 
 const signs = { pending: 'SUSPENDED', done: 'COMPLETE', failed: 'TRASHED', timed_out: 'WAITING', unstored: 'TRASHED', reopened: 'READY' };
 
-/** @type {(step: Step) => any} What the sign and the value leave unsaid. */
-function remark({ kind, state, until, signal, child, referenced }) {
+/** @type {(step: Step, job: Job) => any} What the sign and the value leave unsaid. */
+function remark({ kind, state, until, signal, child, referenced }, job) {
   const isPending = state === 'pending';
+  if (isPending && job.state === 'COMPLETE') return html`${child && html`child <${JobLink} to=${child} /> `}was pending when the job ended`;
   switch (kind) {
     case 'sleep': return `${isPending ? 'sleeps' : 'slept'} until ${clock(until)}`;
     case 'signal':
@@ -54,10 +55,11 @@ function remark({ kind, state, until, signal, child, referenced }) {
   }
 }
 
-/** @type {(step: Step) => any} */
-function times({ kind, started_on: start, ended_on: end }) {
+/** @type {(step: Step, job: Job) => any} */
+function times({ kind, started_on: start, ended_on: end }, job) {
   if (!start) return null;
-  const length = kind !== 'value' && (end ? span(Date.parse(end) - Date.parse(start)) : html`<${Age} at=${start} /> so far`);
+  const soFar = ['UNCLAIMED', 'CLAIMED'].includes(job.state) && html`<${Age} at=${start} /> so far`;
+  const length = kind !== 'value' && (end ? span(Date.parse(end) - Date.parse(start)) : soFar);
   return html`<time datetime=${start} title=${clock(start, { milliseconds: true })}>${clock(start)}</time>${length && html`, ${length}`}`;
 }
 
@@ -88,8 +90,8 @@ export function Steps({ job, changed }) {
       <h2>Steps <${Copy} text=${() => JSON.stringify(steps)} what="steps" /></h2>
       <${Pages} items=${steps} first=${Math.max(0, steps.findIndex(({ state }) => state === 'pending'))}>${(step) => html`
         <span><${Sign} state=${signs[step.state] ?? 'WAITING'} /> ${step.name}</span>
-        <div>${remark(step) && html`<p>${remark(step)}</p>`}<${Value} value=${step.value} /></div>
-        <div class="when muted"><p>${times(step)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
+        <div><p>${remark(step, job)}</p><${Value} value=${step.value} /></div>
+        <div class="when muted"><p>${times(step, job)}</p>${restoreFrom(step.name).fits(job) && restore(step)}</div>`}<//>
     </section>`;
 }
 
