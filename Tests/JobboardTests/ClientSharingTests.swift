@@ -148,6 +148,36 @@ struct ClientSharingTests {
         #expect(client.greet(leader: client.node).sends.map(names) == [["a"], ["b"]])
     }
 
+    private static let workflowCalls: [Work] = [
+        .write(.workflow(.signal(board: "b", to: .key("k"), name: "go", value: []))),
+        .write(
+            .workflow(
+                .record(
+                    StepRequest(ClaimCredential(board: "b", job: claimedJob().id, who: "w"), steps: [NewStep("s", .unstored)])))),
+    ]
+
+    @Test func anUnfinalizedClusterRefusesOnlyTheRecordsAndSignalsOfAnExchange() throws {
+        let refusal = Response.outcome(.refused(JobboardError(.unsupported, "format 3")))
+        let sent = try #require(submit(Self.workflowCalls + [.post("a")]).first)
+        #expect(sent.command?.command.operationCount == 3)
+        let singles = client.answer(sent.number, refusal).sends
+        try #require(singles.count == 3)
+        for waiter in 1...2 { #expect(client.answer(singles[waiter - 1].number, refusal).response(for: waiter) == refusal) }
+        #expect(client.answer(singles[2].number, .outcome(.done)).response(for: 3) == .outcome(.done))
+    }
+
+    @Test func anOlderNodesRefusalOfWorkflowsSaysWhatToDo() throws {
+        client.knowsExchanges = false
+        client.disconnect()
+        _ = submit(Self.workflowCalls)
+        let singles = client.greet(leader: client.node).sends
+        try #require(singles.count == 2)
+        for waiter in 1...2 {
+            let ended = client.answer(singles[waiter - 1].number, .failed(JobboardError(.unsupported, "unknown command 16")))
+            #expect(ended.error(for: waiter)?.message.hasPrefix("workflows need format 4") == true)
+        }
+    }
+
     @Test func sharedPostsReturnTheJobsThatTheBoardHas() async throws {
         let cluster = JobboardTestCluster()
         let client = cluster.makeClient()

@@ -121,7 +121,7 @@ import Testing
     func `work whose outcome can't be stored is trashed after one run`(cause: String) async throws {
         let id = try await post()
         worker.register("a", Int.self) { (_: Int, context: JobboardWorker.Context) async throws -> [Double] in
-            let large = [Double](repeating: 0.123456789, count: 30_000)
+            let large = [Double](repeating: 0.123456789, count: 100_000)
             if cause == "used twice" {
                 for _ in 0..<2 { try await context.step("s") { () -> Void in } }
             } else if cause == "can't store step" {
@@ -190,17 +190,6 @@ import Testing
         #expect(trashed.state == .trashed && trashed.claims == 1)
     }
 
-    @Test func `a step does not begin if the checkpoint has no space for it`() async throws {
-        let id = try await post()
-        worker.register("a") { [notes] (context: JobboardWorker.Context) in
-            try await context.saveCheckpoint(String(repeating: "x", count: 65_530))
-            try await context.step("mail") { () -> Void in notes.add("mail") }
-            return .consume()
-        }
-        #expect(try await finish(id).state == .trashed)
-        #expect(notes.all.isEmpty)
-    }
-
     @Test func `a step's result that another version has stored fails the job without trashing it`() async throws {
         let id = try await post()
         _ = try await board.claim(id, worker: "v")
@@ -214,25 +203,5 @@ import Testing
         #expect(try await job(id) { $0.failures > 0 || $0.state == .trashed }.state == .unclaimed)
         working.cancel()
         try await working.value
-    }
-
-    @Test func `a step whose result was too large is not repeated after a restore`() async throws {
-        let id = try await post()
-        worker.register("a") { [notes] (context: JobboardWorker.Context) in
-            _ = try await context.step("render") { () -> String in
-                notes.add("render")
-                return String(repeating: "x", count: 70_000)
-            }
-            return .consume()
-        }
-        let checkpoint = try #require(try await finish(id).checkpoint)
-        #expect(String(decoding: checkpoint, as: UTF8.self) == #"{"$steps":{},"$unstored":{"render":1}}"#)
-        // This board can't restore, so another job gets the checkpoint.
-        let again = try await post()
-        _ = try await board.claim(again, worker: "v")
-        try await board.extend(again, worker: "v", checkpoint: checkpoint)
-        try await board.abandon(again, worker: "v")
-        #expect(try await finish(again).lastFailure?.contains("has run before") == true)
-        #expect(notes.all == ["render"])
     }
 }

@@ -91,9 +91,10 @@ public final class JobboardTestCluster: Sendable {
     }
 
     /// Moves the nodes' date ahead, but not `clock`. Sleeps, timeouts, delays and leases that are due then end. Unlike with
-    /// `clock.advance`, days take no longer than seconds, and running workers keep their sessions.
+    /// `clock.advance`, days take no longer than seconds, and running workers keep their sessions. The running nodes restart
+    /// for this, and elect a leader again.
     public func skipTime(_ duration: Duration) {
-        change { $0.skippedMilliseconds += min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds) }
+        change { $0.skip(milliseconds: min(duration.clampedMilliseconds, BoardLimits().delayMilliseconds)) }
     }
 
     private func transport(_ link: Int) -> ClientTransport {

@@ -29,6 +29,14 @@ extension TestWorld {
         }
     }
 
+    /// A running node follows a jump of its wall clock only slowly, but one that starts takes the date as it is.
+    mutating func skip(milliseconds: UInt64) {
+        let running = nodes.indices.filter { nodes[$0].engine != nil }
+        for node in running { kill(node) }
+        skippedMilliseconds += milliseconds
+        for node in running { start(node) }
+    }
+
     mutating func step(_ node: Int, _ inputs: [EngineInput]) {
         guard nodes[node].engine != nil else { return }
         var effects: [EngineEffect] = []

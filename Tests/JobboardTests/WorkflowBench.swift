@@ -1,0 +1,80 @@
+import Jobboard
+import JobboardTesting
+import Testing
+
+/// A worker on an in-memory board whose clock stands still. The handler under test is registered for the name `flow`.
+struct WorkflowBench: Sendable {
+    typealias Context = JobboardWorker.Context
+
+    let board: InMemoryJobBoard
+    let worker: JobboardWorker
+    let notes = Notes()
+
+    init(isFinalized: Bool = true, middleware: [any JobboardWorker.Middleware] = []) {
+        board = InMemoryJobBoard(isFinalized: isFinalized)
+        var configuration = JobboardWorker.Configuration()
+        (configuration.lease, configuration.otherBoards) = (.seconds(4 * 3600), ["other"])
+        worker = JobboardWorker(board: board, name: "w", configuration: configuration, middleware: middleware, clock: board.clock)
+        worker.register("double", Int.self) { (number: Int, _: Context) async throws -> Int in
+            guard number >= 0 else { throw JobboardWorker.Reject("\(number) is negative") }
+            return 2 * number
+        }
+    }
+
+    /// Registers the handler, and posts a job for it.
+    func post<Output: Encodable & Sendable>(
+        _ job: NewJob = NewJob("flow", detailsJSON: Array("7".utf8)),
+        handler: @escaping @Sendable (Context) async throws -> Output
+    ) async throws -> JobID {
+        worker.register("flow", Int.self) { (_: Int, context: Context) async throws -> Output in try await handler(context) }
+        return try await board.post(job).job.id
+    }
+
+    /// Runs the worker while `body` runs.
+    func working<Answer>(_ body: () async throws -> Answer) async throws -> Answer {
+        let running = Task { [worker] in try await worker.run() }
+        defer { running.cancel() }
+        let answer = try await body()
+        running.cancel()
+        try await running.value
+        return answer
+    }
+
+    @discardableResult
+    func job(_ id: JobID, when isRight: (Job) -> Bool) async throws -> Job {
+        while true {
+            let found = try await board.job(id)
+            if isRight(found) { return found }
+            try #require(found.state == .unclaimed || found.state == .claimed, "it ended: \(found.lastFailure ?? "complete")")
+            try Task.checkCancellation()
+            await Task.yield()
+        }
+    }
+
+    @discardableResult
+    func suspended(_ id: JobID, at step: String) async throws -> Job {
+        try await job(id) { $0.suspension?.step.name == step }
+    }
+
+    /// The job once it has ended or failed.
+    @discardableResult
+    func ended(_ id: JobID) async throws -> Job {
+        try await job(id) { $0.state == .complete || $0.state == .trashed || $0.failures > 0 }
+    }
+
+    func finish(_ id: JobID) async throws -> Job { try await working { try await ended(id) } }
+
+    /// Does to the job what another worker might have done.
+    func prepare(_ id: JobID, steps: [NewStep] = [], checkpoint: String? = nil) async throws {
+        _ = try await board.claim(id, worker: "v")
+        for start in stride(from: 0, to: steps.count, by: 1000) {
+            try await board.record(Array(steps.dropFirst(start).prefix(1000)), of: id, worker: "v")
+        }
+        if let checkpoint { try await board.extend(id, worker: "v", checkpoint: Array(checkpoint.utf8)) }
+        try await board.abandon(id, worker: "v")
+    }
+
+    static func doubles(_ numbers: some Sequence<Int>) throws -> [NewJob] {
+        try numbers.map { try NewJob("double", details: $0) }
+    }
+}
