@@ -39,8 +39,8 @@ package enum SystemText {
         return isSame ? last : words.map { Array($0.utf8) }
     }
 
-    /// Refuses arguments that are not UTF-8, because the parser would alter them. The commands that `work` and `step run` start get
-    /// their own arguments unchanged, so those are not checked.
+    /// Refuses arguments that are not UTF-8, because the parser would alter them. The commands that `work` and `step run` start
+    /// get their own arguments unchanged, so those are not checked.
     package static func check(_ arguments: [[UInt8]]) throws(CommandFailure) {
         let isWork = arguments.first == Array("work".utf8) || arguments.starts(with: ["step", "run"].map { Array($0.utf8) })
         for (offset, argument) in arguments.enumerated() {

@@ -67,8 +67,9 @@ struct BulkOptions: ParsableArguments {
     private static func explain(skipped: Int, by action: BulkAction) {
         guard skipped > 0, action == .restore || action == .retry else { return }
         Console.note(
-            "skipping \(PostingTally.count(skipped, "job")): \(action == .retry ? "it is claimed, " : "")another job has its key, "
-                + "or its on_trash has fired (use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
+            "skipping \(PostingTally.count(skipped, "job")): \(action == .retry ? "it is claimed, " : "")"
+                + "another job has its key, or its on_trash has fired "
+                + "(use 'jobboard restore ID' with --afresh, --from-step or --keep-steps)")
     }
 
     /// Counts what matches.

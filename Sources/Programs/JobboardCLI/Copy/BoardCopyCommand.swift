@@ -14,9 +14,9 @@ struct BoardCopyCommand: AsyncParsableCommand {
             pauses, group policies and schedules. Stop the posters and workers of both boards first. The other cluster is only \
             read, so its schedules keep running.
 
-            Steps, signals, children and --on-trash are copied too, and no --on-trash fires. A copy gets its steps under a claim, \
-            so this cluster's board must have no workers, pause of claims or policy for its group. Nothing is changed, and the \
-            exit code is 4, if a family would be split or has members on other boards.
+            Steps, signals, children and --on-trash are copied too, and no --on-trash fires. A copy gets its steps under a \
+            claim, so this cluster's board must have no workers, pause of claims or policy for its group. Nothing is changed, \
+            and the exit code is 4, if a family would be split or has members on other boards.
 
             With a filter, only the matching jobs are copied, and the dependants of the trashed ones among them. This cluster's \
             workers can keep running if all of them are in the trash and have no steps.

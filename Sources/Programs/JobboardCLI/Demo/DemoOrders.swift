@@ -12,7 +12,7 @@ enum DemoOrders {
 
     static let board = "orders"
 
-    /// Nobody but the visitor approves order 0.
+    /// Only the visitor approves order 0.
     static func order(_ number: Int) -> NewJob {
         var job = NewJob(id: .random(), name: "order", details: Array(#"{"order":\#(number),"items":\#(3 + number % 5)}"#.utf8))
         job.key = "order-\(number)"

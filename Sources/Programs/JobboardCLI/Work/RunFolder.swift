@@ -7,7 +7,7 @@ import WireFormat
 /// The private folder through which `jobboard work` and the `jobboard step` commands of one run talk to each other.
 ///
 /// A step that has to wait only leaves a note here. The worker ends the claim once the script has ended, so that no other worker
-/// gets the job while it still runs. Whoever needs the folder first creates it; most runs never do.
+/// gets the job while it still runs. The first write creates the folder; most runs have none.
 struct RunFolder: Sendable {
     /// Files of lines. Names of steps have no control characters.
     enum Note: String {
