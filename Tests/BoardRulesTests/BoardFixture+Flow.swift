@@ -15,7 +15,7 @@ extension BoardFixture {
 
     mutating func purgeFinished(_ job: FinishedJob) -> Outcome { runAndCheck(.purgeFinished(board: "default", job)) }
 
-    private mutating func runAndCheck(_ command: Command) -> Outcome {
+    mutating func runAndCheck(_ command: Command) -> Outcome {
         defer { machine.checkInvariants() }
         return run(command)
     }

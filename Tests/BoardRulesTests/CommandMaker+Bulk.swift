@@ -14,6 +14,7 @@ extension CommandMaker {
         var terms: [JobFilter.Term] = []
         if random.chance(40) { terms.append(.name(random.pick(["a", "b"]))) }
         if usesFlow(30) { terms.append(.group(random.pick(Self.groups))) }
+        if usesWorkflows(10) { terms.append(.waitsFor(random.pick(["*", "go", "s1"]))) }
         if random.chance(10) { terms.append(.failures(atLeast: 1)) }
         if random.chance(10) { terms.append(.priority([random.pick(JobPriority.allCases), .normal])) }
         if random.chance(15) { terms.append(.state([random.pick([.trashed, .unclaimed, .claimed, .complete])])) }

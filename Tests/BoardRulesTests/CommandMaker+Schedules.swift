@@ -8,6 +8,7 @@ extension CommandMaker {
             (job.group, job.key) = (random.pick([nil, "a", "c"]), random.pick([nil, nil, nil, "k1"]))
             if usesResults(30) { job.maxRunMilliseconds = 500 }
             if usesResults(30) { job.maxFailures = 3 }
+            if usesWorkflows(20) { job.onTrash = hook() }
             let (timing, overlap) = (Schedule.Timing.every(.seconds(1 + random.below(2))), random.pick(Schedule.Overlap.allCases))
             return .flow(board: "x", .setSchedule(Schedule(random.pick(["s", "t"]), timing, job: job, overlap: overlap)))
         }

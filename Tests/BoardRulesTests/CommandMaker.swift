@@ -26,6 +26,12 @@ struct CommandMaker {
     mutating func look(at machine: BoardMachine) throws {
         live = try ["x", "y"].flatMap { try machine.jobs(JobsQuery(board: $0)).jobs }
         trash = try ["x", "y"].flatMap { try machine.jobs(JobsQuery(board: $0, states: [.trashed], limit: 30)).jobs }
+        // Lists leave out the steps.
+        if machine.format >= .four {
+            (live, trash) = (
+                live.compactMap { machine.job($0.id, on: $0.board) }, trash.compactMap { machine.job($0.id, on: $0.board) }
+            )
+        }
         schedules = machine.schedules(on: "x", from: "", limit: 10).schedules
         (operations, format) = (machine.bulkOperations.map(\.id), machine.format)
     }
@@ -36,12 +42,16 @@ struct CommandMaker {
     /// Whether to use something of format 3. Older formats draw no number, so that their commands stay the same.
     mutating func usesResults(_ percent: Int) -> Bool { format >= .three && random.chance(percent) }
 
+    /// The same for format 4.
+    mutating func usesWorkflows(_ percent: Int) -> Bool { format >= .four && random.chance(percent) }
+
     mutating func command() -> Command {
         format >= .four && random.chance(8) ? exchange() : singleCommand()
     }
 
     mutating func singleCommand() -> Command {
         if format >= .four, random.chance(2) { return unstartedAbandon(credential()) }
+        if usesWorkflows(22) { return workflowCommand() }
         if usesResults(10) { return resultCommand() }
         if random.chance(12) { return correctedCommand() }
         if usesFlow(5) { return scheduleCommand() }
@@ -87,10 +97,12 @@ struct CommandMaker {
     }
 
     mutating func want() -> ClaimNext {
-        ClaimNext(
+        var want = ClaimNext(
             board: board(), who: who(), count: UInt32(random.below(4)), leaseMilliseconds: lease(),
             priorities: random.chance(30) ? [random.pick(JobPriority.allCases), random.pick(JobPriority.allCases)] : [],
             name: random.chance(30) ? random.pick(["a", "b", "c"]) : nil, session: owningSession())
+        want.seesSteps = usesWorkflows(60)
+        return want
     }
 
     /// Opens, uses or ends one of a few sessions that own claims.
@@ -116,7 +128,9 @@ struct CommandMaker {
 
     private mutating func claim() -> Command {
         let (board, job) = known()
-        return .claim(board: board, job: job, who: who(), leaseMilliseconds: lease(), session: owningSession())
+        return .claim(
+            board: board, job: job, who: who(), leaseMilliseconds: lease(), session: owningSession(), seesSteps: usesWorkflows(60)
+        )
     }
 
     private mutating func boardCommand() -> Command {
@@ -213,6 +227,7 @@ struct CommandMaker {
         if random.chance(1) { job.name = "" }
         if usesFlow(80) { addFlow(to: &job, on: board) }
         if usesResults(10) { job.maxRunMilliseconds = UInt64(random.below(3000)) }
+        if usesWorkflows(6) { job.onTrash = hook() }
         return job
     }
 }

@@ -16,6 +16,8 @@ import Testing
         limits.dependantsPerBlock = 2
         (limits.exchangeBytes, limits.exchangeKeptBytes) = (1200, 700)
         (limits.pinnedJobs, limits.tombstones, limits.idleBatches, limits.groupsAtOnce) = (12, 6, 2, 2)
+        (limits.steps, limits.stepBytes, limits.stepsAtOnce) = (8, 750, 4)
+        (limits.inboxSignals, limits.callers, limits.copiedResultBytes) = (2, 2, 12)
         return limits
     }
 
@@ -86,12 +88,17 @@ import Testing
             .paused, .resumed, .replaced, .bulkStarted, .bulkDone,
         ]
         #expect(kinds.isSuperset(of: expected))
+        #expect(kinds.isSuperset(of: [.suspended, .woken, .signalled]) == (history.last >= .four))
     }
 
-    /// A claim may have to be applied although it finds nothing: if the index that it goes by is missing or incomplete.
+    /// A claim may have to be applied although it finds nothing: if the index that it goes by is missing or incomplete, or to
+    /// set jobs aside or bring them back.
     private static func mayFindNothing(_ call: SessionCommand, _ machine: BoardMachine) -> Bool {
-        call.command.operations.contains {
-            if case .claimNext(let want) = $0 { want.name != nil || machine.isBuildingIndex(for: want) } else { false }
+        call.command.operations.contains { operation in
+            guard case .claimNext(let want) = operation else { return false }
+            if want.name != nil || machine.isBuildingIndex(for: want) { return true }
+            if want.seesSteps { return !machine.setAside.isEmpty }
+            return machine.slots.indices.contains { machine.slots[$0].isReady && machine.hidesSteps($0) }
         }
     }
 

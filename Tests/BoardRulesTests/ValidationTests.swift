@@ -72,12 +72,12 @@ import Testing
         #expect(Self.code(.post(board: "aZ09.-_" + Self.text(121), jobs: [newJob(1)])) == nil)
     }
 
-    @Test func `details and results are JSON of at most 256 KiB`() {
-        #expect(Self.post { $0.details = Self.json(256 << 10) } == nil)
-        #expect(Self.post { $0.details = Self.json(256 << 10 + 1) } == .tooLarge)
+    @Test func `details and results are JSON of at most 1 MiB`() {
+        #expect(Self.post { $0.details = Self.json(1 << 20) } == nil)
+        #expect(Self.post { $0.details = Self.json(1 << 20 + 1) } == .tooLarge)
         #expect(Self.post { $0.details = Array("{".utf8) } == .invalidArgument)
         let credential = ClaimCredential(job: jobID(1), who: "w")
-        #expect(Self.code(.consume(credential, result: Self.json(256 << 10 + 1), followUps: [])) == .tooLarge)
+        #expect(Self.code(.consume(credential, result: Self.json(1 << 20 + 1), followUps: [])) == .tooLarge)
         #expect(Self.code(.consume(credential, result: [0xff], followUps: [])) == .invalidArgument)
         #expect(Self.code(.consume(credential, result: [], followUps: [])) == nil)
     }

@@ -91,6 +91,7 @@ extension Model {
             switch term {
             case .name(let name): item.name == name
             case .group(let group): item.group == group
+            case .waitsFor(let name): item.run.awaited.contains { ["*", $0.name, $0.signal].contains(name) }
             case .failures(let least): item.failures >= least
             default: true
             }
@@ -100,7 +101,7 @@ extension Model {
     private func mayChange(_ item: Item, _ action: BulkAction) -> Bool {
         switch (item.state, action) {
         case (.claimed, _): action == .cancel
-        case (.unclaimed, .retry): item.delayedUntil != nil && (item.failures > 0 || item.lostClaims > 0)
+        case (.unclaimed, .retry): item.delayedUntil != nil && item.run.wait == nil && (item.failures > 0 || item.lostClaims > 0)
         case (.trashed, .restore), (.trashed, .retry): canRestore(item)
         default: true
         }

@@ -17,7 +17,9 @@ extension Model {
 
     func claimNext(_ want: ClaimNext) throws -> [Answer] {
         let (board, most) = (board(want.board), min(Int(want.count), try room(in: want.session)))
-        guard !board.stops(.claims, want.name), board.items.contains(where: \.isReady) else { return [] }
+        guard !board.stops(.claims, want.name) else { return [] }
+        if want.seesSteps { bringBack(for: want) }
+        guard board.items.contains(where: \.isReady) else { return [] }
         // The first claim by name creates the board's index. If the board has many jobs, it does nothing else.
         if want.name != nil, !board.hasNameIndex {
             board.hasNameIndex = true
@@ -29,7 +31,7 @@ extension Model {
             // An answer is ordered by priority, even if a claim in a fifo group uncovers a more urgent job.
             guard let item = next(for: want, from: priority) else { break }
             priority = item.priority
-            taken.append(take(item, want))
+            if want.seesSteps || !item.run.hidesSteps { taken.append(take(item, want)) } else { setAside(item, true) }
         }
         return taken
     }
@@ -55,8 +57,10 @@ extension Model {
     func claim(_ id: JobID, _ want: ClaimNext) throws -> Answer {
         _ = try room(in: want.session)
         let item = try find(id, on: want.board)
-        try require(item.isReady && !item.board.stops(.claims, item.name), else: .unclaimable)
-        try require(claimable(on: item.board).contains { $0 === item }, else: .unclaimable, by: .heldBackClaim)
+        try require((item.isReady || item.run.isSetAside) && !item.board.stops(.claims, item.name), else: .unclaimable)
+        try require(groupReasons(of: item).isEmpty, else: .unclaimable, by: .heldBackClaim)
+        try require(want.seesSteps || !item.run.hidesSteps, else: .unclaimable, by: .oldWorkerRefused)
+        setAside(item, false)
         return take(item, want)
     }
 
@@ -152,7 +156,7 @@ extension Model {
         return Int64(full - hash.value % (full / 4 + 1))
     }
 
-    func consume(_ credential: ClaimCredential, _ followUps: [NewJob]) throws {
+    func consume(_ credential: ClaimCredential, _ result: [UInt8]?, _ followUps: [NewJob]) throws {
         let board = board(credential.board)
         if let first = board.item(credential.job)?.consume, first.claim.owner == credential.who,
             first.claim.fence == credential.fence,
@@ -168,7 +172,9 @@ extension Model {
         board.complete.append(item)
         move(item, to: .complete)
         (item.details, item.lastProgress, item.checkpoint) = ([], nil, nil)
+        item.run = Run(caller: item.run.caller, result: result ?? [], depth: item.run.depth)
         record(.complete, of: item)
+        tellCallers(of: item)
         for step in steps { _ = carryOut(step, poster: item) }
     }
 

@@ -22,6 +22,9 @@ extension Model {
                 try ModelDifference.check(
                     "\(state) on \(board.name)", machine.count(board: board.name, state: state), board.count(state))
             }
+            let suspended = machine.boards(from: board.name, limit: 1).boards.first?.flow.suspended
+            try ModelDifference.check(
+                "the suspended jobs on \(board.name)", suspended, UInt64(board.items.count { $0.run.wait != nil }))
             // Exact for jobs without a group, of which those with a paused name count too. An open group counts with some of
             // its ready jobs, and a closed one with none.
             let open = Set(claimable.filter { $0.board === board }.compactMap(\.group))
@@ -83,6 +86,7 @@ extension Model {
         try check("the parents", job.parents, item.parents?.jobs.map(\.id) ?? [])
         try check("the parent group", job.parentGroup, item.parents == nil ? nil : item.new.afterGroup)
         try check("the poster", job.postedBy, item.parents?.poster?.id)
+        try compareWorkflow(of: job, item)
         guard item.state == .unclaimed else { return }
         try check("the delay", max(job.notBefore?.milliseconds ?? now, now), item.delayedUntil ?? now)
         let given = machine.explain(item.id, on: item.board.name)?.reasons ?? []
@@ -107,13 +111,11 @@ extension Model {
     }
 
     private func reasons(toWait item: Item) -> Set<WaitReason.Kind> {
-        var reasons: Set<WaitReason.Kind> = []
+        var reasons = item.run.reasons
         if item.delayedUntil != nil { reasons.insert(.delayed) }
         if !item.dependencies.isEmpty { reasons.insert(.after) }
         if item.board.stops(.claims, item.name) { reasons.insert(.paused) }
-        guard let group = group(of: item) else { return reasons }
-        if let head = head(of: group), head !== item { reasons.insert(.groupOrder) }
-        return reasons.union(limitsReached(by: group))
+        return reasons.union(groupReasons(of: item))
     }
 
     private func compareGroups(on board: Board, with machine: BoardMachine) throws {

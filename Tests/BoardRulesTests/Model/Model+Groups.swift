@@ -100,9 +100,19 @@ extension Model {
         return oldest.isReady ? [oldest] : []
     }
 
-    /// The only job of a fifo group that can be claimed; nil for other groups.
+    /// The only job of a fifo group that can be claimed; nil for other groups. Children go before their callers.
     func head(of group: Group) -> Item? {
-        policy(of: group).order == .fifo ? group.items.first { $0.state == .unclaimed } : nil
+        guard policy(of: group).order == .fifo else { return nil }
+        let waiting = group.items.filter { $0.state == .unclaimed }
+        let depth = waiting.map(\.run.depth).max()
+        note(.childBeforeCaller, if: waiting.first.map { $0.run.depth != depth } ?? false)
+        return waiting.first { $0.run.depth == depth }
+    }
+
+    /// What a job's group holds against a claim of it.
+    func groupReasons(of item: Item) -> [WaitReason.Kind] {
+        guard let group = group(of: item) else { return [] }
+        return limitsReached(by: group) + ((head(of: group) ?? item) === item ? [] : [.groupOrder])
     }
 
     /// What holds back all jobs of a group.

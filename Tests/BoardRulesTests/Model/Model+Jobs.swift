@@ -29,6 +29,7 @@ extension Model {
     func rearrange(_ item: Item, delayedUntil end: Int64, _ change: () -> Void = {}) {
         if format >= .three, item.turn != nil, end > now, end != item.delayedUntil { item.keepsTurn = true }
         if format < .three { delay(item, until: .max) }
+        item.run.isSetAside = false
         change()
         delay(item, until: end)
     }
@@ -53,8 +54,10 @@ extension Model {
     func trash(_ item: Item, because reason: String?) {
         emit(.trashed, item)
         item.lastFailure = reason ?? item.lastFailure
+        (item.run.wait, item.run.isSetAside) = (nil, false)
         move(item, to: .trashed)
         record(.trashed, of: item)
+        endWorkflow(of: item)
         guard let keeps = item.board.settings.trashedMilliseconds, item.board.nextSweep == nil else { return }
         item.board.nextSweep = now + Int64(keeps)
     }
@@ -70,14 +73,17 @@ extension Model {
         (item.followsDependency, item.lastFailure) = (false, "cancelled")
     }
 
-    func restorable(_ id: JobID, on board: String) throws -> Item {
+    func restorable(_ id: JobID, on board: String, hasReset: Bool = false) throws -> Item {
         let item = try find(id, on: board)
         try require(item.state == .trashed, else: .notTrashed)
-        try require(canRestore(item), else: .duplicate)
+        try require(hasReset || item.run.hookJob == nil, else: .invalidArgument, by: .restoreNeedsReset)
+        try require(canHaveKeyAgain(item), else: .duplicate)
         return item
     }
 
-    func canRestore(_ item: Item) -> Bool {
+    func canRestore(_ item: Item) -> Bool { item.run.hookJob == nil && canHaveKeyAgain(item) }
+
+    func canHaveKeyAgain(_ item: Item) -> Bool {
         guard let key = item.new.key, !item.new.hasTimedKey else { return true }
         return holder(of: key, on: item.board) == nil
     }
@@ -87,6 +93,7 @@ extension Model {
         (item.failures, item.lostClaims, item.expiresAt, item.turn, item.hasLostKey) = (0, 0, nil, nil, false)
         (item.keepsTurn, item.followsDependency) = (false, false)
         item.parents?.batch?.restoredAt = position
+        reopenCalls(of: item)
         note(.restoredWaits, if: item.dependencies.contains { $0.fate != .pending })
         move(item, to: .unclaimed)
     }

@@ -19,8 +19,8 @@ extension Model {
         return steps.map { carryOut($0) }
     }
 
-    /// `consumed`: the job whose follow-ups these are.
-    func plan(_ jobs: [NewJob], on board: Board, consumed: Item? = nil) throws -> [Step] {
+    /// `consumed`: the job whose follow-ups these are. `caller`: the job of this board whose children they are.
+    func plan(_ jobs: [NewJob], on board: Board, consumed: Item? = nil, caller: Item? = nil) throws -> [Step] {
         var steps: [Step] = []
         for job in jobs {
             if let earlier = steps.first(where: { $0.job.id == job.id }) {
@@ -35,7 +35,7 @@ extension Model {
                 steps.append(Step(action: .insert, item: Item(job, on: board, at: now), job: job))
             }
         }
-        try admit(steps, on: board, consumed: consumed)
+        try admit(steps, on: board, consumed: consumed, caller: caller)
         return steps
     }
 
@@ -57,6 +57,7 @@ extension Model {
                 guard format >= .two else { return }
                 (item.failures, item.lostClaims, item.lastFailure, item.lastProgress, item.turn) = (0, 0, nil, nil, nil)
                 (item.expiresAt, item.traceparent, item.checkpoint) = (expiry(of: job), job.traceparent, nil)
+                (item.run.entries, item.run.hook) = ([], job.onTrash)
             }
         case .delay:
             emit(.changed, item)
@@ -127,6 +128,7 @@ extension Model {
     private func resolve(_ job: NewJob, against holder: Item) throws -> Step {
         if job.onConflict == .same { return Step(action: .nothing, item: holder, job: job) }
         try require(job.onConflict != .refuse && holder.state == .unclaimed, else: .duplicate)
+        try require(!holder.run.hasWaited, else: .duplicate, by: .keyOfWorkflow)
         return Step(action: job.onConflict == .replace ? .replace : .delay, item: holder, job: job)
     }
 
@@ -141,7 +143,11 @@ extension Model {
     }
 
     /// Checks the dependencies of a post's new jobs, and that there is room for them.
-    private func admit(_ steps: [Step], on board: Board, consumed: Item?) throws {
+    private func admit(_ steps: [Step], on board: Board, consumed: Item?, caller: Item?) throws {
+        func fits(_ count: Int, _ most: Int, withCaller: Bool) -> Bool {
+            note(.childBeyondQuota, if: withCaller && count > most)
+            return count <= (withCaller ? 2 * most + limits.stepsAtOnce : most)
+        }
         let added = steps.filter { $0.action == .insert }.map(\.item)
         guard !added.isEmpty else { return }
         var jobs = board.items.filter { $0.isOnBoard && $0 !== consumed }
@@ -154,12 +160,14 @@ extension Model {
             }
             jobs.append(item)
             guard let group = item.group, let most = policy(of: group, on: board).maxJobs else { continue }
-            try require(jobs.count { $0.group == group } <= most, else: .quotaExceeded, by: quota(.groupQuota))
+            let count = jobs.count { $0.group == group }
+            try require(fits(count, most, withCaller: caller?.group == group), else: .quotaExceeded, by: quota(.groupQuota))
         }
         let newGroups = Set(added.compactMap(\.group)).subtracting(board.groups.map(\.name))
         let all = boards.flatMap(\.groups).count
-        let fits = hasShare(of: limits.groups, all: all, own: board.groups.count, adding: newGroups.count)
-        try require(fits, else: .overloaded, by: .tooManyGroups)
-        try require(jobs.count <= board.settings.maxJobs ?? .max, else: .quotaExceeded, by: quota(.boardQuota))
+        let hasRoom = hasShare(of: limits.groups, all: all, own: board.groups.count, adding: newGroups.count)
+        try require(hasRoom, else: .overloaded, by: .tooManyGroups)
+        guard let most = board.settings.maxJobs else { return }
+        try require(fits(jobs.count, most, withCaller: caller != nil), else: .quotaExceeded, by: quota(.boardQuota))
     }
 }

@@ -112,8 +112,11 @@ extension Model {
         }
     }
 
-    /// The positions of the jobs that an unfinished job was posted after.
-    private func needed(on board: Board) -> Set<UInt64> { Set(board.items.flatMap(\.relatives).map(\.position)) }
+    /// The positions of the jobs that an unfinished job was posted after, or whose results its steps refer to.
+    private func needed(on board: Board) -> Set<UInt64> {
+        let referenced = boards.flatMap(\.items).flatMap(\.run.entries).filter(\.isReferenced).compactMap(\.child)
+        return Set((board.items.flatMap(\.relatives) + referenced).map(\.position))
+    }
 
     private func forgetUnlessNeeded(_ item: Item) {
         guard needed(on: item.board).contains(item.position) else { return forget(item) }

@@ -19,7 +19,11 @@ extension Model {
         case cancelOfClaimed, cancelOfComplete, cancelInTrash, bulkCancel, bulkWithDependants, ranTooLong, checkpointOutlastsClaim
         case afterKeyHolder, nextBatch, lostPart, pinned, pinReleased, fairForgetting, reserve, superseded
         // From format 4 on.
-        case fillsUp, unstarted
+        case fillsUp, unstarted, repeatedStep, unknownStep, tooManySteps, wokenAtOnce, wokenByAny, waitsForAll, sleepEnds, timeout
+        case signalFromInbox, signalToWait, signalByKey, inboxFull, signalTooLate, childComplete, childFailed, referencedResult
+        case joinedChild, callsItself, childOnOtherBoard, childCancelled, detachedChild, calledAgain, childBeforeCaller
+        case childBeyondQuota, hookFired, restoreNeedsReset, restoredFromStep, restoredAfresh, keyOfWorkflow, setAside
+        case broughtBack, oldWorkerRefused
 
         static func all(in format: DataFormat) -> Set<Rule> {
             if format == .one { return Set(allCases.prefix { $0 != .maxDelay }) }

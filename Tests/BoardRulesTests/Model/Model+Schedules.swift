@@ -65,7 +65,8 @@ extension Model {
     private func supersedeFailingRun(of timetable: Timetable, on board: Board) {
         guard let item = board.items.first(where: { $0.schedule == timetable.schedule.name && $0.isOnBoard }) else { return }
         let blocks = timetable.schedule.overlap != .allow || item.new.key != nil && !item.hasLostKey
-        guard blocks, item.state == .unclaimed, item.failures > 0, item.maxFailures == nil || item.position < timetable.revision
+        guard blocks, item.state == .unclaimed, item.failures > 0, !item.run.hasWaited,
+            item.maxFailures == nil || item.position < timetable.revision
         else { return }
         note(.superseded)
         trash(item, because: "superseded by a later run")

@@ -96,16 +96,19 @@ extension Model {
         var consume: (claim: Claim, followUps: [NewJob])?
         /// The state that answers give it once it is purged or forgotten.
         var goneAs: JobState?
+        var run = Run()
 
         init(_ new: NewJob, on board: Board, at now: Int64) {
             (self.new, self.board, postedAt) = (new, board, now)
             (id, name, group) = (new.id, new.name, new.group)
             (priority, details, maxFailures) = (new.priority, new.details, new.maxFailures)
-            (tags, traceparent) = (new.tags, new.traceparent)
+            (tags, traceparent, run.hook) = (new.tags, new.traceparent, new.onTrash)
         }
 
         var isOnBoard: Bool { state == .unclaimed || state == .claimed }
         /// Only a pause or its group can hold it back.
-        var isReady: Bool { state == .unclaimed && delayedUntil == nil && dependencies.isEmpty }
+        var isReady: Bool {
+            state == .unclaimed && delayedUntil == nil && dependencies.isEmpty && run.wait == nil && !run.isSetAside
+        }
     }
 }

@@ -3,9 +3,9 @@ import Primitives
 
 /// A second implementation of the rules that is as simple as possible: lists that are searched from the start each time.
 ///
-/// It follows `Docs/Jobs.md`, `Docs/Flow.md` and their designs, and knows every format. It takes only commands whose
-/// arguments are valid. Where a released format breaks the documents, the model does too; see `FormatThreeRuleTests`.
-/// It has no disks, and no limits for pins, idle batches and tombstones.
+/// It follows `Docs/Jobs.md`, `Docs/Flow.md`, `Docs/Workflows.md` and their designs, and knows every format. It takes only
+/// commands whose arguments are valid. Where a released format breaks the documents, the model does too; see
+/// `FormatThreeRuleTests`. It has no disks, and no limits for pins, idle batches, tombstones and the bytes of steps.
 final class Model {
     struct Event: Hashable {
         var kind: JobEvent.Kind
@@ -36,6 +36,10 @@ final class Model {
     var bulk: [Bulk] = []
     /// The events since the last comparison.
     var events: [Event] = []
+    /// The machine's, which give the jobs of hooks their uuids and their places in a cascade.
+    var observed: [JobEvent] = []
+    /// The trashed jobs whose children have yet to be cancelled.
+    var cancelling: [Item] = []
     /// The rules that have decided something so far.
     var reached: Set<Rule> = []
 
@@ -89,19 +93,29 @@ final class Model {
     func run(_ command: Command, actual: [JobEvent]) throws -> [Answer]? {
         try require(format >= .two || !usesFlow(command), else: .unsupported, by: .flowNeedsFormatTwo)
         defer { settle() }
-        func jobs(_ kind: JobEvent.Kind) -> [JobID] { actual.filter { $0.kind == kind }.compactMap(\.job) }
+        func jobs(_ kind: JobEvent.Kind) -> [JobID] {
+            actual.filter { $0.kind == kind && (kind != .posted || $0.name != Self.hookName) }.compactMap(\.job)
+        }
         switch command {
         case .post(let name, let jobs): return try post(jobs, on: board(name))
         case .claimNext(let want): return try claimNext(want)
-        case .claim(let name, let id, let who, let lease, let session, _):
-            return [try claim(id, ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session))]
+        case .claim(let name, let id, let who, let lease, let session, let seesSteps):
+            var want = ClaimNext(board: name, who: who, leaseMilliseconds: lease, session: session)
+            want.seesSteps = seesSteps
+            return [try claim(id, want)]
+        case .workflow(.record(let want)): try record(want)
+        case .workflow(.signal(let name, let target, let signal, let value)): try send(signal, value, to: target, on: name)
+        case .workflow(.restore(let name, let id, let reset, let revives)):
+            let item = try restorable(id, on: name, hasReset: true)
+            try restore(item, reset)
+            if revives { reviveDependants(of: [item], order: jobs(.restored)) }
         case .extend(let credential, let lease, let progress, let checkpoint):
             extend(try held(credential), lease: lease, progress: progress, checkpoint: checkpoint)
         case .abandon(let credential, let delay, let failure): abandon(try held(credential), delay: delay, failure: failure)
         case .abandonUnstarted(let credential, let delay): abandonUnstarted(try held(credential), delay: delay)
         case .refuse(let error): throw error
         case .exchange: preconditionFailure("the model takes an exchange one operation at a time")
-        case .consume(let credential, _, let followUps): try consume(credential, followUps)
+        case .consume(let credential, let result, let followUps): try consume(credential, result, followUps)
         case .release(let name, let id, let reason, let toTrash):
             let item = try find(id, on: name)
             try require(item.state == .claimed, else: .notClaimed)
@@ -177,6 +191,7 @@ final class Model {
                     due.append(((end, 0, item.position), { self.loseClaim(item) }))
                 }
                 if let end = item.claim?.runUntil, end <= now { due.append(((end, 5, item.position), { self.endRun(item) })) }
+                if let end = item.run.deadline, end <= now { due.append(((end, 6, item.position), { self.endWaits(of: item) })) }
                 guard item.state == .unclaimed else { continue }
                 if let end = item.delayedUntil, end <= now { due.append(((end, 1, item.position), { self.endDelay(item) })) }
                 if let end = item.expiresAt, end <= now { due.append(((end, 2, item.position), { self.expireIfOverdue(item) })) }
@@ -191,8 +206,8 @@ final class Model {
 
     /// What follows from any command, and from the passing of time.
     func settle() {
+        repeat { for board in boards { settleDependants(on: board) } } while cancelNextChild()
         for board in boards {
-            settleDependants(on: board)
             dropUnusedGroups(on: board)
             forgetComplete(on: board)
             board.timedKeys.removeAll { $0.end <= now }

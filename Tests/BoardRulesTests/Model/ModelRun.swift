@@ -35,6 +35,7 @@ struct ModelRun {
         if seed % 2 == 1 { (limits.dependantsPerBlock, limits.groups) = (2, format >= .three ? 5 : 7) }
         if seed % 3 != 1, history.last >= .three { limits.completedJobs = 8 }
         if seed % 4 == 0 { (limits.exchangeBytes, limits.exchangeKeptBytes) = (1000, 600) }
+        (limits.steps, limits.stepsAtOnce, limits.inboxSignals, limits.callers, limits.copiedResultBytes) = (6, 4, 2, 2, 12)
         limits.idempotencyMilliseconds = 1...ModelKeys.lifetime
         maker = CommandMaker(seed: seed)
         fixture = BoardFixture(format: format, limits: limits)
@@ -49,15 +50,15 @@ struct ModelRun {
 
     mutating func step(_ step: Int) throws {
         if maker.random.chance(40) {
-            fixture.wait(Int64(maker.random.below(400)))
-            finishCascades()
-            model.advance(to: fixture.time)
+            wait(Int64(maker.random.below(400)))
             try compare()
         }
         try maker.look(at: fixture.machine)
         let (command, key) = keys.choose(for: maker.command(), step: step)
         do {
             if case .exchange(let operations) = command { try run(operations, key: key) } else { try run(command, key: key) }
+            // The overdue waits of a restored job end with the next block, which a cascade may have begun.
+            if model.format >= .four, events.contains(where: { $0.kind == .restored }) { wait(0) }
             try compare()
             if step % 50 == 0 { try model.compareEverything(with: fixture.machine) }
         } catch let difference as ModelDifference {
@@ -66,6 +67,12 @@ struct ModelRun {
         if step % 20 == 0 { fixture.machine.forgetWhatIsOnlyForSpeed() }
         _ = fixture.machine.buildNameIndexes(records: maker.random.below(6))
         if step % 100 == 0 { try fixture.machine.inspect() }
+    }
+
+    private mutating func wait(_ milliseconds: Int64) {
+        fixture.wait(milliseconds)
+        finishCascades()
+        model.advance(to: fixture.time)
     }
 
     private mutating func run(_ command: Command, key: IdempotencyKey?) throws {
@@ -137,6 +144,7 @@ struct ModelRun {
     private mutating func finishCascades() {
         while true {
             events += fixture.events
+            model.observed += fixture.events
             announced.formUnion(fixture.machine.newlyReady.map { Kind(board: $0.board, name: $0.name, priority: $0.priority) })
             reopened.formUnion(fixture.machine.takeReopened())
             if fixture.machine.deferred.isEmpty { return }
@@ -157,5 +165,6 @@ struct ModelRun {
         let unannounced = kinds.subtracting(claimable).subtracting(announced).filter { !reopened.contains($0.board) }
         try ModelDifference.check("claimable jobs that were not announced", unannounced, [])
         (claimable, events, announced, reopened) = (kinds, [], [], [])
+        model.observed = []
     }
 }

@@ -42,7 +42,7 @@ extension BoardMachine {
         allPages(about: job(id, on: board)) { .dependants(id, from: $0, limit: 3) }
     }
 
-    private func allPages(about job: Job?, _ query: (String) -> FlowQuery) -> [Job]? {
+    func allPages(about job: Job?, _ query: (String) -> FlowQuery) -> [Job]? {
         guard let job else { return nil }
         var (jobs, cursor): ([Job], String?) = ([], "")
         while let start = cursor {

@@ -1,0 +1,121 @@
+import BoardRules
+import Primitives
+
+/// Children, hooks, and restores that reset steps.
+extension Model {
+    /// The name of every hook in these tests, by which the model finds their jobs among the machine's events.
+    static let hookName = "undo"
+
+    /// Posts, joins or restores a child for each step. Returns them by the steps' names, and those that it has restored.
+    func call(_ calls: [NewStep], from item: Item, on board: Board) throws -> (children: [String: Item], restored: [Item]) {
+        var children: [String: Item] = [:]
+        for step in calls { children[step.name] = earlierChild(of: step.name, from: item, on: board) }
+        let (again, fresh) = (calls.compactMap { children[$0.name] }, calls.filter { children[$0.name] == nil })
+        let steps = try plan(fresh.compactMap(\.child), on: board, caller: board === item.board ? item : nil)
+        let isPaused = steps.contains { $0.action != .nothing && board.stops(.posts, $0.job.name) }
+        try require(board === item.board || !isPaused, else: .paused)
+        let lineage = Array(sequence(first: item) { $0.run.caller?.goneAs == nil ? $0.run.caller : nil })
+        for child in steps.map(\.item) + again where child.position > 0 && child.isOnBoard {
+            try require(!lineage.contains { $0 === child }, else: .invalidArgument, by: .callsItself)
+            let callers = boards.flatMap(\.items).flatMap(\.run.pending).count { $0.child === child }
+            try require(callers < limits.callers, else: .quotaExceeded)
+            note(.joinedChild)
+        }
+        for (call, step) in zip(fresh, steps) {
+            if step.action == .insert, case .child(_, let isDetached) = call.action {
+                let above = lineage.filter { $0.board === board && $0.group != nil && $0.group == step.item.group }
+                step.item.run.depth = above.map { $0.run.depth + 1 }.max() ?? 0
+                (step.item.run.caller, step.item.run.isDetached) = (item, isDetached)
+                note(.childOnOtherBoard, if: board !== item.board)
+            }
+            _ = carryOut(step)
+            children[call.name] = step.item
+        }
+        var restored: [Item] = []
+        for child in again where child.state == .trashed && canHaveKeyAgain(child) {
+            note(.calledAgain)
+            try restore(child, child.run.hookJob == nil ? .keepSteps : .afresh)
+            restored.append(child)
+        }
+        return (children, restored)
+    }
+
+    /// The child of a reopened step, if it is still of use.
+    private func earlierChild(of name: String, from item: Item, on board: Board) -> Item? {
+        guard let entry = item.run.entry(name), entry.childBoard == board.name, let child = entry.child, child.goneAs == nil
+        else { return nil }
+        return child.state != .trashed || child.run.caller === item && canHaveKeyAgain(child) ? child : nil
+    }
+
+    func endIfChildHasEnded(_ entry: Entry) {
+        guard entry.state == .pending, let child = entry.child, !child.isOnBoard else { return }
+        if let gone = child.goneAs {
+            entry.isReferenced = gone == .complete
+            return end(entry, as: gone == .complete ? .done : .failed)
+        }
+        let isComplete = child.state == .complete
+        let value = isComplete ? child.run.result : child.lastFailure.map { Array("\"\($0)\"".utf8) } ?? []
+        let isCopied = value.count <= limits.copiedResultBytes
+        end(entry, as: isComplete ? .done : .failed, isCopied ? value : [])
+        entry.isReferenced = isComplete && !isCopied
+        note(entry.isReferenced ? .referencedResult : isComplete ? .childComplete : .childFailed)
+    }
+
+    func tellCallers(of child: Item) {
+        for caller in boards.flatMap(\.items) where caller.run.entries.contains(where: { $0.child === child }) {
+            for entry in caller.run.entries where entry.child === child { endIfChildHasEnded(entry) }
+            wakeIfDone(caller)
+        }
+    }
+
+    // MARK: The trash
+
+    func endWorkflow(of item: Item) {
+        tellCallers(of: item)
+        if format >= .four { cancelling.append(item) }
+        guard var job = item.run.hook, item.run.hookJob == nil else { return }
+        note(.hookFired)
+        let later = observed.drop { $0.kind != .trashed || $0.job != item.id || $0.board != item.board.name }
+        let posted = later.first { $0.kind == .posted && $0.name == Self.hookName }
+        observed.removeAll { $0.position == later.first?.position }
+        (job.id, job.traceparent) = (posted?.job ?? JobID(high: .max, low: .max), item.traceparent)
+        let hook = Item(job, on: item.board, at: now)
+        _ = carryOut(Step(action: .insert, item: hook, job: job), poster: item)
+        (hook.position, item.run.hookJob) = (posted?.position ?? position, hook.id)
+        item.board.items.sort { $0.position < $1.position }
+    }
+
+    /// Returns false if no child of a trashed job is left to cancel.
+    func cancelNextChild() -> Bool {
+        while let caller = cancelling.max(by: { $0.position < $1.position }) {
+            let children = boards.flatMap(\.items).filter { $0.run.caller === caller && $0.isOnBoard }
+            note(.detachedChild, if: children.contains { $0.run.isDetached })
+            if let child = children.filter({ !$0.run.isDetached }).min(by: { $0.position < $1.position }) {
+                note(.childCancelled)
+                trash(child, because: "cancelled")
+                return true
+            }
+            cancelling.removeAll { $0 === caller }
+        }
+        return false
+    }
+
+    func restore(_ item: Item, _ reset: StepReset) throws {
+        switch reset {
+        case .keepSteps: break
+        case .fromStep(let name):
+            try require(item.run.entry(name) != nil, else: .invalidArgument)
+            note(.restoredFromStep)
+            item.run.entries = Array(item.run.entries.prefix { $0.name != name })
+        case .afresh:
+            note(.restoredAfresh)
+            (item.run.entries, item.run.hasWaited, item.checkpoint, item.lastProgress) = ([], false, nil, nil)
+        }
+        restore(item)
+    }
+
+    func reopenCalls(of item: Item) {
+        item.run.hookJob = nil
+        for entry in item.run.entries where entry.kind == .child && entry.state == .failed { entry.state = .reopened }
+    }
+}

@@ -1,0 +1,202 @@
+import BoardRules
+
+/// Steps, suspension, signals, and workers that can't see steps.
+extension Model {
+    /// A step.
+    final class Entry {
+        let name: String
+        var kind = JobStep.Kind.value
+        var state = JobStep.State.pending
+        var value: [UInt8] = []
+        var until, endedAt: Int64?
+        var signal: String?
+        var child: Item?
+        /// A child that is gone no longer knows its board.
+        var childBoard: String?
+        var isReferenced = false
+
+        init(_ name: String) { self.name = name }
+    }
+
+    /// What a job has of a workflow.
+    struct Run {
+        var caller: Item?
+        var result: [UInt8] = []
+        var entries: [Entry] = []
+        var inbox: [(name: String, value: [UInt8])] = []
+        var wait: (entries: [Entry], needsAll: Bool)?
+        var hasWaited = false
+        var isSetAside = false
+        var isDetached = false
+        /// How deep it lies among the calls within its group.
+        var depth = 0
+        var hook: NewJob?
+        var hookJob: JobID?
+
+        func entry(_ name: String) -> Entry? { entries.first { $0.name == name } }
+
+        var pending: [Entry] { entries.filter { $0.state == .pending } }
+        var awaited: [Entry] { pending.filter { entry in wait?.entries.contains { $0 === entry } ?? false } }
+        var deadline: Int64? { entries.isEmpty ? nil : pending.compactMap(\.until).min() }
+        /// The steps of these tests always fit into a checkpoint.
+        var hidesSteps: Bool { hasWaited || entries.contains { $0.state != .done } }
+
+        var reasons: Set<WaitReason.Kind> {
+            if isSetAside { return [.needsNewerWorker] }
+            return Set(awaited.map { $0.kind == .sleep ? .sleep : $0.kind == .signal ? .signal : .children })
+        }
+    }
+
+    func record(_ want: StepRequest) throws {
+        let item = try held(want.claim)
+        func has(_ name: String) -> Bool { item.run.entries.contains { $0.name == name && $0.state != .reopened } }
+        let new = want.steps.filter { !has($0.name) }
+        note(.repeatedStep, if: new.count < want.steps.count)
+        for name in want.wait?.names ?? [] {
+            try require(has(name) || new.contains { $0.name == name }, else: .invalidArgument, by: .unknownStep)
+        }
+        guard !new.isEmpty || want.wait != nil else { return }
+        let count = Set(item.run.entries.map(\.name) + new.map(\.name)).count + item.run.inbox.count
+        try require(count <= limits.steps, else: .tooLarge, by: .tooManySteps)
+        let waits = item.run.pending.count { $0.kind != .child } + new.count { $0.signal != nil || $0.deadline != nil }
+        try require(waits <= limits.stepsAtOnce, else: .tooLarge)
+        let calls = try call(new.filter { $0.child != nil }, from: item, on: board(want.boardOfChildren))
+        for step in new { add(step, to: item, child: calls.children[step.name], on: want.boardOfChildren) }
+        if let wait = want.wait { suspend(item, for: wait) } else { emit(.extended, item) }
+        reviveDependants(of: calls.restored, order: observed.filter { $0.kind == .restored }.compactMap(\.job))
+    }
+
+    private func add(_ step: NewStep, to item: Item, child: Item?, on board: String) {
+        let entry = Entry(step.name)
+        switch step.deadline {
+        case .after(let milliseconds): entry.until = now + Int64(milliseconds)
+        case .at(let time): entry.until = time.milliseconds
+        case nil: break
+        }
+        switch step.action {
+        case .value(let json): end(entry, as: .done, json)
+        case .error(let json): end(entry, as: .failed, json)
+        case .unstored: end(entry, as: .unstored)
+        case .sleep: entry.kind = .sleep
+        case .signal(let name, _):
+            (entry.kind, entry.signal) = (.signal, name)
+            guard let oldest = item.run.inbox.firstIndex(where: { $0.name == name }) else { break }
+            note(.signalFromInbox)
+            end(entry, as: .done, item.run.inbox.remove(at: oldest).value)
+        case .child:
+            (entry.kind, entry.child, entry.childBoard) = (.child, child, board)
+            endIfChildHasEnded(entry)
+        }
+        endIfDue(entry)
+        if entry.kind != .value { item.run.hasWaited = true }
+        if let place = item.run.entries.firstIndex(where: { $0.name == step.name }) {
+            item.run.entries[place] = entry
+        } else {
+            item.run.entries.append(entry)
+        }
+    }
+
+    func end(_ entry: Entry, as state: JobStep.State, _ value: [UInt8] = []) {
+        (entry.state, entry.value, entry.endedAt) = (state, value, now)
+    }
+
+    // MARK: Waiting
+
+    private func suspend(_ item: Item, for wait: StepWait) {
+        emit(.suspended, item)
+        (item.claims, item.expiresAt, item.run.hasWaited) = (item.claims - 1, nil, true)
+        item.run.wait = (item.run.entries.filter { wait.names.contains($0.name) }, wait.needsAll)
+        move(item, to: .unclaimed)
+        wakeIfDone(item)
+        note(.wokenAtOnce, if: item.run.wait == nil)
+    }
+
+    func wakeIfDone(_ item: Item) {
+        guard let wait = item.run.wait else { return }
+        let left = item.run.awaited.count
+        guard left < wait.entries.count else { return }
+        note(wait.needsAll ? .waitsForAll : .wokenByAny, if: left > 0)
+        guard left == 0 || !wait.needsAll else { return }
+        emit(.woken, item)
+        item.run.wait = nil
+        updateGroup(of: item)
+    }
+
+    private func endIfDue(_ entry: Entry) {
+        guard entry.state == .pending, let until = entry.until, until <= now else { return }
+        note(entry.kind == .sleep ? .sleepEnds : .timeout)
+        end(entry, as: entry.kind == .sleep ? .done : .timedOut)
+    }
+
+    func endWaits(of item: Item) {
+        for entry in item.run.entries { endIfDue(entry) }
+        wakeIfDone(item)
+    }
+
+    func send(_ signal: String, _ value: [UInt8], to target: SignalTarget, on name: String) throws {
+        let item: Item
+        switch target {
+        case .job(let id): item = try find(id, on: name)
+        case .key(let key):
+            item = try unwrap(holder(of: key, on: board(name)), else: .notFound)
+            try require(item.goneAs == nil, else: .notFound)
+            note(.signalByKey)
+        }
+        try require(item.isOnBoard, else: .unclaimable, by: .signalTooLate)
+        guard let entry = item.run.pending.first(where: { $0.signal == signal }) else {
+            try require(item.run.inbox.count < limits.inboxSignals, else: .quotaExceeded, by: .inboxFull)
+            try require(item.run.entries.count + item.run.inbox.count < limits.steps - limits.steps / 64, else: .tooLarge)
+            emit(.signalled, item)
+            return item.run.inbox.append((signal, value))
+        }
+        note(.signalToWait)
+        emit(.signalled, item)
+        end(entry, as: .done, value)
+        wakeIfDone(item)
+    }
+
+    // MARK: Old workers
+
+    func setAside(_ item: Item, _ isAside: Bool) {
+        guard item.run.isSetAside != isAside else { return }
+        note(isAside ? .setAside : .broughtBack)
+        item.run.isSetAside = isAside
+        updateGroup(of: item)
+    }
+
+    /// A claim that sees steps brings back as many jobs as it asks for: by priority, name and position.
+    func bringBack(for want: ClaimNext) {
+        let fitting = board(want.board).items.filter { item in
+            item.run.isSetAside && (want.name == nil || want.name == item.name)
+                && (want.priorities.isEmpty || want.priorities.contains(item.priority))
+        }
+        let sorted = fitting.sorted { ($0.priority, $0.name, $0.position) < ($1.priority, $1.name, $1.position) }
+        for item in sorted.prefix(Int(want.count)) { setAside(item, false) }
+    }
+
+    // MARK: Comparison
+
+    func compareWorkflow(of job: Job, _ item: Item) throws {
+        func check<Value: Equatable>(_ what: @autoclosure () -> String, _ machine: Value, _ model: Value) throws {
+            try ModelDifference.check("\(what()) of job \(item.id.low) on \(item.board.name)", machine, model)
+        }
+        let run = item.run
+        try check("the steps", job.steps.map(\.name), run.entries.map(\.name))
+        for (step, entry) in zip(job.steps, run.entries) {
+            try check("the kind of step \(step.name)", step.kind, entry.kind)
+            try check("the state of step \(step.name)", step.state, entry.state)
+            try check("the value of step \(step.name)", step.value, entry.value)
+            try check("the deadline of step \(step.name)", step.until?.milliseconds, entry.until)
+            try check("the end of step \(step.name)", step.endedOn?.milliseconds, entry.endedAt)
+            try check("the child of step \(step.name)", step.child?.position, entry.child?.position)
+            try check("the reference of step \(step.name)", step.isReferenced, entry.isReferenced)
+        }
+        try check("the signals", job.signals.map(\.name), run.inbox.map { $0.name })
+        try check("the signals' values", job.signals.map(\.value), run.inbox.map { $0.value })
+        try check("the awaited steps", job.suspension?.count ?? 0, run.awaited.count)
+        try check("the first awaited step", job.suspension?.step.name, run.awaited.first?.name)
+        try check("the caller", job.calledBy?.position, run.caller?.position)
+        try check("the hook", job.onTrash, run.hook)
+        try check("the job of the hook", job.onTrashJob, run.hookJob)
+    }
+}
