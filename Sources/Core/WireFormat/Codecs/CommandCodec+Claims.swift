@@ -1,0 +1,46 @@
+import BoardRules
+
+// The fields that several commands and queries share.
+extension CommandCodec {
+    /// Bit 0 of the flags says whether the credential has a fence; the other bits belong to the command.
+    static func append(_ credential: ClaimCredential, _ flags: UInt64, to writer: inout ByteWriter) {
+        writer.varint(flags | flag(credential.fence != nil, 0))
+        writer.string(credential.board)
+        writer.jobID(credential.job)
+        writer.string(credential.who)
+        if let fence = credential.fence { writer.varint(fence) }
+    }
+
+    static func decodeCredential(_ flags: UInt64, _ reader: inout ByteReader) throws(WireError) -> ClaimCredential {
+        ClaimCredential(
+            board: try reader.name(), job: try reader.jobID(), who: try reader.name(),
+            fence: try flags.has(0) ? reader.varint() : nil)
+    }
+
+    static func append(_ claim: ClaimNext, to writer: inout ByteWriter) {
+        writer.varint(
+            flag(claim.leaseMilliseconds != nil, 0) | flag(!claim.priorities.isEmpty, 1) | flag(claim.name != nil, 2)
+                | flag(claim.session != nil, 3) | flag(claim.seesSteps, 4))
+        writer.string(claim.board)
+        writer.string(claim.who)
+        writer.varint(UInt64(claim.count))
+        if let lease = claim.leaseMilliseconds { writer.varint(UInt64(lease)) }
+        if !claim.priorities.isEmpty { writer.u8(claim.priorities.mask) }
+        if let name = claim.name { writer.string(name) }
+        if let session = claim.session { writer.sessionKey(session) }
+    }
+
+    static func decodeClaimNext(_ reader: inout ByteReader) throws(WireError) -> ClaimNext {
+        let flags = try reader.flags(known: 0b1_1111)
+        var claim = ClaimNext(board: try reader.name(), who: try reader.name(), count: try reader.varint32())
+        if flags.has(0) { claim.leaseMilliseconds = try reader.varint32() }
+        if flags.has(1) {
+            claim.priorities = try reader.priorities()
+            guard !claim.priorities.isEmpty else { throw WireError("an empty set of priorities") }
+        }
+        if flags.has(2) { claim.name = try reader.name() }
+        if flags.has(3) { claim.session = try reader.sessionKey() }
+        claim.seesSteps = flags.has(4)
+        return claim
+    }
+}
