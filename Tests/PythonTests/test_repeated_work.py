@@ -207,14 +207,23 @@ def test_a_final_error_is_logged_once_whether_it_is_swallowed_or_not(app, job_bo
     assert caplog.text.count("InvalidArgument: the step 'opaque' has run") == (then == "lets another pass")
 
 
-@pytest.mark.parametrize(("room", "result"), [(1000, "x" * 2000), (0, 1), (1000, {1})], ids=["large", "full", "not JSON"])
-@pytest.mark.parametrize("place", ["steps", "checkpoint"])
+@pytest.mark.parametrize(
+    ("place", "room", "result"),
+    [
+        pytest.param("checkpoint", 1000, "x" * 2000, id="large"),
+        pytest.param("checkpoint", 0, 1, id="full"),
+        pytest.param("checkpoint", 1000, {1}, id="not JSON"),
+        pytest.param("few steps", 1000, {1}, id="not JSON, format 4"),
+        pytest.param("steps", 0, 1, id="full, format 4", marks=pytest.mark.long),
+    ],
+)
 def test_a_restore_does_not_repeat_a_step_whose_result_could_not_be_stored(
     app, job_board, direct, monkeypatch, room, result, place
 ):
     calls, names = [], ["last"]
     # They leave only `room` for the last step's result.
-    sizes = [1_000_000] * 3 + [(3 << 20) - 3_000_000 - 4 * (96 + len('0""')) - 96 - len("last") - room]
+    rest = (3 << 20) - 3_000_000 - 4 * (96 + len('0""')) - 96 - len("last") - room
+    sizes = [1_000_000] * 3 + [rest] if place == "steps" else []
     if place == "checkpoint":
         monkeypatch.setattr(Journal, "can_record", lambda _: False)
         sizes = [65536 - len('{"$steps":{"0":""}}') - room]

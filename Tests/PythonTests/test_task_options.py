@@ -124,6 +124,7 @@ def cases(client):
             None,
         ),
         ({"timeout": 100, "max_run": 50}, has(max_run=50), None),
+        ({"on_trash": jobboard.App().task(name="undo")(lambda: None)}, lambda job: job.on_trash["name"] == "undo", None),
     ]
 
 

@@ -90,6 +90,23 @@ DIFFERENCES = [
         "0.3.0", "PythonTests/test_sharing.py::", "assert|timed out after|_consume_in_company", PRIVATE,
         "they hold and count the requests that calls shared before exchanges; today's file has the same tests", is_race=True,
     ),
+    Difference(
+        "0.3.0", "PythonTests/test_task_options.py::test_a_job_option_has_its_effect", "'on_trash'", ALLOWED,
+        "its table of options lacks the new one",
+    ),
+    *(
+        Difference(release, tests, symptom, ALLOWED, "format 4 takes larger details, results and steps")
+        for releases, tests, symptom in [
+            ("0.2.0 0.3.0", "PythonTests/test_client.py::test_a_bad_post_is_a_value_error[*at most 262144", "DID NOT RAISE"),
+            ("0.2.0", "PythonTests/test_tasks.py::test_a_failure_is_recorded[*at most 262144", "DID NOT RAISE"),
+            ("0.3.0", "PythonTests/test_retries.py::test_a_task_whose_outcome_cannot_be_stored", "DID NOT RAISE"),
+            ("0.3.0", "PythonTests/test_steps.py::test_a_mistake_with_a_step", "DID NOT RAISE"),
+            ("0.2.0 0.3.0", "TaskFlowTests/test_board.py::test_details_and_limits", "DID NOT RAISE"),
+            ("0.3.0", "CeleryTests/test_celery_messages.py::test_a_large_task_is_compressed", "DID NOT RAISE"),
+            ("0.3.0", "CeleryTests/test_celery_beat.py::test_entries_that_a_schedule_cannot_express", "assert ("),
+        ]
+        for release in releases.split()
+    ),
     *(
         Difference(release, tests, symptom, PRIVATE, "it watches or loses the requests that the client sent before exchanges")
         for releases, tests, symptom in [

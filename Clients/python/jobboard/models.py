@@ -182,6 +182,8 @@ class Job(Model):
     #: Only claims and reads of one job have these two.
     steps: tuple[Step, ...] = field(default=(), metadata=_many(Step))
     signals: tuple[Signal, ...] = field(default=(), metadata=_many(Signal))
+    #: In a list, how many of those it lacks, unless the checkpoint shows them all.
+    omitted_steps: int | None = None
     #: A suspended job is UNCLAIMED.
     suspended: Suspension | None = field(default=None, metadata=_read(Suspension.from_json))
     called_by: JobLink | None = field(default=None, metadata=_read(JobLink.from_json))
