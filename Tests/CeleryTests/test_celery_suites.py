@@ -28,6 +28,7 @@ def check(package, arguments):
     return outcomes
 
 
+@pytest.mark.proof
 def test_kombus_suite():
     assert len(check("kombu", outside_suites.KOMBU)) >= 38
 

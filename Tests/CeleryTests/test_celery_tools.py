@@ -69,6 +69,7 @@ class TestWithoutAnApp:
         command = ["inspect", "ping", "-d", "one@shop", "-t", str(PATIENCE)]
         assert "pong" in python("-m", "celery", "-b", shop.settings["broker_url"], *command)
 
+    @pytest.mark.proof
     def test_migrate_and_going_back_to_redis(self, shop):
         pytest.importorskip("redis")
         from outside_suites import redis_server

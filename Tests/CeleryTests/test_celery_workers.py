@@ -33,7 +33,7 @@ def ask(shop, command, replies=1, **arguments):
     return shop.app.control.broadcast(command, arguments, reply=True, limit=replies, timeout=PATIENCE)
 
 
-@pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent", "eventlet"])
+@pytest.mark.parametrize("pool", ["prefork", "threads", "solo", "gevent", pytest.param("eventlet", marks=pytest.mark.proof)])
 def test_a_pool_from_start_to_warm_shutdown(shop, pool):
     if pool in ("gevent", "eventlet") and find_spec(pool) is None:
         pytest.skip(f"{pool} is not installed")

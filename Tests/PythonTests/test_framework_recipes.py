@@ -44,6 +44,7 @@ def is_running(pid):
     return False
 
 
+@pytest.mark.proof
 def test_the_setup_of_opentelemetry_and_sentry(project, direct):
     project.write("tasks.py", TASKS)
     project.write("observed.py", "".join([*code("OpenTelemetry"), *code("Sentry"), "from tasks import app"]))
@@ -93,6 +94,7 @@ def test_fastapi_posts_and_reports_and_closes(project, job_board):
     assert status == 0 and "unclosed" not in output.lower(), output
 
 
+@pytest.mark.proof
 def test_watchfiles_restarts_a_busy_worker_and_leaves_no_process(project, direct):
     tasks = """
         import os, subprocess, jobboard

@@ -158,6 +158,7 @@ def test_a_process_that_a_task_forks_can_be_terminated(project, direct):
 
 
 @pytest.mark.long
+@pytest.mark.proof
 def test_child_processes_keep_the_patching_of_their_parent(project, direct):
     project.write("tasks.py", "import jobboard, socket\napp = jobboard.App()\napp.task(name='t')(lambda: str(socket.socket))")
     job = direct.post("t")
@@ -166,6 +167,7 @@ def test_child_processes_keep_the_patching_of_their_parent(project, direct):
 
 
 @pytest.mark.long
+@pytest.mark.proof
 @pytest.mark.parametrize(
     ("command", "first_line"),
     [

@@ -131,7 +131,7 @@ def test_a_pipe_is_read_once(node, admin, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("command", ["jobboard", "django"])
+@pytest.mark.parametrize("command", ["jobboard", pytest.param("django", marks=pytest.mark.proof)])
 def test_a_worker_outlives_its_first_token(project, node, admin, tokens, command):
     variables = {"JOBBOARD_URL": node.urls[0], "JOBBOARD_BOARD": admin.board, "DJANGO_SETTINGS_MODULE": "settings"}
     if command == "django":

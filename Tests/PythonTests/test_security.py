@@ -253,6 +253,7 @@ def test_child_processes_and_their_tasks_keep_the_credentials(tasks, nodes, admi
 
 
 @pytest.mark.long
+@pytest.mark.proof
 def test_a_refused_worker_exits_with_one_line(tasks, nodes, grant):
     worker = flags(grant("work", who_prefix="w-"))
     for arguments, code, message in [

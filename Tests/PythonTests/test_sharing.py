@@ -279,7 +279,7 @@ def test_a_thread_gets_its_claim_although_the_one_that_sent_it_is_interrupted(pr
 
 @pytest.mark.long
 @pytest.mark.parametrize("patch", ["gevent.monkey.patch_all", "eventlet.monkey_patch"])
-@pytest.mark.parametrize("has_green_locks", [True, False])
+@pytest.mark.parametrize("has_green_locks", [pytest.param(True, marks=pytest.mark.proof), False])
 def test_greenlets(project, direct, patch, has_green_locks):
     library = patch.partition(".")[0]
     program = f"""\

@@ -92,6 +92,7 @@ def test_a_node_of_another_cluster_is_no_shortcut(world):
 
 
 @pytest.mark.long
+@pytest.mark.proof
 def test_real_nodes_say_enough_and_a_survey_in_the_background_finds_the_leader(connect):
     def is_at_the_leader():
         nodes.shortcut._rests_until = nodes.shortcut._next_survey = 0

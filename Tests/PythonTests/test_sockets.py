@@ -117,6 +117,7 @@ def test_failures_to_connect_say_why():
 
 
 @pytest.mark.long
+@pytest.mark.proof
 @pytest.mark.parametrize("patch", ["gevent.monkey.patch_all", "eventlet.monkey_patch"])
 def test_green_threads_wait_for_each_other_over_tls(project, secure, patch):
     if find_spec(library := patch.partition(".")[0]) is None:

@@ -14,7 +14,7 @@ from jobboard.testing import LocalCluster, TestBoard
 from test_supervision import Site, site  # noqa: F401
 
 # ruff: noqa: F811
-long = pytest.mark.long
+long, proof = pytest.mark.long, pytest.mark.proof
 
 
 def start_in_shell(site, line):
@@ -121,6 +121,7 @@ def test_a_task_that_signals_its_own_process_stops_the_worker(site, kind, how):
 
 
 @long
+@proof
 def test_sigterm_from_outside_replaces_the_only_process_and_spares_its_tasks(site):
     site.start()
     jobs = [site.running(name, gate="gate") for name in ("work", "tidy.isolated")]
@@ -132,7 +133,7 @@ def test_sigterm_from_outside_replaces_the_only_process_and_spares_its_tasks(sit
     assert site.serving() != site.pid(jobs[0])
 
 
-@pytest.mark.parametrize("end", ["timeout", pytest.param("cancel", marks=long), pytest.param("grace", marks=long)])
+@pytest.mark.parametrize("end", ["timeout", pytest.param("cancel", marks=[long, proof]), pytest.param("grace", marks=long)])
 def test_isolated_tasks_and_their_programs_clean_up(site, end):
     site.start("--grace", "0")
     kind = ".timed.isolated" if end == "timeout" else ".isolated"

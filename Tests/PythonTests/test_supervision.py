@@ -174,6 +174,7 @@ def test_only_the_job_that_segfaults_is_trashed(site):
 
 
 @long
+@pytest.mark.proof
 def test_a_task_that_exits_is_a_crash_whatever_its_code(site):
     site.start()
     for code in (0, 2):
@@ -200,12 +201,14 @@ def test_isolated_tasks_end_at_once_and_harm_no_other(site):
 
 
 @long
+@pytest.mark.proof
 def test_an_isolated_task_may_change_its_arguments(site):
     site.start()
     site.result(site.post("extend_argument.isolated", settings={}))
 
 
 @long
+@pytest.mark.proof
 def test_a_slow_import_does_not_use_up_the_time_of_an_isolated_job(site):
     source = """
         import os, time
