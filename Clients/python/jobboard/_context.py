@@ -153,6 +153,8 @@ class Context:
     _tell_of_ending: Callable[[int], None] = staticmethod(lambda fence: None)
     #: How many of its calls are waiting for other jobs.
     _waits = 0
+    #: How many of its waits are asking the cluster. Their branches may go on, however long that takes.
+    _preparing = 0
     #: The task has raised an exception, so no further step starts.
     _has_failed = False
     #: The task is being unwound, and the job will be suspended; and its coroutine has ended, one way or another.
@@ -386,7 +388,11 @@ class Context:
         from jobboard._parking import Parking
 
         if (wait := self._begin_wait(make)).may_block:
-            await asyncio.to_thread(self._prepare, wait)
+            self._preparing += 1
+            try:
+                await asyncio.to_thread(self._prepare, wait)
+            finally:
+                self._preparing -= 1
         else:
             self._prepare(wait)
         if wait.pending:
@@ -395,7 +401,7 @@ class Context:
         return wait.results()
 
     def _has_open_steps(self) -> bool:
-        return any(step.is_open for step in reversed(list(self._steps.values())))
+        return self._preparing > 0 or any(step.is_open for step in reversed(list(self._steps.values())))
 
     def _ending_steps(self) -> Iterator[float]:
         """After an exception, yields pauses until the open steps have ended. The next run would do them a second time."""

@@ -17,7 +17,6 @@ _EARLY, _LONGEST_PAUSE = 0.05, 0.02
 #: Turns of the event loop in which the end of one task reaches the next.
 _TURNS = 3
 _JOINS = {("asyncio.tasks", name) for name in ("_wait", "_wait_for_one", "wait_for")}
-_JOINING_MODULES = ("asyncio.taskgroups", "asyncio.locks", "asyncio.queues")
 
 
 class _Run(Protocol):
@@ -30,12 +29,18 @@ class _Run(Protocol):
     def _has_open_steps(self) -> bool: ...
 
 
+def _is_of_tasks(future: asyncio.Future[Any]) -> bool:
+    """A future of `gather` has children."""
+    if (children := getattr(future, "_children", None)) is None:
+        return isinstance(future, asyncio.Task)
+    return all(child.done() or _is_of_tasks(child) for child in children)
+
+
 def _waits_for_tasks(task: asyncio.Task[Any]) -> bool:
-    """As opposed to a timer, a socket or a thread, after which it would go on by itself."""
+    """As opposed to a timer, a socket, a thread or a lock that other jobs may hold, after which it would go on."""
     if (waiter := getattr(task, "_fut_waiter", None)) is None or waiter.done():
         return False
-    # The second kind is from `gather`.
-    if isinstance(waiter, asyncio.Task) or hasattr(waiter, "_children"):
+    if _is_of_tasks(waiter):
         return True
     inner: Any = task.get_coro()
     while hasattr(getattr(inner, "cr_await", None), "cr_frame"):
@@ -43,7 +48,7 @@ def _waits_for_tasks(task: asyncio.Task[Any]) -> bool:
     if (frame := getattr(inner, "cr_frame", None)) is None:
         return False
     module = frame.f_globals.get("__name__")
-    return module in _JOINING_MODULES or (module, frame.f_code.co_name) in _JOINS
+    return module == "asyncio.taskgroups" or (module, frame.f_code.co_name) in _JOINS
 
 
 def _excuse(task: asyncio.Task[Any]) -> None:
