@@ -127,6 +127,20 @@ def test_an_interrupted_copy_is_finished_by_the_next(pair: tuple[Flowing, Flowin
     assert essence(new, "resumed") == essence(old, "resumed")
 
 
+def test_plain_steps_are_dropped_with_a_note_where_others_are_refused(pair: tuple[Flowing, Flowing]) -> None:
+    old, new = pair
+    plain, waiting = (old.call("jobs", {"name": name}, "busy")["uuid"] for name in ("plain", "waiting"))
+    run(old, plain, [{"name": "charge", "value": 7}], board="busy")
+    run(old, waiting, [{"name": "go", "kind": "signal"}], "go", board="busy")
+    run(new, new.call("jobs", {"name": "other"}, "busy")["uuid"], [{"name": "a"}], board="busy")
+    copy = ["board", "copy", "--from-nodes", old.addresses, "--board", "busy", "--yes"]
+    new.refuse(4, "stop the workers", *copy)
+    notes = new.succeed(*copy, "name=plain").stderr
+    assert "1 job copied without the checkpoint" in notes and "1 job copied without the results of steps" in notes
+    assert not {"steps", "checkpoint"} & new.call(f"jobs/{plain}", board="busy").keys()
+    assert new.ask(*copy, "name=plain")[0]["present"] == 1
+
+
 def test_a_posted_listing_keeps_steps_and_fires_no_hook(pair: tuple[Flowing, Flowing]) -> None:
     old, new = pair
     waiting, undone = (old.call("jobs", {"name": name, "on_trash": {"name": "undo"}}, "listed")["uuid"] for name in "ab")

@@ -129,4 +129,38 @@ def test_children_over_a_quota_are_called_as_far_as_they_fit(node: Board) -> Non
     assert show(node, job)["suspended"]["count"] == 2
     second = post(node, "b")
     node.refuse(9, "postponed", "step", "call", "pack", "pack", *other, *owning(node, second))
-    assert [show(node, second)[key] for key in ("state", "failures")] == ["UNCLAIMED", 0]
+    assert [show(node, second)[key] for key in ("state", "failures", "claims")] == ["UNCLAIMED", 0, 0]
+
+
+def test_a_postponed_run_is_no_attempt(node: Board) -> None:
+    node.succeed("board", "set", "--board", "full", "--max-jobs", 1)
+    post(node, "filler", "--board", "full")
+    job = post(node, "a")
+    with working(node, "jobboard step call pack pack --child-board full"):
+        postponed = wait_for(lambda: (now := show(node, job))["state"] == "UNCLAIMED" and now.get("not_before") and now)
+    assert (postponed["claims"], postponed["failures"]) == (0, 0)
+
+
+def test_a_step_beside_a_wait_is_recorded_and_a_wait_inside_a_step_is_refused(node: Board) -> None:
+    script = """
+        [ "$JOBBOARD_NAME" = nested ] && exec jobboard step run outer -- jobboard step sleep nap 1h
+        jobboard step run charge -- sh -c 'touch begun; until [ -e waited ]; do sleep 0.05; done; jobboard step run in -- true' &
+        until [ -e begun ]; do sleep 0.05; done
+        jobboard step wait approval
+        touch waited
+        wait
+    """
+    beside, nested = post(node, "beside"), post(node, "nested")
+    with working(node, script):
+        assert [step["name"] for step in awaited(node, beside, "approval")["steps"]] == ["approval", "in", "charge"]
+        node.refuse(4, "in the trash", "wait", nested)
+    assert "'nap' can't wait inside another step" in show(node, nested)["last_failure"]
+
+
+def test_a_script_honours_the_results_and_marks_in_the_checkpoint(node: Board) -> None:
+    job = post(node, "a")
+    own = owning(node, job)
+    node.refuse(10, "exit 1", "step", "run", "kept", *own, "--keep-error", "--", "false")
+    node.succeed("extend", job, *own[2:], "--checkpoint", '{"$steps":{"kept":7},"$unstored":{"big":1}}')
+    assert node.succeed("step", "run", "kept", *own, "--", "false").stdout == "7\n"
+    node.refuse(10, "has run before", "step", "run", "big", *own, "--", "true")

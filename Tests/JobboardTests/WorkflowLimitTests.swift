@@ -73,6 +73,20 @@ import Testing
         #expect(Self.text(waiting.checkpoint) == #"{"$steps":{"old":1},"$checkpoint":[1,3,4]}"#)
     }
 
+    @Test func `a result in the checkpoint wins over an error or a mark, and a save keeps it`() async throws {
+        let id = try await bench.post { (context: Context) -> Int in
+            let (failed, marked) = (try await context.step("failed") { 0 }, try await context.step("marked") { 0 })
+            try await context.saveCheckpoint([failed, marked])
+            try await context.waitFor("go")
+            return 1
+        }
+        let steps: [NewStep] = [NewStep("failed", .error(Array("0".utf8))), NewStep("marked", .unstored)]
+        try await bench.prepare(id, steps: steps, checkpoint: #"{"$steps":{"failed":1,"marked":2}}"#)
+        let waiting = try await bench.working { try await bench.suspended(id, at: "go") }
+        #expect(Self.text(waiting.checkpoint) == #"{"$steps":{"failed":1,"marked":2},"$checkpoint":[1,2]}"#)
+        #expect(try waiting.result(ofStep: "failed", as: Int.self) == 1)
+    }
+
     @Test(arguments: ["", "two\nlines", String(repeating: "n", count: 600)])
     func `a step whose name can't be recorded still runs only once`(name: String) async throws {
         bench.board.skipSleeps()

@@ -231,6 +231,35 @@ import Testing
         #expect(bench.notes.all == ["slow"])
     }
 
+    @Test func `the error of a step is reported although a wait has unwound the run`() async throws {
+        let id = try await bench.post { (context: Context) -> Int in
+            do {
+                try await context.step("ask") { () -> Void in throw Declined() }
+            } catch {
+                try? await context.waitFor("go")
+                throw error
+            }
+            return 1
+        }
+        let failed = try await bench.working { () -> Job in
+            try await bench.job(id) { $0.failures > 0 || $0.suspension != nil }
+        }
+        #expect(failed.lastFailure == "no money" && failed.suspension == nil)
+    }
+
+    @Test func `a handler that deals with the error of a step can wait, also until a time`() async throws {
+        let id = try await bench.post { (context: Context) -> Int in
+            try? await context.step("ask") { () -> Void in throw Declined() }
+            return try await context.waitFor("go", as: Int.self, until: context.job.createdOn.adding(milliseconds: 60_000))
+        }
+        try await bench.working { () -> Void in
+            let waiting = try await bench.suspended(id, at: "go")
+            #expect(waiting.failures == 0 && waiting.suspension?.step.until == waiting.createdOn.adding(milliseconds: 60_000))
+            board.skipTime(.seconds(60))
+            #expect(try await bench.ended(id).lastFailure?.contains("timed out") == true)
+        }
+    }
+
     @Test func `concurrent calls on several boards all end`() async throws {
         let id = try await bench.post { (context: Context) -> [Int] in
             async let here = context.callAll("here", WorkflowBench.doubles([1, 2]), as: Int.self)

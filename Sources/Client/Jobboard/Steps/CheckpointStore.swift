@@ -6,7 +6,7 @@ final class CheckpointStore: Sendable {
     private typealias Change = @Sendable (inout StepEnvelope) -> Void
 
     private struct State: Sendable {
-        /// As the board has it, without the steps that are recorded.
+        /// As the board has it, without the steps that are recorded as done.
         var envelope: StepEnvelope
         var lastWrite: Task<JobboardError?, Never>?
     }
@@ -15,10 +15,10 @@ final class CheckpointStore: Sendable {
     private let loop: JobLoop
     private let state: NIOLockedValueBox<State>
 
-    /// - Parameter isRecorded: whether the job has a step of this name. A claim may show those in the checkpoint too.
-    init(_ job: Job, loop: JobLoop, isRecorded: (String) -> Bool) {
+    /// - Parameter isDone: whether the job has a step of this name that is done. A claim may show those in the checkpoint too.
+    init(_ job: Job, loop: JobLoop, isDone: (String) -> Bool) {
         var envelope = StepEnvelope(job.checkpoint ?? [])
-        envelope.removeSteps(where: isRecorded)
+        envelope.removeSteps(where: isDone)
         self.job = job
         self.loop = loop
         state = NIOLockedValueBox(State(envelope: envelope))

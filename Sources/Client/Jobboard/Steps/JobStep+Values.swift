@@ -16,8 +16,8 @@ extension Job {
     /// - Throws: as `JobStep.value(as:)`.
     public func result<Value: Decodable>(ofStep name: String, as type: Value.Type) throws(JobboardError) -> Value? {
         if let steps = workflow?.values.steps, let offset = steps.offset(of: name) {
-            guard steps[offset].state == .done else { return nil }
-            return try steps[offset].value(as: type)
+            if steps[offset].state == .done { return try steps[offset].value(as: type) }
+            guard steps[offset].kind == .value else { return nil }
         }
         guard let json = StepEnvelope(checkpoint ?? []).result(of: name) else { return nil }
         return try JSONCoding.decode(type, from: json, what: "the value of step '\(name)'")

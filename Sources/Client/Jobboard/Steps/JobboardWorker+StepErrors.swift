@@ -1,13 +1,18 @@
 public import BoardRules
 
 extension JobboardWorker {
-    /// Unwinds a handler whose job must wait. Let it pass. The job is suspended whatever the handler does after it, and all later
-    /// steps throw it too.
+    /// Unwinds a handler whose job must wait. Let it pass. All later steps throw it too. The job is suspended whatever the
+    /// handler does after it, unless a step has thrown before and the handler ends with another error.
     public struct Suspend: Error, Sendable, CustomStringConvertible {
         /// Set by a handler that has recorded its steps in another way.
         let wait: StepWait?
+        /// Set by such a handler if its children are refused for now. The job comes back after it, and the claim doesn't count.
+        let delay: Duration?
 
-        package init(wait: StepWait? = nil) { self.wait = wait }
+        package init(wait: StepWait? = nil, delay: Duration? = nil) {
+            self.wait = wait
+            self.delay = delay
+        }
 
         /// What the error means.
         public var description: String { "the job is being suspended" }

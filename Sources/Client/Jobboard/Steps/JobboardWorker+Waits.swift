@@ -30,12 +30,24 @@ extension JobboardWorker.Context {
     public func waitFor<Value: Decodable>(
         _ name: String, as type: Value.Type, signal: String? = nil, timeout: Duration? = nil
     ) async throws -> Value {
-        try await receive(name, signal ?? name, timeout).value(as: type)
+        try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) }).value(as: type)
     }
 
     /// Waits for a signal and ignores its value; see the other `waitFor`.
     public func waitFor(_ name: String, signal: String? = nil, timeout: Duration? = nil) async throws {
-        _ = try await receive(name, signal ?? name, timeout)
+        _ = try await receive(name, signal ?? name, timeout.map { StepDeadline.after($0) })
+    }
+
+    /// Waits for a signal until a time at most; see the `waitFor` with a timeout.
+    public func waitFor<Value: Decodable>(
+        _ name: String, as type: Value.Type, signal: String? = nil, until time: JobTimestamp
+    ) async throws -> Value {
+        try await receive(name, signal ?? name, StepDeadline.at(time)).value(as: type)
+    }
+
+    /// Waits for a signal until a time at most, and ignores its value.
+    public func waitFor(_ name: String, signal: String? = nil, until time: JobTimestamp) async throws {
+        _ = try await receive(name, signal ?? name, StepDeadline.at(time))
     }
 
     /// Posts a job as a child of this one, suspends this one until the child has ended, and returns the child's result.
@@ -73,8 +85,7 @@ extension JobboardWorker.Context {
         children.indices.map { (name: "\(name)[\($0)]", job: children[$0]) }
     }
 
-    private func receive(_ name: String, _ signal: String, _ timeout: Duration?) async throws -> JobStep {
-        let deadline: StepDeadline? = timeout.map { StepDeadline.after($0) }
+    private func receive(_ name: String, _ signal: String, _ deadline: StepDeadline?) async throws -> JobStep {
         let step = try await settle([NewStep(steps.numbered(name), .signal(signal, timeout: deadline))], .signal)[0]
         guard step.state != .timedOut else { throw JobboardWorker.SignalTimedOut(step: step.name, signal: step.signal ?? signal) }
         return step
@@ -95,6 +106,9 @@ extension JobboardWorker.Context {
     }
 
     private func results<Output: Decodable>(of children: [JobStep], as type: Output.Type) async throws -> [Output] {
+        // Otherwise a wait in another task could unwind the run, and cancel the read.
+        try steps.gate.enter()
+        defer { steps.gate.leave() }
         let values = try await steps.results(of: children)
         var results: [Output] = []
         for (child, json) in zip(children, values) {

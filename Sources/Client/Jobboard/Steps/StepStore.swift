@@ -36,7 +36,10 @@ final class StepStore: Sendable {
         self.loop = loop
         self.offsets = offsets
         steps = values.steps
-        checkpoints = CheckpointStore(job, loop: loop) { offsets[Array($0.utf8)] != nil }
+        checkpoints = CheckpointStore(job, loop: loop) { (name: String) -> Bool in
+            guard let offset = offsets[Array(name.utf8)] else { return false }
+            return values.steps[offset].state == .done
+        }
         state = NIOLockedValueBox(State(inbox: values.inbox, count: values.entryCount, bytes: values.entryBytes))
     }
 
@@ -61,11 +64,25 @@ final class StepStore: Sendable {
     ) async throws -> (json: [UInt8], isEarlier: Bool) {
         try gate.enter()
         defer { gate.leave() }
+        do {
+            let result = try await perform(name, keepsError: keepsError, body: body, encode: encode)
+            gate.note(nil, of: name)
+            return result
+        } catch {
+            gate.note(error, of: name)
+            throw error
+        }
+    }
+
+    private func perform<Value>(
+        _ name: String, keepsError: Bool, body: () async throws -> Value, encode: (Value) throws -> [UInt8]
+    ) async throws -> (json: [UInt8], isEarlier: Bool) {
         let earlier = try begin(name, .value)
         let isRecorded: Bool
         do {
+            // The Python worker keeps a result in the checkpoint if an error or a mark has taken the name.
+            if earlier?.state != .done, let stored = checkpoints.result(of: name) { return (stored, true) }
             if let earlier { return (try Self.result(of: earlier), true) }
-            if let stored = checkpoints.result(of: name) { return (stored, true) }
             isRecorded = try await prepare(name, keepsError: keepsError)
         } catch {
             if !(error is JobboardWorker.StepFailed) { state.withLockedValue { _ = $0.names.remove(name) } }

@@ -9,13 +9,35 @@ final class SuspensionGate: Sendable {
         var waits: [(ticket: Int, wait: SuspensionPlan.Wait)] = []
         var lastTicket = 0
         var isUnwinding = false
+        var failures: [String: any Error] = [:]
+        var hasDroppedWaits = false
     }
 
     private let state = NIOLockedValueBox(State())
 
     var isUnwinding: Bool { state.withLockedValue { $0.isUnwinding } }
-    /// What the job must wait for; nil unless the run is unwinding.
-    var waits: [SuspensionPlan.Wait]? { state.withLockedValue { $0.isUnwinding ? $0.waits.map { $0.wait } : nil } }
+    /// What the job must wait for; nil unless the run is unwinding, and after `dropWaitsIfStepFailed`.
+    var waits: [SuspensionPlan.Wait]? {
+        state.withLockedValue { (state: inout State) -> [SuspensionPlan.Wait]? in
+            guard state.isUnwinding, !state.hasDroppedWaits else { return nil }
+            return state.waits.map { $0.wait }
+        }
+    }
+    /// The errors of the steps whose last try has thrown, by name.
+    var failures: [String: any Error] { state.withLockedValue { $0.failures } }
+
+    /// Call it before the step leaves, and so before the run can unwind. Nil for a success.
+    func note(_ error: (any Error)?, of step: String) {
+        state.withLockedValue { (state: inout State) in state.failures[step] = error }
+    }
+
+    /// For a handler that has ended with an error of its own. Returns whether that counts instead of the waits.
+    func dropWaitsIfStepFailed() -> Bool {
+        state.withLockedValue { (state: inout State) -> Bool in
+            state.hasDroppedWaits = !state.failures.isEmpty
+            return state.hasDroppedWaits
+        }
+    }
 
     /// Counts a step as running, until `leave` or `leave(for:)`.
     /// - Throws: `Suspend`.

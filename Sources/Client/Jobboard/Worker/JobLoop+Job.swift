@@ -119,7 +119,14 @@ extension JobLoop {
         let part: Part
         do { part = .answered(try await handler(claim)) } catch { part = .threw(error) }
         // Whatever middleware has made of the error.
-        if let waits = claim.steps.gate.waits { return .suspended(SuspensionPlan(waits)) }
+        if let waits = claim.steps.gate.waits {
+            // A kept error is not lost.
+            for (step, error) in claim.steps.gate.failures where !(error is JobboardWorker.StepFailed) {
+                let details: Logger.Metadata = ["jobboard.step": "\(step)", "jobboard.error": "\(error)"]
+                claim.logger.warning("a step threw, but the job is suspended without a failure", metadata: details)
+            }
+            return .suspended(SuspensionPlan(waits))
+        }
         guard case .threw(let error) = part, let wait = (error as? JobboardWorker.Suspend)?.wait else { return part }
         return .suspended(SuspensionPlan(wait))
     }
@@ -135,6 +142,7 @@ extension JobLoop {
 
     private static func report(of error: any Error) -> Report {
         if let reject = error as? JobboardWorker.Reject { return .trash(reject.reason) }
+        if let delay = (error as? JobboardWorker.Suspend)?.delay { return .unstarted(delay: delay) }
         // Each retry would find the same outcome of the step.
         if error is JobboardWorker.SignalTimedOut || error is JobboardWorker.ChildFailed || error is JobboardWorker.StepFailed {
             return .trash("\(error)")

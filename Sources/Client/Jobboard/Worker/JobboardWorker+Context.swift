@@ -50,6 +50,8 @@ extension JobboardWorker {
                 guard steps.gate.isUnwinding else { return verdict }
             } catch {
                 guard steps.gate.isUnwinding, !(error is Suspend) else { throw error }
+                // The step that failed may be the one that asks for what the job would wait for.
+                if steps.gate.dropWaitsIfStepFailed() { throw error }
             }
             logger.warning("the handler caught Suspend; the job is suspended all the same")
             throw Suspend()

@@ -22,21 +22,52 @@ struct BoardCopy {
     /// Whether copies have to be claimed, which pauses and group policies would prevent.
     private var claims: Bool { (plan.steps + resumed).contains { $0.steps?.steps.isEmpty == false } }
 
-    /// `filter`: nil for the whole board.
-    init(board: String, filter: JobFilter?, from source: JobboardClient, to target: JobboardClient) async throws {
+    /// `filter`: nil for the whole board. 0.3.0 copied jobs without their steps, so plain steps are no reason to refuse.
+    static func read(board: String, filter: JobFilter?, from source: JobboardClient, to target: JobboardClient) async throws
+        -> BoardCopy
+    {
+        let listed: [Job] = try await Self.jobs(of: board, in: source)
+        do {
+            return try await BoardCopy(listed, dropping: [], board: board, filter: filter, from: source, to: target)
+        } catch {
+            let isRefused: Bool = (error as? CommandFailure)?.status == ExitStatus.refused
+            let isTooOld: Bool = (error as? JobboardError)?.code == JobboardError.Code.unsupported
+            let plain: [JobID] = listed.filter { Self.hasOnlyPlainSteps($0) }.map { $0.id }
+            guard isRefused || isTooOld, !plain.isEmpty else { throw error }
+            return try await BoardCopy(listed, dropping: Set(plain), board: board, filter: filter, from: source, to: target)
+        }
+    }
+
+    /// Whether a worker of 0.3.0 could have left the job like this.
+    private static func hasOnlyPlainSteps(_ job: Job) -> Bool {
+        guard job.signals.isEmpty, job.onTrash == nil, job.calledBy == nil else { return false }
+        let steps: [JobStep] = job.steps
+        return !steps.isEmpty && steps.allSatisfy { $0.isPlain }
+    }
+
+    /// `plain`: the jobs to copy without their steps.
+    private init(
+        _ listed: [Job], dropping plain: Set<JobID>, board: String, filter: JobFilter?, from source: JobboardClient,
+        to target: JobboardClient
+    ) async throws {
         self.board = board
         let setup = try await BoardSetup(of: board, in: source)
         self.setup = filter == nil ? setup : nil
         let setsLimits = filter == nil && setup.settings != BoardSettings()
         deletion = setsLimits ? setup.settings.deletion(on: try await target.boardStatusOrEmpty(board), resets: true) : nil
         var (jobs, selected, known) = ([JobID: Job](), Set<JobID>(), [JobID: Job]())
-        for job in try await Self.jobs(of: board, in: source) { jobs[job.id] = job }
+        for job in listed { jobs[job.id] = job }
         if let filter { for try await job in source.jobs(matching: filter, board: board) { selected.insert(job.id) } }
         for try await var job in target.jobs(states: .all, board: board) {
             job.details = []
             known[job.id] = job
         }
-        plan = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
+        // A copy that an interrupted run has claimed must be finished.
+        let dropped: Set<JobID> = plain.filter { known[$0]?.owner != StepWriter.worker }
+        for id in dropped { jobs[id]?.changeWorkflow { $0.steps = StepList() } }
+        var draft = CopyPlan(source: Array(jobs.values), selected: filter == nil ? nil : selected, target: known, now: .now)
+        draft.noteDroppedSteps(of: dropped)
+        plan = draft
         unfinished = CopyPlan.unfinished(source: jobs, target: known)
         try plan.checkWorkflows(source: jobs, target: known)
         // How an empty target would get them.

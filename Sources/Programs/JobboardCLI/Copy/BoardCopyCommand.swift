@@ -18,6 +18,8 @@ struct BoardCopyCommand: AsyncParsableCommand {
             claim, so this cluster's board must have no workers, pause of claims or policy for its group. Nothing is changed, \
             and the exit code is 4, if a family would be split or has members on other boards.
 
+            Jobs whose steps are all plain results are never refused for them, but copied without them, with a note.
+
             With a filter, only the matching jobs are copied, and the dependants of the trashed ones among them. This cluster's \
             workers can keep running if all of them are in the trash and have no steps.
 
@@ -65,7 +67,8 @@ struct BoardCopyCommand: AsyncParsableCommand {
                 var copies: [BoardCopy] = []
                 for name in allBoards && filter.board == nil ? try await source.boardNames() : [filter.board ?? board.board] {
                     let isWhole = filter.terms.allSatisfy { $0.field == .board }
-                    copies.append(try await BoardCopy(board: name, filter: isWhole ? nil : filter, from: source, to: target))
+                    let copy = try await BoardCopy.read(board: name, filter: isWhole ? nil : filter, from: source, to: target)
+                    copies.append(copy)
                 }
                 return copies
             }

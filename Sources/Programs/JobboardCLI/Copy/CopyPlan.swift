@@ -9,6 +9,7 @@ struct CopyPlan {
         case failures = "copied without the count of failures and lost claims, and without the last progress"
         case schedule = "copied without the name of the schedule, whose --overlap no longer sees them"
         case checkpoint = "copied without the checkpoint"
+        case steps = "copied without the results of steps, which will run again"
         case parents = "copied without any parents that have finished"
         case caller = "copied without the link to a caller that no longer waits"
         case dependency = "copied without a dependency that is not there, and left in the trash"
@@ -86,6 +87,10 @@ struct CopyPlan {
             (steps[offset].job.after, steps[offset].job.afterFailed, steps[offset].isHook) = ([parent], .run, true)
             steps[offset].losses.removeAll { $0 == .parents }
         }
+    }
+
+    mutating func noteDroppedSteps(of ids: Set<JobID>) {
+        for offset in steps.indices where ids.contains(steps[offset].job.id) { steps[offset].losses.append(.steps) }
     }
 
     /// `inTarget`: the jobs that stay in the target's trash.

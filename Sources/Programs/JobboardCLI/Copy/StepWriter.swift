@@ -6,7 +6,7 @@ import Jobboard
 ///
 /// A copy stays claimed until it has everything, so that a repeated command finds it and goes on.
 struct StepWriter {
-    private static let worker = "jobboard copy"
+    static let worker = "jobboard copy"
     private static let lease = Duration.seconds(86_400)
     /// Settles a sleep or a timeout at once, whatever the target's clock says.
     private static let atOnce = StepDeadline.after(milliseconds: 0)

@@ -7,6 +7,8 @@ import WireFormat
 struct ScriptRun {
     /// After a board has refused children for now.
     static let postponement = Duration.seconds(5)
+    /// Set for the command of `step run`, to the id of the job.
+    static let inStepVariable = "JOBBOARD_IN_STEP"
     /// Of a request that fails for a reason that may pass. Finished work is worth waiting for an election or a restart.
     private static let tries = 30
 
@@ -17,11 +19,14 @@ struct ScriptRun {
     /// Nil without `jobboard work`. The command then ends the claim itself, and doesn't know the run's other steps.
     let folder: RunFolder?
 
+    private var isInStep: Bool { SystemText.variable(Self.inStepVariable) == Array("\(id)".utf8) }
+
     // MARK: Reading
 
     /// The job, if this run may go on with these steps.
     func begin(_ names: [String]) async throws -> Job {
-        try requireNoWait()
+        // A step that has begun may finish, with the steps inside it.
+        if !isInStep { try requireNoWait() }
         // The script has dealt with it.
         folder?.clear(.rejected)
         let passed = Set((folder?.lines(of: .passed) ?? []).map { Array($0.utf8) })
@@ -32,7 +37,7 @@ struct ScriptRun {
     }
 
     /// A script that ignores an exit code must not get past its wait.
-    func requireNoWait() throws(CommandFailure) {
+    private func requireNoWait() throws(CommandFailure) {
         guard let folder, !folder.lines(of: .awaited).isEmpty || !folder.lines(of: .postponed).isEmpty else { return }
         throw CommandFailure(.suspended, code: "suspended", "an earlier step has to wait; the script should end on exit code 9")
     }
@@ -45,11 +50,14 @@ struct ScriptRun {
         return job
     }
 
-    /// The step of this name, also if a worker of 0.3.0 has kept it in the checkpoint; nil if it has to be recorded.
+    /// The step of this name, also if a worker has kept it in the checkpoint; nil if it has to be recorded.
     func step(_ name: String, kind: JobStep.Kind, of job: Job) throws(CommandFailure) -> JobStep? {
         let steps = job.workflow?.values.steps ?? StepList()
         let real: JobStep? = steps.offset(of: name).map { steps[$0] }
-        guard let step = real ?? (kind == .value ? Self.checkpointed(name, of: job) : nil) else { return nil }
+        let saved: JobStep? = kind == .value ? Self.checkpointed(name, of: job) : nil
+        // The Python worker keeps a result there if an error or a mark has taken the name.
+        let isReplaced: Bool = real?.kind == .value && real?.state != .done && saved?.state == .done
+        guard let step = isReplaced ? saved : (real ?? saved) else { return nil }
         guard step.kind == kind else {
             throw rejection("step '\(name)' was recorded as a \(step.kind.name) step, not as a \(kind.name) step")
         }
@@ -60,11 +68,14 @@ struct ScriptRun {
         func member(_ name: String, in json: [UInt8]) -> [UInt8]? {
             JSONMember.all(in: json)?.last { $0.name == Array(name.utf8) }?.value
         }
-        guard let steps = job.checkpoint.flatMap({ member("$steps", in: $0) }), let value = member(name, in: steps) else {
-            return nil
-        }
+        guard let checkpoint = job.checkpoint, let steps = member("$steps", in: checkpoint) else { return nil }
         var step = JobStep(name, .value, startedOn: job.lastModified)
-        step.settle(as: .done, value: value, at: job.lastModified)
+        if let value = member(name, in: steps) {
+            step.settle(as: .done, value: value, at: job.lastModified)
+        } else {
+            guard let marks = member("$unstored", in: checkpoint), member(name, in: marks) != nil else { return nil }
+            step.settle(as: .unstored, at: job.lastModified)
+        }
         return step
     }
 
@@ -108,6 +119,9 @@ struct ScriptRun {
 
     /// Records those of the steps that the job lacks, and returns all of them once they are settled. Until then, it throws.
     func settled(_ wanted: [NewStep], kind: JobStep.Kind, childBoard: String? = nil) async throws -> [JobStep] {
+        if isInStep, let first = wanted.first {
+            throw rejection("'\(first.name)' can't wait inside another step, whose work would be repeated")
+        }
         var job = try await begin(wanted.map(\.name))
         let missing = try wanted.filter { try step($0.name, kind: kind, of: job) == nil }
         var refusal: JobboardError?
@@ -205,7 +219,7 @@ struct ScriptRun {
         if let folder {
             try folder.add([reason], to: .postponed)
         } else {
-            _ = try await client.abandon(id, worker: who, fence: fence, delay: Self.postponement)
+            _ = try await client.abandonUnstarted(id, worker: who, fence: fence, delay: Self.postponement)
         }
         return CommandFailure(.suspended, code: "postponed", reason)
     }

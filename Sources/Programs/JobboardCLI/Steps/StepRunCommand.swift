@@ -56,9 +56,7 @@ struct StepRunCommand: AsyncParsableCommand {
             // An older cluster must refuse before the work is done.
             _ = try await run.repeating { try await run.client.stepsPage(of: job.id, limit: 1) }
         }
-        let (end, output) = try await Self.output(of: SystemText.lastArguments(command))
-        // The command may have had steps of its own.
-        try run.requireNoWait()
+        let (end, output) = try await Self.output(of: SystemText.lastArguments(command), job: job.id)
         var step = JobStep(options.step, .value, startedOn: .now)
         guard end == .exited(0) else {
             guard keepError else {
@@ -94,9 +92,10 @@ struct StepRunCommand: AsyncParsableCommand {
 
     /// Runs the command in the script's process group, so that the worker can stop it. Of output that is too long anyway, it
     /// keeps only the start.
-    private static func output(of words: [[UInt8]]) async throws -> (RunningProcess.End, [UInt8]) {
+    private static func output(of words: [[UInt8]], job: JobID) async throws -> (RunningProcess.End, [UInt8]) {
         signal(SIGCHLD, SIG_DFL)
-        var command = Spawn.Command(words: words, environment: SystemText.environment, ignoresHangup: Hangup.isIgnored)
+        let environment = SystemText.environment(with: [ScriptRun.inStepVariable: "\(job)"])
+        var command = Spawn.Command(words: words, environment: environment, ignoresHangup: Hangup.isIgnored)
         command.staysInGroup = true
         let pipe = try Spawn.pipe(for: words[0])
         defer { close(pipe.read) }

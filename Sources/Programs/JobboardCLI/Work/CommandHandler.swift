@@ -49,7 +49,7 @@ struct CommandHandler: Sendable {
     ) throws -> JobboardWorker.Verdict? {
         if let reason = folder.lines(of: .postponed).first {
             claim.logger.warning("job postponed", metadata: ["jobboard.reason": "\(reason)"])
-            return .abandon(delay: ScriptRun.postponement)
+            throw JobboardWorker.Suspend(delay: ScriptRun.postponement)
         }
         let awaited = folder.lines(of: .awaited).prefix(BoardLimits().stepsAtOnce)
         if !awaited.isEmpty { throw JobboardWorker.Suspend(wait: StepWait(Array(awaited))) }
@@ -115,7 +115,7 @@ struct CommandHandler: Sendable {
         let names = [
             "JOBBOARD_JOB", "JOBBOARD_NAME", "JOBBOARD_FENCE", "JOBBOARD_BOARD", "JOBBOARD_WHO", "JOBBOARD_LAST_PROGRESS",
             "JOBBOARD_CHECKPOINT", "JOBBOARD_GROUP", "JOBBOARD_CLAIMS", "JOBBOARD_FAILURES", "JOBBOARD_SCHEDULED_FOR",
-            "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ServiceManager.variable,
+            "TRACEPARENT", "JOBBOARD_JOB_FILE", RunFolder.variable, ScriptRun.inStepVariable, ServiceManager.variable,
         ]
         let own = names.map { Array("\($0)=".utf8) }
         return SystemText.environment(with: credentials.merging(["JOBBOARD_NODES": nodes]) { $1 }).filter { entry in
