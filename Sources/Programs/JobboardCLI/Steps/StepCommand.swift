@@ -86,6 +86,9 @@ struct StepCommand: AsyncParsableCommand {
 
         func run() async throws {
             let end: StepDeadline? = until.map { .at($0) } ?? limit.map { .after($0) }
+            if end == nil, CommandLine.arguments.contains(where: { $0.hasPrefix("--timeout") }) {
+                Console.note("--timeout limits only requests to the cluster; to limit the wait, use --for")
+            }
             try await options.withRun(board, cluster) { run in
                 let wait = NewStep(run.numbered(options.step), .signal(signal ?? options.step, timeout: end))
                 for step in try await run.settled([wait], kind: .signal) { try ScriptRun.print(json: run.result(of: step)) }
