@@ -14,7 +14,7 @@ from support import HOUR, working
 
 @pytest.fixture
 def app(direct, monkeypatch):
-    # No test may rely on it, except that of background tasks.
+    # No test may rely on it, except those of semaphores and background tasks.
     monkeypatch.setattr(_parking, "_PATIENCE", HOUR)
     direct.configure(first_backoff=0)
     return jobboard.App()
@@ -97,7 +97,25 @@ def test_a_child_runs_while_a_step_beside_it_keeps_the_claim(app):
         assert (parent.post().result(PATIENCE), ran) == (["child", 1], [1])
 
 
-def test_branches_behind_a_semaphore_take_turns(app, job_board):
+def test_a_branch_that_waits_for_another_job_s_lock_is_not_left_behind(app, job_board, direct):
+    @app.task
+    async def asking():
+        async def ask():
+            async with shared:
+                await current().astep("ask", lambda: 1)
+
+        shared = asyncio.Lock()
+        await shared.acquire()
+        asyncio.get_running_loop().call_later(0.05, shared.release)
+        await asyncio.gather(ask(), current().await_for("answer"))
+
+    handle = asking.post()
+    job_board.run_until_idle(app)
+    assert {step.name: step.state for step in direct.steps(handle.uuid)} == {"ask": "done", "answer": "pending"}
+
+
+def test_branches_behind_a_semaphore_take_turns(app, job_board, monkeypatch):
+    monkeypatch.setattr(_parking, "_PATIENCE", 0.01)
     child = app.task(name="child")(lambda number: number)
 
     @app.task

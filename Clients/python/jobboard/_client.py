@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 
 from jobboard._core import exchange, sessions
 from jobboard._core.methods import BaseClient, BaseSession, Blocking
@@ -53,6 +54,10 @@ class Client(BaseClient, Blocking):
             self._transport.close()
 
 
+class _Closed(BaseException):
+    pass
+
+
 class _Keeper:
     """Sends a session's heartbeats from a thread."""
 
@@ -61,8 +66,16 @@ class _Keeper:
 
     def start(self, transport: Transport) -> None:
         if self._started.acquire(blocking=False):
-            arguments = sessions.keep(self.state), self.closed.wait
-            threading.Thread(target=transport.run, args=arguments, name="jobboard-heartbeat", daemon=True).start()
+            threading.Thread(target=self._run, args=(transport,), name="jobboard-heartbeat", daemon=True).start()
+
+    def _run(self, transport: Transport) -> None:
+        with suppress(_Closed):
+            transport.run(sessions.keep(self.state), self._pause)
+
+    def _pause(self, seconds: float) -> None:
+        # A heartbeat that is being retried would otherwise go on without its pauses.
+        if self.closed.wait(seconds):
+            raise _Closed
 
 
 class Session(BaseSession, Blocking):

@@ -16,8 +16,8 @@ struct OperationFields {
     }
 
     var action = Action.post
-    /// The board, the worker and the lease of any action, and what claims ask for or the name of a signal. An empty board or worker is
-    /// missing.
+    /// The board, the worker and the lease of any action, and what claims ask for or the name of a signal. An empty board or
+    /// worker is missing.
     var want: ClaimNext
     var boards: [MultiBoardClaim.Board] = []
     var job = JobID(high: 0, low: 0)
