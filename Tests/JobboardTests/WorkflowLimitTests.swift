@@ -189,7 +189,7 @@ import Testing
         #expect(try await bench.finish(id).result(as: [Int].self) == (0..<10).map { 2 * $0 })
     }
 
-    @Test func `a refusal of an onTrash is reworded like that of a job`() async throws {
+    @Test func `a refusal of an onTrash is reworded like any other`() async throws {
         var job = NewJob("a")
         job.onTrash = NewJob("")
         let error = await #expect(throws: JobboardError.self) { try await bench.board.post(job) }

@@ -110,7 +110,7 @@ def test_runs_are_spans_and_failures_are_events(project, post, direct):
     failures = {post("isolated", "crash"): "Crash"}
     failures |= {post(f"limited-{kind}", "hang"): "TimeoutError" for kind in reversed(KINDS)}
     known, anonymous, posters, retried = ([post(kind, what) for kind in KINDS] for what in ("fail", "anonymous", "post", "retry"))
-    # A suspension is no more of an error than a retry is.
+    # Like a retry, a suspension is not an error.
     retried += [post(kind, "sleep") for kind in KINDS]
     failures |= dict.fromkeys(known + anonymous, "ValueError")
     stuck, rejected = list(failures)[3], post("thread", "reject")

@@ -137,7 +137,7 @@ import Testing
         #expect(board.kinds == [.replaced] && board.steps(1) == [])
     }
 
-    @Test mutating func `a suspended job does not expire, and max_run counts each claim by itself`() {
+    @Test mutating func `a suspended job does not expire, and max_run limits each claim separately`() {
         board.post(newJob(1) { ($0.expiresAfterMilliseconds, $0.maxRunMilliseconds) = (2000, 1000) })
         board.suspend(1, for: .sleep("s", 5000))
         board.wait(5000)

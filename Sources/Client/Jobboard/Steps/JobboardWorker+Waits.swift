@@ -7,7 +7,7 @@ extension JobboardWorker.Context {
     ///
     /// In a loop, the further steps of one name are `NAME#2`, `NAME#3` and so on.
     /// - Throws: `Suspend` until the time is over; `Reject` inside another step, if the job has no space, or if the name is
-    ///   invalid or that of another step; `JobboardError` with `unsupported` before format 4; `CancellationError`.
+    ///   invalid or used by another step; `JobboardError` with `unsupported` before format 4; `CancellationError`.
     public func sleep(_ name: String, for duration: Duration) async throws {
         _ = try await settle([NewStep(steps.numbered(name), .sleep(.after(duration)))], .sleep)
     }
