@@ -65,16 +65,11 @@ struct SessionsCommand: AsyncParsableCommand {
         report.add("\(Figures.grouped(sessions)) sessions make \(Figures.grouped(sessions * claims)) claims", claiming)
         let fences = try await fences(client)
 
-        Console.note("idling for \(Int(idle.inSeconds)) s")
-        let before = try await leader(cluster, client)
-        try await Task.sleep(for: idle)
-        let after = try await leader(cluster, client)
-        report.add(
-            "log entries in \(Int(idle.inSeconds)) s while idle", none: after.lastIndex - min(before.lastIndex, after.lastIndex)
-        )
+        report.add("log entries in \(Int(idle.inSeconds)) s while idle", none: try await idleEntries(cluster, client))
+        let first = try await leader(cluster, client)
 
         Console.note("killing the leader")
-        await cluster.kill([Int(after.node)])
+        await cluster.kill([Int(first.node)])
         let killed = ContinuousClock.now
         _ = try await client.count()
         report.add("first answer after the leader was killed", .now - killed)
@@ -86,7 +81,7 @@ struct SessionsCommand: AsyncParsableCommand {
         report.add("all workers reconnected", .now - killed)
         try await Task.sleep(for: ttl * 2)
         report.add("claims lost, leader killed", none: lost(fences, try await self.fences(client)))
-        try cluster.start(Int(after.node))
+        try cluster.start(Int(first.node))
 
         Console.note("suspending the leader")
         let second = try await leader(cluster, client)
@@ -103,6 +98,20 @@ struct SessionsCommand: AsyncParsableCommand {
         }
         report.add("all claims expired after the workers were killed", back, within: ttl + slack)
         return report
+    }
+
+    /// Elections and the archive's plans add entries too, but only now and then, so a period that has some is repeated. Entries
+    /// for heartbeats would be in every period.
+    private func idleEntries(_ cluster: TemporaryCluster, _ client: JobboardClient) async throws -> UInt64 {
+        var fewest = UInt64.max
+        for _ in 1...8 where fewest > 0 {
+            Console.note("idling for \(Int(idle.inSeconds)) s")
+            let before = try await leader(cluster, client).lastIndex
+            try await Task.sleep(for: idle)
+            let after = try await leader(cluster, client).lastIndex
+            fewest = min(fewest, after - min(before, after))
+        }
+        return fewest
     }
 
     private func startWorkers(_ cluster: TemporaryCluster) throws -> [ChildProcess] {
