@@ -1,10 +1,11 @@
 import BoardRules
 import Jobboard
 import JobboardTesting
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(5))) struct HistoryTests {
+@Suite(.alone, .timeLimit(.minutes(5))) struct HistoryTests {
     private static let job = JobID(high: 1, low: 2)
 
     private func events(_ positions: ClosedRange<UInt64>) -> [JobEvent] {

@@ -1,10 +1,11 @@
 import BoardRules
 import Jobboard
 import JobboardTesting
+import TestSupport
 import Testing
 import WireFormat
 
-@Suite(.timeLimit(.minutes(10))) struct ResultsTests {
+@Suite(.alone, .timeLimit(.minutes(10))) struct ResultsTests {
     private static let miss = JobboardError(.notFound, "there is no job", reason: .askOthers)
 
     @Test func `a job that the leader lacks is purged if another node has it`() async throws {
