@@ -1,0 +1,141 @@
+"""A board as the cluster tells it over plain HTTP, without any of the libraries that are being judged."""
+
+import http.client
+import json
+import os
+import time
+from contextlib import closing
+from datetime import datetime
+from uuid import uuid4
+
+from jobboard import _nodes
+
+PATIENCE = int(os.environ.get("CONFORMANCE_PATIENCE", _nodes.PATIENCE))
+HOUR_MS = 3_600_000
+
+
+def wait_for(condition, what):
+    return _nodes.wait_for(condition, what, PATIENCE)
+
+
+def new_uuid():
+    return str(uuid4())
+
+
+def ms_between(start, end):
+    return round((datetime.fromisoformat(end) - datetime.fromisoformat(start)).total_seconds() * 1000)
+
+
+def job(name, options=None, /, **details):
+    return {"name": name, "details": details, **(options or {})}
+
+
+def flow(*program, **options):
+    return job("flow", options, program=list(program))
+
+
+def do(what, name=None, **keys):
+    """An instruction of a flow."""
+    return {"do": what, **({} if name is None else {"name": name}), **keys}
+
+
+def leader(cluster):
+    board = Board(cluster)
+    return wait_for(lambda: (node := board.ask("/v1/cluster")["leader"]) in cluster.running and node, "a leader")
+
+
+class Board:
+    """A new board, on which failed jobs run again at once."""
+
+    def __init__(self, cluster, name=None):
+        self.cluster, self.name = cluster, name or f"b-{uuid4().hex[:12]}"
+        self.ask("set", {"first_backoff_ms": 0})
+
+    def ask(self, path, body=None):
+        """A path without a slash in front is below the board. Asks the running nodes in turn until one can answer."""
+        path = path if path.startswith("/") else f"/v1/boards/{self.name}/{path}"
+        headers = {"Content-Type": "application/json", "Jobboard-Steps": "1"}
+        if body is not None and path != "/v1/sessions":
+            headers["Idempotency-Key"] = new_uuid()
+        end = time.monotonic() + PATIENCE
+        while True:
+            for node in list(self.cluster.running):
+                try:
+                    status, answer = self._ask(node, path, body, headers)
+                except (OSError, http.client.HTTPException) as error:
+                    status, answer = 503, error
+                if status not in (429, 503, 504):
+                    assert status < 300, f"{path}: {answer}"
+                    return answer
+            assert time.monotonic() < end, f"{path}: no node answers"
+            time.sleep(0.05)
+
+    def _ask(self, node, path, body, headers):
+        address = "127.0.0.1", self.cluster.nodes[node]["http_port"]
+        if "tls" in self.cluster.settings:
+            connection = http.client.HTTPSConnection(*address, timeout=PATIENCE, context=self.cluster.context())
+            headers = headers | {"Authorization": f"Bearer {self.cluster.admin}"}
+        else:
+            connection = http.client.HTTPConnection(*address, timeout=PATIENCE)
+        with closing(connection):
+            text = body if body is None or isinstance(body, bytes) else json.dumps(body)
+            connection.request("GET" if body is None else "POST", path, text, headers)
+            response = connection.getresponse()
+            return response.status, json.loads(response.read() or "null")
+
+    def post(self, new):
+        return self.ask("jobs", new)["uuid"]
+
+    def get(self, uuid):
+        return self.ask(f"jobs/{uuid}")
+
+    def signal(self, uuid, name, value=None):
+        self.ask(f"jobs/{uuid}/signal", {"name": name, "value": value})
+
+    def act(self, uuid, action, **keys):
+        """Claims a job, and acts on the claim."""
+        self.ask(f"jobs/{uuid}/claim", {"who": "judge", "lease_ms": HOUR_MS})
+        return self.ask(f"jobs/{uuid}/{action}", {"who": "judge", **keys})
+
+    def until(self, uuid, condition, what):
+        """Waits for a state of a job, and fails early if the job ends without it."""
+
+        def reached():
+            if condition(found := self.get(uuid)):
+                return found
+            assert found["state"] not in ("COMPLETE", "TRASHED"), f"expected {what}: {found}"
+            return None
+
+        return wait_for(reached, f"{what} of {uuid}")
+
+    def complete(self, uuid):
+        return self.until(uuid, lambda found: found["state"] == "COMPLETE", "the completion")
+
+    def trashed(self, uuid):
+        return self.until(uuid, lambda found: found["state"] == "TRASHED", "the trashing")
+
+    def suspended(self, uuid, step):
+        return self.until(uuid, lambda found: found.get("suspended", {}).get("step", {}).get("name") == step, f"the wait {step}")
+
+    def result(self, uuid):
+        return self.complete(uuid)["result"]
+
+    def steps(self, uuid):
+        return {step["name"]: step for step in self.ask(f"jobs/{uuid}/steps")["steps"]}
+
+    def history(self, uuid):
+        return self.ask(f"jobs/{uuid}/history")["events"]
+
+    def kinds(self, uuid):
+        return [event["event"] for event in self.history(uuid)]
+
+    def events(self, cursor="0"):
+        """Only those that the node has applied, so on several nodes the latest may be missing."""
+        events = []
+        while (page := self.ask(f"events?from={cursor}&limit=1000"))["events"] or page["cursor"] != cursor:
+            events += page["events"]
+            cursor = page["cursor"]
+        return events
+
+    def posts(self):
+        return [event["uuid"] for event in self.events() if event["event"] == "POSTED"]

@@ -1,0 +1,81 @@
+"""A node behind a proxy that loses answers. It works on bytes, so it serves HTTP and the binary protocol alike."""
+
+import socket
+import threading
+from contextlib import contextmanager, suppress
+
+from Conformance.board import wait_for
+from Conformance.driver import addresses
+
+#: The node names this as its host, so a client that discovers its address still comes through the proxy.
+HOST = "127.0.0.2"
+
+
+class Proxy:
+    def __init__(self, cluster):
+        """Takes a cluster of one node that has not started."""
+        (node,) = cluster.nodes.values()
+        node |= {"host": HOST, "listen": "127.0.0.1"}
+        cluster.write_file()
+        self.cluster, self.variables = cluster, addresses(cluster, host=HOST)
+        #: By text: the connections that have carried it, and get no more answers.
+        self._muted = {}
+        self._lock = threading.Lock()
+        self._listeners = [socket.create_server((HOST, node[port])) for port in ("http_port", "client_port")]
+        for listener in self._listeners:
+            threading.Thread(target=self._accept, args=(listener,), daemon=True).start()
+
+    def close(self):
+        _cut(self._listeners)
+        for listener in self._listeners:
+            listener.close()
+
+    @contextmanager
+    def losing(self, text, surely=True):
+        """Loses all answers on a connection once it has carried the text, either way, and cuts it when the block ends.
+
+        With `surely`, the end of the block waits for such a connection.
+        """
+        with self._lock:
+            muted = self._muted[text.encode()] = set()
+        try:
+            yield
+            wait_for(lambda: muted or not surely, f"{text} to pass the proxy")
+        finally:
+            with self._lock:
+                for link in self._muted.pop(text.encode()):
+                    _cut(link)
+
+    def _accept(self, listener):
+        with suppress(OSError):
+            while True:
+                threading.Thread(target=self._serve, args=(listener.accept()[0],), daemon=True).start()
+
+    def _serve(self, client):
+        with suppress(OSError), client, socket.create_connection(("127.0.0.1", client.getsockname()[1])) as node:
+            link = client, node
+            for end in link:
+                end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            (requests := threading.Thread(target=self._copy, args=(client, node, link), daemon=True)).start()
+            self._copy(node, client, link)
+            requests.join()
+
+    def _copy(self, source, target, link):
+        recent = b""
+        with suppress(OSError):
+            while data := source.recv(65536):
+                recent = recent[-100:] + data
+                with self._lock:
+                    for text, links in self._muted.items():
+                        if text in recent:
+                            links.add(link)
+                    is_lost = target is link[0] and any(link in links for links in self._muted.values())
+                if not is_lost:
+                    target.sendall(data)
+        _cut(link)
+
+
+def _cut(sockets):
+    for each in sockets:
+        with suppress(OSError):
+            each.shutdown(socket.SHUT_RDWR)
