@@ -78,8 +78,7 @@ class Board:
         else:
             connection = http.client.HTTPConnection(*address, timeout=PATIENCE)
         with closing(connection):
-            text = body if body is None or isinstance(body, bytes) else json.dumps(body)
-            connection.request("GET" if body is None else "POST", path, text, headers)
+            connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body), headers)
             response = connection.getresponse()
             return response.status, json.loads(response.read() or "null")
 
@@ -96,6 +95,14 @@ class Board:
         """Claims a job, and acts on the claim."""
         self.ask(f"jobs/{uuid}/claim", {"who": "judge", "lease_ms": HOUR_MS})
         return self.ask(f"jobs/{uuid}/{action}", {"who": "judge", **keys})
+
+    def post_after(self, new, *operations):
+        """Posts a job that an earlier run has left so. It is one exchange, so no worker gets the job first."""
+        uuid = new_uuid()
+        run = [each | {"uuid": uuid} for each in ({"action": "claim"}, *operations, {"action": "abandon"})]
+        body = {"who": "judge", "board": self.name, "operations": [{"action": "post", "job": new | {"uuid": uuid}}, *run]}
+        assert not any("error" in each for each in self.ask("/v1/exchange", body)["outcomes"])
+        return uuid
 
     def until(self, uuid, condition, what):
         """Waits for a state of a job, and fails early if the job ends without it."""
@@ -129,13 +136,15 @@ class Board:
     def kinds(self, uuid):
         return [event["event"] for event in self.history(uuid)]
 
-    def events(self, cursor="0"):
-        """Only those that the node has applied, so on several nodes the latest may be missing."""
-        events = []
-        while (page := self.ask(f"events?from={cursor}&limit=1000"))["events"] or page["cursor"] != cursor:
-            events += page["events"]
-            cursor = page["cursor"]
-        return events
+    def all_events(self):
+        # A node serves the events that it has applied, which may not be the latest.
+        last, page = self.ask("jobs?limit=1")["position"], {"cursor": "0", "next": 0}
+        while page["next"] <= last:
+            page = self.ask(f"events?from={page['cursor']}&limit=1000")
+            yield from page["events"]
+
+    def events(self):
+        return list(self.all_events())
 
     def posts(self):
         return [event["uuid"] for event in self.events() if event["event"] == "POSTED"]

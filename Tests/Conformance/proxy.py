@@ -18,7 +18,7 @@ class Proxy:
         node |= {"host": HOST, "listen": "127.0.0.1"}
         cluster.write_file()
         self.cluster, self.variables = cluster, addresses(cluster, host=HOST)
-        #: By text: the connections that have carried it, and get no more answers.
+        #: By a text and whether it is in an answer: the connections that have carried it, and get no more answers.
         self._muted = {}
         self._lock = threading.Lock()
         self._listeners = [socket.create_server((HOST, node[port])) for port in ("http_port", "client_port")]
@@ -31,19 +31,20 @@ class Proxy:
             listener.close()
 
     @contextmanager
-    def losing(self, text, surely=True):
-        """Loses all answers on a connection once it has carried the text, either way, and cuts it when the block ends.
+    def losing(self, text, in_answer=False, surely=True):
+        """Loses all answers on a connection once a request has carried the text, and cuts it when the block ends.
 
         With `surely`, the end of the block waits for such a connection.
         """
+        key = text.encode(), in_answer
         with self._lock:
-            muted = self._muted[text.encode()] = set()
+            muted = self._muted[key] = set()
         try:
             yield
             wait_for(lambda: muted or not surely, f"{text} to pass the proxy")
         finally:
             with self._lock:
-                for link in self._muted.pop(text.encode()):
+                for link in self._muted.pop(key):
                     _cut(link)
 
     def _accept(self, listener):
@@ -61,15 +62,15 @@ class Proxy:
             requests.join()
 
     def _copy(self, source, target, link):
-        recent = b""
+        recent, is_answer = b"", target is link[0]
         with suppress(OSError):
             while data := source.recv(65536):
                 recent = recent[-100:] + data
                 with self._lock:
-                    for text, links in self._muted.items():
-                        if text in recent:
+                    for (text, in_answer), links in self._muted.items():
+                        if in_answer == is_answer and text in recent:
                             links.add(link)
-                    is_lost = target is link[0] and any(link in links for links in self._muted.values())
+                    is_lost = is_answer and any(link in links for links in self._muted.values())
                 if not is_lost:
                     target.sendall(data)
         _cut(link)

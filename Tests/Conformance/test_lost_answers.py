@@ -1,6 +1,5 @@
 """A request whose answer is lost takes effect exactly once."""
 
-import json
 from contextlib import closing
 
 import pytest
@@ -65,7 +64,7 @@ def test_claims(start, proxy):
     worker = start(proxy.cluster, **proxy.variables).work(ttl_ms=3000)
     board, options = worker.board, {"max_lost_claims": 0}
     board.complete(board.post(job("echo", options)))
-    with proxy.losing(text := new_uuid()):
+    with proxy.losing(text := new_uuid(), in_answer=True):
         uuid = board.post(job("echo", options, value=text))
     found = board.complete(uuid)
     assert (found["result"], found["failures"]) == (text, 0)
@@ -78,9 +77,9 @@ def test_endings_and_records(start, proxy):
     board = worker.board
 
     def losing(make, event):
-        """The job has the text in escaped form, so that it first passes the proxy when the worker sends it back."""
-        with proxy.losing(text := f"~{new_uuid()}"):
-            uuid = board.post(json.dumps(make(text)).replace("~", "\\u007e").encode())
+        """The judge's post bypasses the proxy, so the request with the text is the worker's."""
+        with proxy.losing(text := new_uuid()):
+            uuid = board.post(make(text))
             wait_for(lambda: event in board.kinds(uuid), event)
         return uuid, text
 

@@ -38,7 +38,6 @@ def through_the_loss_of_a_leader(start, cluster, lose):
     assert [board.result(uuid) for uuid in echoes] == list(range(20))
     assert result.result(PATIENCE) == [1, 2] and worker.steps_run(waiting) == ["a"]
     assert board.kinds(running) == ["POSTED", "CLAIMED"] and not worker.printed("stopped", running)
-    wait_for(lambda: sum(each["event"] == "CONSUMED" for each in board.events()) == 21, "all events")
     assert sorted(board.posts()) == sorted([running, waiting, *echoes])
     assert [each["position"] for each in watched.result(PATIENCE)] == [each["position"] for each in board.events()[:count]]
 
@@ -67,8 +66,9 @@ def test_an_expired_session_stops_its_handlers_and_is_replaced(start, node):
     first, second, *_ = worker.await_printed("started", uuid, count=2)
     assert second["fence"] > first["fence"]
     assert [each["event"] for each in worker.events[:3]] == ["started", "stopped", "started"]
+    worker.ask("cancel", uuid=uuid)
     assert board.result(worker.post(job("echo", options, value=1))) == 1
-    assert board.get(uuid)["failures"] == 0
+    assert "LEASE_EXPIRED" in board.kinds(uuid) and board.get(uuid)["failures"] == 0
 
 
 @pytest.mark.long

@@ -193,6 +193,7 @@ def test_durations(client):
     answers = {text: client.send("duration", text=text) for text in DURATIONS}
     read = {text: error.code if (error := each.exception(PATIENCE)) else each.result() for text, each in answers.items()}
     assert read == {text: "invalid_argument" if ms is None else ms for text, ms in DURATIONS.items()}
+    assert not any("\n" in each.exception().message for each in answers.values() if each.exception())
 
 
 def test_errors_have_a_code_an_outcome_and_no_effect(client):

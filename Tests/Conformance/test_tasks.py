@@ -1,7 +1,7 @@
 """How a worker runs and ends jobs."""
 
 import pytest
-from Conformance.board import do, flow, job, ms_between, new_uuid, wait_for
+from Conformance.board import HOUR_MS, do, flow, job, ms_between, new_uuid, wait_for
 from Conformance.samples import HOOK, PLAIN, TRACE, agrees
 from Conformance.together import together
 
@@ -45,8 +45,9 @@ def test_an_unknown_name_is_returned_for_ten_seconds(worker):
     worker.ask("cancel", uuid=uuid)
 
 
-def test_a_checkpoint_reaches_the_next_run(worker):
-    assert agrees({"result": {"row": 7}, "failures": 1}, worker.board.complete(worker.post(job("checkpoint", value={"row": 7}))))
+@pytest.mark.parametrize("value", [{"row": 7}, {"$steps": {"a": 1}}], ids=["plain", "like_steps"])
+def test_a_checkpoint_reaches_the_next_run(worker, value):
+    assert agrees({"result": value, "failures": 1}, worker.board.complete(worker.post(job("checkpoint", value=value))))
 
 
 def test_parents_by_id_and_by_group(worker):
@@ -70,6 +71,16 @@ def test_an_invalid_follow_up_trashes_its_job_and_posts_nothing(worker):
     uuid = worker.post(job("follow", jobs=[job("echo", {"uuid": (valid := new_uuid())}), job("echo", {"tags": ["no spaces"]})]))
     assert worker.board.trashed(uuid)["claims"] == 1
     assert valid not in worker.board.posts()
+
+
+def test_a_follow_up_that_is_refused_for_now_is_posted_later(worker):
+    board, group = worker.board, new_uuid()
+    board.ask("groups/set", {"pattern": group, "max_jobs": 1})
+    obstacle = board.post(job("echo", {"group": group, "delay_ms": HOUR_MS}))
+    uuid = worker.post(job("follow", jobs=[job("echo", {"group": group}, value=1)]))
+    board.until(uuid, lambda found: found["failures"], "a failure")
+    worker.ask("cancel", uuid=obstacle)
+    assert [board.result(each) for each in board.complete(uuid)["follow_ups"]] == [1]
 
 
 def test_the_trace_reaches_the_handler_its_follow_ups_and_its_children(worker):

@@ -4,9 +4,10 @@ import itertools
 from contextlib import ExitStack
 
 import pytest
-from Conformance.board import HOUR_MS, PATIENCE, Board, do, flow, job, ms_between, new_uuid
+from Conformance.board import HOUR_MS, PATIENCE, Board, do, flow, job, ms_between
 from Conformance.driver import LANGUAGES, Driver
 from Conformance.samples import PLAIN, agrees
+from Conformance.together import together
 
 REJECTED = job("fail", how="reject", times=1)
 #: Too large to be copied into the caller's step.
@@ -108,17 +109,30 @@ def test_a_name_used_twice_trashes_the_job(worker):
 
 @pytest.mark.parametrize("step", [{"kind": "unstored"}, {"kind": "sleep", "delay_ms": 0}], ids=["unstored", "other_kind"])
 def test_a_recorded_step_without_a_result_trashes_the_job_and_is_not_repeated(worker, step):
-    board = worker.board
-    uuid = new_uuid()
-    # In one exchange, so that the worker doesn't get the job first.
-    operations = [
-        {"action": "post", "job": flow(do("step", "charge", value=1), uuid=uuid)},
-        {"action": "claim", "uuid": uuid},
-        {"action": "record", "uuid": uuid, "steps": [{"name": "charge", **step}]},
-        {"action": "abandon", "uuid": uuid},
-    ]
-    board.ask("/v1/exchange", {"who": "judge", "board": board.name, "operations": operations})
-    assert "charge" in board.trashed(uuid)["last_failure"] and worker.steps_run(uuid) == []
+    uuid = worker.board.post_after(flow(do("step", "pay", value=1)), {"action": "record", "steps": [{"name": "pay", **step}]})
+    assert "pay" in worker.board.trashed(uuid)["last_failure"] and worker.steps_run(uuid) == []
+
+
+def test_steps_in_the_checkpoint_of_an_older_worker_count(worker):
+    earlier = {"action": "extend", "checkpoint": {"$steps": {"old": 7}, "$checkpoint": "own"}}
+    uuid = worker.board.post_after(flow(do("step", "old", value=1), do("step", "new", value=2), do("fail", times=1)), earlier)
+    assert worker.board.result(uuid) == [7, 2, None] and worker.steps_run(uuid) == ["new"]
+    assert worker.board.result(worker.board.post_after(job("checkpoint", value="unused"), earlier)) == "own"
+
+
+@pytest.mark.long
+@together
+def test_children_beyond_a_quota_are_called_in_parts(start, node):
+    worker = start(node).work()
+    worker.board.ask("groups/set", {"pattern": "small", "max_jobs": 3})
+    uuid = worker.post(flow(do("call_all", "parts", jobs=[job("echo", {"group": "small"}, value=n) for n in range(7)])))
+    assert agrees({"result": [list(range(7))], "failures": 0}, worker.board.complete(uuid)) and len(worker.board.posts()) == 8
+
+
+@pytest.mark.long
+def test_more_children_than_one_record_takes(worker):
+    uuid = worker.post(flow(do("call_all", "parts", jobs=[job("echo", value=n) for n in range(1001)])))
+    assert worker.board.result(uuid) == [list(range(1001))]
 
 
 #: One worker runs it up to the second vote, and another from there.

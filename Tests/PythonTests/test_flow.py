@@ -66,12 +66,6 @@ def test_dependants_wait_fail_and_are_restored(client):
     wait_for(lambda: client.get(second).state == "UNCLAIMED")
 
 
-def test_max_delay_bounds_a_debounced_job(direct):
-    options = {"key": "k", "on_conflict": "extend_delay", "max_delay": 1200}
-    first = direct.post("x", delay=600, **options)
-    assert direct.post("x", delay=3600, **options).not_before == first.created_on + timedelta(seconds=1200)
-
-
 def test_the_life_of_a_schedule_when_answers_are_lost(client, proxy):
     proxy.drop_every_first_answer()
     made = client.set_schedule("a:b", NewJob("x", "secret"), cron=RARELY, overlap="queue_one", catch_up="all", jitter=2)

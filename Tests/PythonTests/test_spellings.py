@@ -1,11 +1,9 @@
 """The ways to write a value that Docs/Input.md lists."""
 
 import enum
-import json
 import math
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
-from pathlib import Path
 from types import SimpleNamespace
 from zoneinfo import ZoneInfo
 
@@ -14,9 +12,6 @@ from jobboard import NewJob, Rate
 from jobboard._core import durations, values
 from jobboard.errors import InvalidArgument
 
-#: The milliseconds of each text, or None if it is refused. The server and the console are tested against it too.
-DURATIONS = json.loads((Path(__file__).parents[1] / "durations.json").read_text())
-
 
 def read(duration):
     try:
@@ -24,10 +19,6 @@ def read(duration):
     except InvalidArgument as error:
         assert str(error).startswith("delay") and "\n" not in str(error)
         return None
-
-
-def test_durations_are_read_as_the_shared_table_says():
-    assert {text: read(text) for text in DURATIONS} == DURATIONS
 
 
 def test_durations_of_other_types():
