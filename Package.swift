@@ -142,7 +142,7 @@ package.targets += layer(
     program(
         "JobboardLab",
         node + ["CommandSupport", "Jobboard", "NodeServer", "ProcessHarness", "Simulation", "Transport", "TransportTLS"]
-            + [argumentParser, embedded, http1] + nio))
+            + [argumentParser, embedded, http1, logging, lifecycle, signals] + nio))
 
 // Deprecated forms that keep programs of earlier releases working.
 package.targets += layer(

@@ -14,6 +14,6 @@ struct LabCommand: AsyncParsableCommand {
             """,
         subcommands: [
             SimulateCommand.self, SearchCommand.self, ChaosCommand.self, StrangersCommand.self, ScaleCommand.self,
-            HTTPCommand.self, CheckHistoryCommand.self,
+            HTTPCommand.self, CheckHistoryCommand.self, DriverCommand.self,
         ])
 }
